@@ -69,7 +69,7 @@ end
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
 
--- Probe requests that need no login. Any response passes, including "try again later".
+-- Payloads that a TCP probe sends to well-known ports, without a login. Any response passes, even an error.
 local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
 -- A TLS 1.2 ClientHello (RFC 5246, 7.4.1.2); an alert counts as a response. Windows would answer it in the kernel.
 local TLS = not on_windows and "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
@@ -111,7 +111,7 @@ local function set_probe_defaults(p, set, on)
     return p
 end
 
-local function make_status_probe(r, set)
+local function make_resource_running_probe(r, set)
     return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
         local state, detail = resource.status(r, node)
         if state == nil or state == "unknown" then
@@ -145,7 +145,8 @@ local function add_requirement_probes(list, requires, set)
             error("each entry of the table 'requires' must be a named probe or resource: { share = probe.share {} }", 0)
         elseif resource.is_resource(item) then
             local probes = item.probes
-                or { [name] = item.probe or item.port and make_port_probe(item) or make_status_probe(item, set) }
+                or { [name] = item.probe or item.port and make_port_probe(item)
+                    or make_resource_running_probe(item, set) }
             probes[name .. "_check"] = item.check and make_check_command_probe(item, set)
             for probe_name, p in pairs(probes) do
                 list.probes[probe_name], list.services[probe_name] = set_probe_defaults(p, set, "all"), item
@@ -177,7 +178,7 @@ local function add_requirement_probes(list, requires, set)
     end
 end
 
-local function collect_requirements(requires, set)
+local function merge_all_requirements(requires, set)
     local all = { clock = probe.clock { max_skew = set.max_skew, every = set.clock_every,
         timeout = set.status_deadline } }
     if group.share and set.share_every > 0 then
@@ -212,7 +213,7 @@ local function add_address_probes(list, set)
     floating_ip.add_address_probes(probes, { every = every, timeout = set.timeout, port = model and model.port })
 end
 
-local function add_node_probes(list, set)
+local function add_infrastructure_probes(list, set)
     local probes, every = list.probes, set.share_every > 0 and set.share_every or 10
     if on_windows then
         probes.winrm = require("windows").login_probe(set_probe_defaults({ port = set.winrm_port }, set))
@@ -228,9 +229,9 @@ local function add_node_probes(list, set)
         probes.gateway = isolation.gateway_probe(on_windows and { every = 10, timeout = 5 }
             or { every = every, timeout = 3 })
     end
-    -- The heartbeat (pinging the active node) needs a fence, or an operator decides anyway. It also needs a gateway or
-    -- ping host, or a lost link looks like a dead server. Self-fencing is slow and can be cancelled, so it always gets
-    -- one.
+    -- The heartbeat probe pings the active node. It is added only with a fence, and with a gateway or ping host, which
+    -- tell a lost link from a dead server. A group with self-fencing always gets it, because that fence is slow and can
+    -- be cancelled.
     local heartbeat = (group.gateway or #group.ping_hosts > 0) and set.heartbeat or 0
     heartbeat = heartbeat == 0 and list.self_fence and math.max(list.self_fence.seconds / 20, 0.5) or heartbeat
     if list.has_fence and heartbeat > 0 then
@@ -256,7 +257,7 @@ local function is_floating_address_probe(name)
 end
 
 -- Returns the tolerated probes: those that count against a node only if they have failed, and not on all nodes.
-local function find_noncritical_probes(list, warn_only)
+local function list_probes_ignored_if_all_nodes_fail(list, warn_only)
     local other, tolerated = { uplink = true, [list.login or ""] = true }, {}
     for _, name in ipairs(concat_lists(list.own, list.required, warn_only)) do
         other[name] = true
@@ -272,11 +273,11 @@ local function can_probe_make_active_unhealthy(list, node, name, added)
     if list.bars_takeover[name] or is_floating_address_probe(name) and list:lacks_address(node) then
         return false
     end
-    return not (added[name] or name == "clients" or name == "alive") or list:has_probe_passed(name)
+    return not (added[name] or name == "clients" or name == "alive") or list:has_probe_ever_passed(name)
 end
 
 local function make_default_health(list, added, warn_only)
-    local tolerated, login = find_noncritical_probes(list, warn_only), { list.login }
+    local tolerated, login = list_probes_ignored_if_all_nodes_fail(list, warn_only), { list.login }
     local shared = list.shared_requirements
     return function(node)
         local required = {}
@@ -285,7 +286,7 @@ local function make_default_health(list, added, warn_only)
             required[#required + 1] = not requirements.is_probe_misconfigured(list, name) and name or nil
         end
         if not node.owns_group then
-            local unready = list:find_unstartable_resource(node)
+            local unready = list:explain_unstartable_resource(node)
             if unready then
                 return false, unready
             end
@@ -298,12 +299,13 @@ local function make_default_health(list, added, warn_only)
             is_watched = is_watched or list.services[name] ~= nil and list.probes[name].port ~= nil
         end
         for i, r in ipairs(list) do
-            starting = starting or list:is_starting(node, i) and r.name .. " is starting" or nil
-            for _, name in ipairs(list:is_starting(node, i) and {} or list.probes_of[i]) do
+            starting = starting or list:is_resource_starting(node, i) and r.name .. " is starting" or nil
+            for _, name in ipairs(list:is_resource_starting(node, i) and {} or list.probes_of[i]) do
                 local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
-                local into = remote_probe and spec or spec.tolerated -- Script probes need ssh, so may lack a result.
-                is_watched = is_watched or remote_probe and (list:has_probe_passed(name) or not node[name].failed)
-                into[#into + 1] = (list:has_probe_passed(name) or not node[name].failed) and name or nil
+                -- Exec and custom probes need ssh, so they may have no result.
+                local into = remote_probe and spec or spec.tolerated
+                is_watched = is_watched or remote_probe and (list:has_probe_ever_passed(name) or not node[name].failed)
+                into[#into + 1] = (list:has_probe_ever_passed(name) or not node[name].failed) and name or nil
             end
         end
         for _, name in ipairs(tolerated) do
@@ -325,7 +327,7 @@ end
 
 -- Transitions -------------------------------------------------------------------------------------------------
 
-local function make_transitions(set)
+local function make_default_transitions(set)
     local transitions = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(set.fail_after) } }
     if set.failback or set.alerts == "command" then
         transitions[2] = { from = "Standby", to = "FailingBack",
@@ -358,7 +360,7 @@ local function add_transition_guards(list, set, transitions)
     end
     local would_help = guards.move_would_help { shared = shared, own = list.own, client_path = client_path,
         conflict = list.address_conflict }
-    local function is_move_useful(node, view)
+    local function would_move_fix_failure(node, view)
         local active_node = view.active_node
         local _, broken = list:find_broken_resource(active_node or node)
         local helps, why = would_help(node, view)
@@ -369,7 +371,8 @@ local function add_transition_guards(list, set, transitions)
     end
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * (list.probes.alive.every or 0) } or nil)
-    local conditions = { FailingOver = { is_move_useful, requirements.make_outage_move_guard(list), not_isolated },
+    local conditions = {
+        FailingOver = { would_move_fix_failure, requirements.make_outage_move_guard(list), not_isolated },
         FailingBack = { requirements.make_outage_move_guard(list), not_isolated } }
     if list.login and not list.has_fence then
         table.insert(conditions.FailingOver, make_guard_delaying_on_login_error(list, set))
@@ -413,12 +416,13 @@ end
 
 local function add_default_probes(list, spec, set, wanted)
     add_resource_probes(list, set)
-    add_requirement_probes(list, wanted and collect_requirements(spec.requires or {}, set) or spec.requires or {}, set)
+    local requires = spec.requires or {}
+    add_requirement_probes(list, wanted and merge_all_requirements(requires, set) or requires, set)
     for _, r in ipairs(list) do
         add_requirement_probes(list, r.requires and r.requires(list) or {}, set)
     end
     if wanted then
-        add_node_probes(list, set)
+        add_infrastructure_probes(list, set)
         if group.floating and group.interface and not on_windows then
             add_address_probes(list, set)
         end
@@ -436,7 +440,7 @@ local function add_default_probes(list, spec, set, wanted)
 end
 
 -- Appends the levels of the <fence> elements to the policy's own fence levels.
-local function add_fences(list, spec)
+local function add_configured_fences(list, spec)
     local fences = fence_levels.build_from_config(list)
     if #fences > 0 then
         spec.fence = table.move(fences, 1, #fences, #(spec.fence or {}) + 1, spec.fence or {})
@@ -446,7 +450,7 @@ local function add_fences(list, spec)
     end
     for _, level in ipairs(spec.fence or {}) do
         if type(level) == "table" and level.clients_only then
-            fence_levels.add_stopped_precondition(level, list)
+            fence_levels.require_writers_stopped(level, list)
         else
             list.has_fence = true
         end
@@ -459,7 +463,7 @@ local function add_fences(list, spec)
 end
 
 -- Raises an error if no resource moves the configured floating address: the group could never fail over.
-local function check_address_is_managed(list)
+local function require_floating_ip_resource(list)
     if group.floating and group.interface and not has_address_resource(list) then
         error(("the configuration has the address %s, but the policy does not move it: add address.floating() to"
             .. " its resources"):format(group.floating), 0)
@@ -467,7 +471,7 @@ local function check_address_is_managed(list)
 end
 
 -- Raises an error if the policy omits a configured service, which would keep running on the old node unnoticed.
-local function check_services_are_managed(list)
+local function reject_xml_service_missing_from_policy(list)
     local is_service = { unit = true, commands = true, service = true, ocf = true, drbd = true }
     for _, element in ipairs(group.resources) do
         local name = is_service[element.tag] and element.attributes.name
@@ -479,7 +483,7 @@ local function check_services_are_managed(list)
 end
 
 -- Raises an error if a resource mounts the share: a share must be mounted on every node, a resource on only one.
-local function check_share_not_a_resource(list)
+local function reject_resource_mounting_share(list)
     for _, r in ipairs(list) do
         local mount = r.directory and r.directory .. "/"
         for _, p in pairs(mount and list.probes or {}) do
@@ -502,8 +506,10 @@ function defaults.complete(spec, host)
     local list = resource_list.new(spec.resources, host)
     tables.merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
         fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
-    for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only", "fence" } do
-        if spec[key] ~= nil and type(spec[key]) ~= "table" then
+    for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only", "fence", "checks" } do
+        if type(spec[key]) == "table" then
+            tables.reject_gaps(spec[key], key)
+        elseif spec[key] ~= nil then
             error(("%s must be a table, not a %s"):format(key, type(spec[key])), 0)
         end
     end
@@ -511,18 +517,18 @@ function defaults.complete(spec, host)
         local seconds = set.deadline or r.address and ADDRESS_TIMEOUT or nil
         r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
     end
-    local fences = add_fences(list, spec)
+    local fences = add_configured_fences(list, spec)
     list.warn_only = concat_lists(spec.warn_only or {}, fences.warn_only)
     add_default_probes(list, spec, set, wanted)
-    list.current_stop_list = list:format_stop_list(list, { list:has_data_writer() and group.share or nil })
+    list.current_stop_list = list:format_guardian_stop_script(list, { list:has_data_writer() and group.share or nil })
     local items = spec.remediation or {}
     if wanted then
-        check_address_is_managed(list)
-        check_services_are_managed(list)
-        check_share_not_a_resource(list)
+        require_floating_ip_resource(list)
+        reject_xml_service_missing_from_policy(list)
+        reject_resource_mounting_share(list)
         items = add_default_remediation(list, set, spec.remediation)
         spec.health = spec.health or make_default_health(list, tables.merge({}, spec.probes or {}), list.warn_only)
-        spec.transitions = add_transition_guards(list, set, spec.transitions or make_transitions(set))
+        spec.transitions = add_transition_guards(list, set, spec.transitions or make_default_transitions(set))
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
     end
     table.move(fences.remediation, 1, #fences.remediation, #items + 1, items)
@@ -544,7 +550,8 @@ function defaults.complete(spec, host)
     spec.status_every = spec.status_every or set.every
     spec.status_deadline = spec.status_deadline or set.status_deadline
     spec.start_attempts = set.start_attempts
-    resource.status_timeout = spec.status_deadline * 0.98 -- Expire just before the engine's deadline.
+    -- Time out just before the engine's deadline for a status check.
+    resource.status_timeout = spec.status_deadline * 0.98
     -- In peer mode a node with a full disk can't journal a move, so a failed disk probe must make it step down.
     spec.own = concat_lists(list.own,
         { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })

@@ -56,7 +56,7 @@ end
 function fence.http(spec)
     local deadline = spec.deadline or 30
 
-    local function send_http_request(node, what, verb, fields)
+    local function send_fence_http_request(node, what, verb, fields)
         return http {
             url = resolve_per_node_setting(what.url, node, "URL"), method = what.method or verb,
             body = what.body and resolve_per_node_setting(what.body, node, "body"), headers = what.headers,
@@ -71,7 +71,7 @@ function fence.http(spec)
         effect = "power.off",
         deadline = deadline,
         status = spec.off and function(node)
-            local result = send_http_request(node, spec.off, "GET",
+            local result = send_fence_http_request(node, spec.off, "GET",
                 { query = format_simulator_power_effect(node, "off") })
             if result.unknown then
                 return nil, "can't get the power status: " .. result.detail
@@ -79,7 +79,7 @@ function fence.http(spec)
             return result.ok, result.ok and "the API reports the node as off" or result.detail
         end or nil,
         run = function(node)
-            local result = send_http_request(node, spec, "POST",
+            local result = send_fence_http_request(node, spec, "POST",
                 { effect = format_simulator_power_effect(node, "off") })
             return result.ok, result.detail
         end,

@@ -19,7 +19,7 @@ local guards = {
     not_isolated = isolation.not_isolated,
 }
 
-local function check_seconds(value, name, least)
+local function validate_duration_argument(value, name, least)
     if type(value) ~= "number" or value < least then
         error(("%s: expected at least %s seconds, not %s"):format(name, least,
             type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
@@ -59,7 +59,7 @@ end
 ---@param s number  seconds; 0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
-    check_seconds(s, "active_unhealthy_for", 0)
+    validate_duration_argument(s, "active_unhealthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -96,7 +96,7 @@ end
 ---@param s number  seconds
 ---@return Guard
 function guards.preferred_healthy_for(s)
-    check_seconds(s, "preferred_healthy_for", 0)
+    validate_duration_argument(s, "preferred_healthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -307,7 +307,8 @@ function guards.move_would_help(spec)
         end
         if #failed > 0 then
             local fault = tables.find(own, function(name) return tables.contains(failed, name) end)
-            -- Veto the move while the probe has only begun to fail on the target; later `health` decides.
+            -- The probe has just begun to fail on the move's target too: refuse. If it keeps failing, `health` takes
+            -- over.
             if fault and node[fault].ok and node[fault].last == "failed" then
                 return false, ("%s failed on %s too: a move would not help"):format(fault, node.name)
             end
@@ -316,7 +317,8 @@ function guards.move_would_help(spec)
             end
             for _, name in ipairs(shared) do
                 local better, why = has_probe_passed_on_target(node, active_node, name)
-                -- Ignore a probe failure that leaves the move's target healthy, if the active node has another too.
+                -- A shared probe that fails on both nodes does not prevent the move if the target is still healthy, and
+                -- another probe has failed on the active node.
                 if not better and not (#failed > 1 and node.healthy and node[name].failed) then
                     return false, why
                 end

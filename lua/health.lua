@@ -51,7 +51,7 @@ local function explain_address_conflict(active_node, conflict)
     if detector.failed or detector.last == "failed" then
         return detector.detail
     end
-    -- One sighting of an address conflict does not change the probe's status, so since_for does not show it.
+    -- A single failed conflict probe does not change its status, so take the conflict's end from the latest result.
     local gone_for = detector.run == 1 and detector.seen_for or detector.since_for
     for _, name in ipairs(conflict.explains) do
         local seen = active_node[name]

@@ -29,7 +29,7 @@ local function split_host_port(ping_host)
 end
 
 -- Returns the ping request for the gateway, and a function for each ping host that returns whether it answers.
-local function make_ping_targets(timeout)
+local function prepare_gateway_and_host_pings(timeout)
     local names, jobs, gateway = {}, {}, nil
     if group.gateway then
         timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- leave time for the ping hosts
@@ -79,7 +79,7 @@ function isolation.probe(spec)
     spec = spec or {}
     local timeout = spec.timeout or 1
     -- Use less than the probe's timeout, or a missing reply would give "unknown" instead of "failed".
-    local targets = make_ping_targets(timeout * 0.8)
+    local targets = prepare_gateway_and_host_pings(timeout * 0.8)
     return probe.custom {
         every = spec.every or 2,
         timeout = timeout,

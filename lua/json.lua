@@ -70,7 +70,7 @@ local function read_number(text, at)
 end
 
 -- Parses a comma-separated list up to the bracket `last`, calling `item` for each element. Returns the next offset.
-local function read_list(text, at, last, item)
+local function parse_comma_separated_items(text, at, last, item)
     at = skip_whitespace(text, at + 1)
     if text:sub(at, at) == last then
         return at + 1
@@ -89,7 +89,7 @@ end
 
 local function read_object(text, at, depth)
     local object = {}
-    local next_at = read_list(text, at, "}", function(from)
+    local next_at = parse_comma_separated_items(text, at, "}", function(from)
         if text:sub(from, from) ~= '"' then
             raise_syntax_error(from, "a quoted JSON key is missing")
         end
@@ -107,7 +107,7 @@ end
 
 local function read_array(text, at, depth)
     local array = {}
-    local next_at = read_list(text, at, "]", function(from)
+    local next_at = parse_comma_separated_items(text, at, "]", function(from)
         local value, rest = read_value(text, from, depth + 1)
         if value == nil then
             value = json.null -- nil would truncate the array
@@ -145,7 +145,7 @@ json.null = setmetatable({}, { __tostring = function() return "null" end })
 ---@param text string
 ---@return any value  a table, string, number or boolean; nil for null, invalid JSON or trailing text
 ---@return string? why  the error, if the value is nil
-function json.read(text)
+function json.parse(text)
     local fine, value, at = pcall(read_value, text, skip_whitespace(text, 1), 1)
     if not fine then
         if type(value) ~= "table" then

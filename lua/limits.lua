@@ -10,7 +10,7 @@ local limits = {}
 -- ---- Addresses ---------------------------------------------------------------------------------
 
 -- Returns the bytes of an IPv4 or IPv6 address, or nil if the text is neither.
-local function parse_address(text)
+local function parse_ip_to_bytes(text)
     local bytes = { text:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$" }
     if #bytes == 4 then
         return { tonumber(bytes[1]), tonumber(bytes[2]), tonumber(bytes[3]), tonumber(bytes[4]) }
@@ -40,10 +40,10 @@ end
 ---@param list string  such as "127.0.0.0/8 [::1]/128, 192.0.2.7"
 ---@return boolean? listed  nil: unknown, because the list has a host name, file or table that may cover the address
 function limits.is_ip_in_network_list(address, list)
-    local own, listed = parse_address(address), false
+    local own, listed = parse_ip_to_bytes(address), false
     for entry in list:gsub("[%[%]]", ""):gmatch "[^%s,]+" do
         local text, bits = entry:match "^([^/]*)/?(%d*)$"
-        local network = text and parse_address(text)
+        local network = text and parse_ip_to_bytes(text)
         if not network or not own then
             listed = nil
         elseif is_in_network(own, network, tonumber(bits) or 128) then
@@ -74,7 +74,7 @@ local function read_postfix_settings(node)
 end
 
 -- Returns a problem and advice if a Postfix rate limit is too low for `per_second` SMTP probes.
-local function check_postfix_limits(node, found, per_second)
+local function check_postfix_rates_allow_probes(node, found, per_second)
     local count, unit = (found.anvil_rate_time_unit or "60s"):match "^(%d+)(%a?)$"
     local seconds = (tonumber(count) or 60) * (UNITS[unit] or 1)
     local needed = math.ceil(per_second * seconds) + 1 -- plus the idle connection that detects a crash
@@ -98,7 +98,7 @@ for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | 
     echo "jail $jail" $(fail2ban-client get "$jail" ignoreip | sed -n 's/^[|`]- //p')
 done]]
 
-local function check_fail2ban(node, found)
+local function check_fail2ban_allows_probes(node, found)
     local result = found.fail2ban and node:exec { command = remote.shell(READ_JAILS), timeout = 30 }
     for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
         if limits.is_ip_in_network_list(found.client, ignored) == false then
@@ -124,10 +124,10 @@ local function make_mail_limits_check(smtp_per_second, has_mailbox_probe)
             end
             local problem, advice
             if found.client and smtp_per_second > 0 then
-                problem, advice = check_postfix_limits(node, found, smtp_per_second)
+                problem, advice = check_postfix_rates_allow_probes(node, found, smtp_per_second)
             end
             if found.client and has_mailbox_probe and not problem then
-                problem, advice = check_fail2ban(node, found)
+                problem, advice = check_fail2ban_allows_probes(node, found)
             end
             return not problem, problem or "neither Postfix nor fail2ban blocks the probes", advice
         end,

@@ -28,7 +28,7 @@ end
 function node_hooks.run_if_due(list, node, event, timeout)
     local set, seen = list.settings, list.seen[node]
     if (set.on_gain or set.on_loss) and event and event ~= seen.hook_event then
-        seen.hook_event = nil -- Forget the last hook first: this task may be cancelled during the request.
+        seen.hook_event = nil -- Clear the cached name of the last hook first: the request may be cancelled.
         local result = run_gain_or_loss_hook(set, node, event, timeout)
         seen.hook_event = not result.unknown and event or nil
         if result.failed then

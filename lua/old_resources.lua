@@ -9,8 +9,8 @@
 ---   replaced  A removed and an added resource may be the same service on the same data. So nothing is retired or
 ---             added, and the old list is used instead of the new one. The same applies to a changed order.
 ---
---- An entry has ended when the current resources have replaced it. It is still stopped, because a status alone proves
---- nothing. All entries are dropped when the node is clear, none is seen on it, and no other node may serve with them.
+--- An entry is `ended` once the current resources have replaced it, but it still gets a stop command. All entries are
+--- dropped when the node is confirmed stopped, none is seen running on it, and no other node may still run them.
 
 local resource = require "resource"
 local serial   = require "serial"
@@ -32,7 +32,7 @@ local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state 
 ---@field definition table  the resource's recorded fields; see RECORDED in start_record.lua
 ---@field user? string      the ssh user; "": ssh's default
 ---@field ended? boolean
----@field resource Resource  the resource rebuilt from the saved definition; not saved itself, nor are the next fields
+---@field resource Resource  rebuilt from `definition`; this field and the following ones are not saved
 ---@field index? integer    index of the currently configured resource with the same kind and name
 ---@field is_current boolean  the recorded resource equals the currently configured one
 ---@field retired? boolean
@@ -44,15 +44,15 @@ local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state 
 local Old = {}
 Old.__index = Old
 
-local function is_entry_still_in_use(entry)
+local function is_old_resource_in_use(entry)
     return not (entry.retired or entry.ended)
 end
 
 local function is_in_use_with_old_config(entry)
-    return is_entry_still_in_use(entry) and not entry.is_current
+    return is_old_resource_in_use(entry) and not entry.is_current
 end
 
-local function is_resource_present(status)
+local function is_running_or_has_leftovers(status)
     return status.state ~= "stopped" and status.state ~= "unknown"
 end
 
@@ -81,7 +81,7 @@ local function rebuild_recorded_resource(entry, list, configured)
     return r
 end
 
-function Old:link_entry_to_configured_resource(entry)
+function Old:match_entry_with_config(entry)
     local definition, any = entry.definition, self.configured[1]
     local _, index = find_first(self.list,
         function(r) return r.kind == definition.kind and r.name == definition.name end)
@@ -107,7 +107,8 @@ function Old:detect_reorder_or_replacement()
     return matched
 end
 
--- Returns the index of the nearest exclusive (single-node) resource: the engine awaits the stop of only those.
+-- Returns the index of the first exclusive (single-node) resource from `first` on, or else of the last one before it.
+-- The engine waits only for the stop of exclusive resources.
 function Old:find_nearest_exclusive_resource(first)
     local found = first
     for i, r in ipairs(self.list) do
@@ -119,7 +120,7 @@ function Old:find_nearest_exclusive_resource(first)
     return found
 end
 
-function Old:assign_entries_to_current_slots()
+function Old:map_old_to_current_resources()
     local matched, cursor = self:detect_reorder_or_replacement(), 0
     self.slots = {}
     for i in ipairs(self.list) do
@@ -127,7 +128,7 @@ function Old:assign_entries_to_current_slots()
     end
     for _, entry in ipairs(self.entries) do
         entry.retired = not (entry.index or self.replaced)
-        if is_entry_still_in_use(entry) then
+        if is_old_resource_in_use(entry) then
             local next_is_added = self.list[cursor + 1] and not matched[cursor + 1]
             cursor = math.max(cursor, entry.index or next_is_added and cursor + 1 or 1)
         end
@@ -140,17 +141,17 @@ end
 -- Maps the recorded resources onto the configured list. Returns self, or nil if the two are equal.
 function Old:merge_with_current_list()
     self.record.host.extend_time_budget()
-    local matched, previous = self:assign_entries_to_current_slots(), find_first(self.entries, is_entry_still_in_use)
+    local matched, previous = self:map_old_to_current_resources(), find_first(self.entries, is_old_resource_in_use)
     self.entries, self.checkers, self.runs_current = {}, nil, {}
     for i, slot in ipairs(self.slots) do
         if not (matched[i] or self.replaced) then
             slot[#slot + 1], self.list.seen[self.node].added[i] =
-                self:link_entry_to_configured_resource(self.configured[i]), true
+                self:match_entry_with_config(self.configured[i]), true
         end
         for _, entry in ipairs(slot) do
-            self.entries[#self.entries + 1], previous = entry, is_entry_still_in_use(entry) and entry or previous
+            self.entries[#self.entries + 1], previous = entry, is_old_resource_in_use(entry) and entry or previous
         end
-        slot[#slot + 1] = not find_first(slot, is_entry_still_in_use) and previous or nil
+        slot[#slot + 1] = not find_first(slot, is_old_resource_in_use) and previous or nil
     end
     return (self.reordered or find_first(self.entries, function(entry) return not entry.is_current end)) and self or nil
 end
@@ -165,7 +166,7 @@ function old_resources.new(record, node, entries, configured)
     local self = setmetatable({ record = record, list = record.list, node = node, configured = configured, entries = {},
         commands = 0 }, Old)
     for _, entry in ipairs(entries) do
-        self:link_entry_to_configured_resource(entry)
+        self:match_entry_with_config(entry)
         self.entries[#self.entries + 1] = not (entry.ended and entry.is_current) and entry or nil
     end
     local old = self:merge_with_current_list()
@@ -174,7 +175,7 @@ function old_resources.new(record, node, entries, configured)
 end
 
 --- Returns the recorded resources as plain data, to be saved in the journal.
-function Old:export()
+function Old:export_entries_for_journal()
     local entries = {}
     for i, entry in ipairs(self.entries) do
         entries[i] = { definition = entry.definition, user = entry.user, ended = entry.ended }
@@ -191,7 +192,7 @@ end
 
 --- Returns the ports that only removed resources use. Such a resource may also run outside its unit.
 ---@return { slot: integer, port: integer }[]
-function Old:list_removed_ports()
+function Old:list_ports_of_removed_resources()
     local ports = {}
     for i, slot in ipairs(self.slots) do
         for _, entry in ipairs(slot) do
@@ -207,7 +208,7 @@ end
 --- Returns the resources that may have been started on the node, in start order.
 ---@param with_waiting? boolean  include the current resources that take effect only at the next move
 ---@return Resource[]
-function Old:resources(with_waiting)
+function Old:list_maybe_started_resources(with_waiting)
     local all, listed = {}, {}
     for i, slot in ipairs(self.slots) do
         all[#all + 1] = with_waiting and self:is_config_change_pending(i) and self.list[i] or nil
@@ -266,7 +267,8 @@ function Old:mark_resources_replaced(ending)
     self.record:set_old_resources(self.node, self:merge_with_current_list())
 end
 
--- Returns true if another node may still run the earlier configuration. For a peer that is assumed until the next move.
+-- Returns true if another node may still run resources of the earlier configuration. In peer mode this is assumed until
+-- the next move.
 function Old:is_in_use_on_other_node()
     return find_first(group.nodes, function(other)
         local old = self.record.old[other]
@@ -275,15 +277,15 @@ function Old:is_in_use_on_other_node()
     end)
 end
 
--- Checks the resources of an earlier configuration, and forgets those that are no longer needed. Waits.
--- `epoch` is the epoch in which they were last seen. Within that epoch a start is a repair, and uses them again.
+-- Checks the resources of an earlier configuration, and forgets those that are no longer needed. Stopped ones are kept
+-- until the next move, because a restart in place must start them again. Waits.
 function Old:expire_outdated_resources(is_superseded)
     local commands, was_clear = self.commands, self.node.clear
     local outdated, ending = self:fetch_outdated_resource_status(), {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or stop ran during the check, so the result is stale.
     end
-    local is_seen = find_first(outdated, function(entry) return is_resource_present(entry.status) end)
+    local is_seen = find_first(outdated, function(entry) return is_running_or_has_leftovers(entry.status) end)
     local is_clear = was_clear and self.node.clear and not is_seen
     self.clear_since = is_clear and (self.clear_since or now())
     self.is_proven = self.is_proven and not is_seen or is_clear and (now() - self.clear_since >= UNKNOWN_MAX
@@ -292,11 +294,11 @@ function Old:expire_outdated_resources(is_superseded)
         return self.record:set_old_resources(self.node, nil)
     end
     local remaining = find_first(outdated,
-        function(entry) return is_entry_still_in_use(entry) and entry.status.state ~= "stopped" end)
-    if remaining and not self.epoch and is_resource_present(remaining.status) then
+        function(entry) return is_old_resource_in_use(entry) and entry.status.state ~= "stopped" end)
+    if remaining and not self.epoch and is_running_or_has_leftovers(remaining.status) then
         log(("%s keeps its previous configuration until the next move"):format(remaining.resource.name))
     end
-    self.epoch = remaining and is_resource_present(remaining.status) and group.epoch or self.epoch
+    self.epoch = remaining and is_running_or_has_leftovers(remaining.status) and group.epoch or self.epoch
     local is_stale = not remaining and (self.epoch ~= group.epoch or self.start_failed or is_superseded)
     for _, entry in ipairs(outdated) do
         local ends = not entry.ended and (is_clear or entry.status.state == "stopped" and (entry.retired or is_stale))
@@ -311,27 +313,27 @@ function Old:merge_old_and_new_status(i, configured)
     local result, leftover, notes = { state = "running", restarts = 0 }, nil, {}
     for _, entry in ipairs(self.slots[i]) do
         local status = entry.is_current and configured[entry.index] or entry.status
-        if is_entry_still_in_use(entry) then
+        if is_old_resource_in_use(entry) then
             result.state = SEVERITY[status.state] > SEVERITY[result.state] and status.state or result.state
             result.restarts, result.start_timeout = result.restarts + (status.restarts or 0), status.start_timeout
         end
-        if is_resource_present(status) or status.state == "unknown" and not entry.ended then
-            leftover = is_resource_present(status) and "failed" or leftover or "unknown"
+        if is_running_or_has_leftovers(status) or status.state == "unknown" and not entry.ended then
+            leftover = is_running_or_has_leftovers(status) and "failed" or leftover or "unknown"
         end
         if entry.is_current and entry.index == i then
             notes[#notes + 1] = status.detail
-        elseif not entry.ended or is_resource_present(status) then
+        elseif not entry.ended or is_running_or_has_leftovers(status) then
             notes[#notes + 1] = ("%s of the previous configuration is %s: %s")
                 :format(entry.resource.name, status.state, status.detail)
         end
         result.stop_timeout = #self.slots[i] == 1 and status.stop_timeout or nil
     end
     result.state, result.detail = result.state == "stopped" and leftover or result.state, table.concat(notes, "; ")
-    -- An operator may have stopped the old resource and started the new one.
+    -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_config_change_pending(i)
-        and is_resource_present(configured[i])
+        and is_running_or_has_leftovers(configured[i])
     result.unready = configured[i].unready
-    result.awaits_move = not is_resource_present(configured[i])
+    result.awaits_move = not is_running_or_has_leftovers(configured[i])
         and not find_first(self.entries, function(e) return e.index == i end)
     return self.runs_current[i] and configured[i] or result
 end
@@ -339,10 +341,10 @@ end
 --- Checks the status of the recorded resources. Waits.
 ---@param configured ResourceStatus[]  the status of the current resources
 ---@return ResourceStatus[] statuses  one for each configured resource; other fields are inherited from `configured`
-function Old:status(configured)
+function Old:fetch_and_merge_status(configured)
     local is_superseded, statuses = false, setmetatable({}, { __index = configured })
     for i in ipairs(self.slots) do
-        is_superseded = is_superseded or self.runs_current[i] and is_resource_present(configured[i])
+        is_superseded = is_superseded or self.runs_current[i] and is_running_or_has_leftovers(configured[i])
     end
     self:expire_outdated_resources(is_superseded)
     for i in ipairs(self.record.old[self.node] and self.slots or {}) do
@@ -353,7 +355,8 @@ end
 
 -- Start and stop ----------------------------------------------------------------------------------------------
 
---- Replaces stopped old resources with the current ones before a start, unless the start is a repair. Waits.
+--- Before a start, replaces stopped resources of an earlier configuration with the current ones, unless the start is a
+--- restart in place. Waits.
 function Old:drop_outdated_before_start()
     self.commands = self.commands + 1
     if self.is_proven then
@@ -363,19 +366,19 @@ function Old:drop_outdated_before_start()
     end
 end
 
---- Starts the recorded resources that stand in for one configured resource. Waits.
+--- Starts the resources of an earlier configuration that take the place of the configured resource `i`. Waits.
 ---@param i integer  the index of the configured resource
 ---@param timeout? number  seconds, as for resource.start
 ---@param is_ready? function
 ---@return boolean?, string?
-function Old:start(i, timeout, is_ready)
+function Old:start_recorded_resources(i, timeout, is_ready)
     if self.runs_current[i] then
         return resource.start(self.list[i], self.node, timeout, is_ready)
     end
     local done, why
     self.commands, self.epoch, self.start_failed = self.commands + 1, group.epoch, false
     for _, entry in ipairs(self.slots[i]) do
-        if is_entry_still_in_use(entry) then
+        if is_old_resource_in_use(entry) then
             done, why = resource.start(entry.resource, self.node, timeout, entry.index == i and is_ready or nil)
             if not done then
                 self.start_failed = done == false
@@ -386,12 +389,13 @@ function Old:start(i, timeout, is_ready)
     return done, why
 end
 
---- Stops or kills the recorded resources at one list index, and the current one if an operator has started it. Waits.
+--- Stops or kills the resources of an earlier configuration that take the place of the configured resource `i`, and
+--- that one too if an operator has started it. Waits.
 ---@param stop function  resource.stop or resource.kill
 ---@param i integer  the index of the configured resource
 ---@param timeout? number  seconds, as for resource.stop
 ---@return boolean?, string?
-function Old:stop(stop, i, timeout)
+function Old:stop_recorded_resources(stop, i, timeout)
     local slot, is_config_change_pending, done, why = self.slots[i], self:is_config_change_pending(i), true, nil
     self.commands, self.runs_current[i] = self.commands + 1, false
     for place = #slot, 1, -1 do

@@ -40,7 +40,7 @@ end
 
 -- Returns a text of everything that the group's commands depend on. Sent as a command's input, it makes a restricted
 -- ssh key refuse the command if the key's list of commands is out of date (baton-security(7)).
-local function format_config_fingerprint(tools)
+local function serialize_config_for_ssh_key_check(tools)
     local parts = { tools.digest or 0, group.share }
     for name, value in pairs(param) do
         parts[#parts + 1] = ("%s=%s"):format(name, value)
@@ -59,9 +59,8 @@ local function make_login_check(tools)
             if remote.is_windows(node) then
                 return windows_login.check_login(node)
             end
-            local result = node:exec { command = remote.shell "exit 0", input = format_config_fingerprint(tools),
-                timeout = 20,
-                fresh = true }
+            local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true,
+                input = serialize_config_for_ssh_key_check(tools) }
             if result.ok then
                 return true, ("a command ran in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
             end
@@ -134,7 +133,7 @@ local function can_login_session_reach_share(spec)
     return not tables.find(group.nodes, remote.is_windows) or find_share_probe(spec) ~= nil
 end
 
-local function make_share_check(spec, tools)
+local function make_share_writable_check(spec, tools)
     local item = find_share_probe(spec)
     local share_test = probe.share { timeout = 20, mounted = item and item.mounted }
     return {
@@ -177,7 +176,7 @@ local function can_read_share_test_file(node, token)
     end
 end
 
-local function check_others_see_test_file(first, token)
+local function check_all_see_share_test_file(first, token)
     local others, unsure = {}, {}
     for i = 2, #group.nodes do
         local node = group.nodes[i]
@@ -207,7 +206,7 @@ local same_share = {
         if not written.ok then
             return nil, ("%s can't write to the share: %s"):format(first.name, remote.format_error(written)), advice
         end
-        local ok, detail = check_others_see_test_file(first, token)
+        local ok, detail = check_all_see_share_test_file(first, token)
         local removed = cross_platform.run(first, 20, DROP, WIN_DROP, group.share, token)
         if not removed.ok then
             detail = ("%s; can't remove .baton-token-%s: %s"):format(detail, token, remote.format_error(removed))
@@ -329,7 +328,7 @@ local CAN_TAKE = [[
 ip link show dev "$1" >/dev/null 2>&1 || exit 3
 case $2 in *:*) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
 
--- The service can't start on a server that can't add one of the floating addresses.
+-- The preflight check that a server can add each floating address; otherwise the service can't start there.
 local can_take = {
     name = "all-addresses", title = "the server can take each of the clients' addresses",
     run = function(node)
@@ -353,8 +352,8 @@ local can_take = {
 
 local IS_ENABLED = script_file "preflight/is_enabled.sh"
 
--- After a power failure, an enabled unit would run on a standby too, until Baton detects and stops it.
-local function make_autostart_check(units)
+-- Returns the check that no unit is enabled at boot: after a reboot it would run on a standby until Baton stops it.
+local function make_no_autostart_check(units)
     return {
         name = "autostart", title = "the service does not start by itself",
         run = function(node)
@@ -377,7 +376,7 @@ local function make_autostart_check(units)
 end
 
 -- Returns the systemd units that could start the policy's resources at boot.
-local function list_units(spec)
+local function list_systemd_units(spec)
     return tables.list_field(spec.resources, "unit")
 end
 
@@ -385,8 +384,8 @@ local UNIT_STATE = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd
 local MAY_KILL   = UNIT_STATE .. script_file "preflight/may_kill.sh"
 local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
 
--- Returns a check that the systemd units start nothing outside their member units and cgroups, unseen by status checks.
-local function make_stray_process_check(spec)
+-- Returns a check that the systemd units start no processes outside their cgroups, which a stop would leave running.
+local function make_no_escaping_process_check(spec)
     local units, required, owner_of_port = {}, {}, {}
     for _, r in pairs(spec.resources.required or {}) do
         required[#required + 1], owner_of_port[r.port or 0] = r.unit, r.name
@@ -406,7 +405,7 @@ local function make_stray_process_check(spec)
 
                 local result = node:exec { timeout = 20,
                     command = remote.shell(ESCAPES, r.unit, r.port and not r.shared_port and "port" or "",
-                        table.concat(list_units(spec), " "), table.concat(required, " ")) }
+                        table.concat(list_systemd_units(spec), " "), table.concat(required, " ")) }
                 if not result.ok then
                     return remote.to_unknown(result)
                 elseif result.out ~= "" then
@@ -418,7 +417,7 @@ local function make_stray_process_check(spec)
     }
 end
 
--- Returns a check that /etc/baton/units lets the guardian kill all systemd units, so that a gap is found before a kill.
+-- Returns a check that /etc/baton/units lists all of the group's systemd units, so that the guardian may kill them.
 local function make_guardian_may_kill_check(spec)
     local units = {}
     for _, r in ipairs(spec.resources or {}) do
@@ -442,7 +441,7 @@ end
 -- ---- The daemon's probes -----------------------------------------------------------------------
 
 -- Returns whether all services, and whether all addresses, run on the node; nil and an error if it does not answer.
-local function query_running_resources(list, node)
+local function query_services_and_ips_running(list, node)
     local statuses, why = resource.make_status_checker(list)(node)
     local running, has_exclusive = { service = true, address = true }, false
     for i, r in ipairs(statuses and list or {}) do
@@ -456,7 +455,7 @@ end
 
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
 -- effects: a fence's probe renews a lease, and `announced` sends ARP.
-local function should_run_probe(list, name, p, running)
+local function should_preflight_run_probe(list, name, p, running)
     if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or name == "announced"
         or (list.fence_probes or {})[name] then
         return false
@@ -468,7 +467,7 @@ local function should_run_probe(list, name, p, running)
 end
 
 -- Runs a probe as the daemon does: with its timeout, and failing only after several consecutive failures.
-local function run_probe(list, p, node)
+local function run_probe_with_retries(list, p, node)
     local passed, detail
     for try = 1, math.min(p.fall or 2, 3) do
         if try > 1 then
@@ -491,14 +490,14 @@ local function is_optional_probe(list, name)
     return tables.contains({ "alive", "clients", "gateway", "uplink", table.unpack(list.warn_only) }, name)
 end
 
-local function run_probes(list, node, names)
+local function run_probes_concurrently(list, node, names)
     local results, workers, taken = {}, {}, 0
     for i = 1, math.min(#names, 4) do
         workers[i] = function()
             while names[taken + 1] do
                 taken = taken + 1
                 local name = names[taken]
-                results[name] = run_probe(list, list.probes[name], node)
+                results[name] = run_probe_with_retries(list, list.probes[name], node)
             end
         end
     end
@@ -507,15 +506,15 @@ local function run_probes(list, node, names)
 end
 
 local function run_probes_and_summarize(list, node)
-    local running, why = query_running_resources(list, node)
+    local running, why = query_services_and_ips_running(list, node)
     if not running then
         return nil, "can't get the status: " .. why
     end
     local names, passed, failed, unknown, ignored = {}, {}, {}, {}, {}
     for name, p in pairs(list.probes) do
-        names[#names + 1] = should_run_probe(list, name, p, running) and name or nil
+        names[#names + 1] = should_preflight_run_probe(list, name, p, running) and name or nil
     end
-    for name, result in pairs(names[1] and run_probes(list, node, names) or {}) do
+    for name, result in pairs(names[1] and run_probes_concurrently(list, node, names) or {}) do
         local into = result[1] and passed or is_optional_probe(list, name) and ignored
             or result[1] == false and failed or unknown
         into[#into + 1] = result[1] and name or ("%s: %s"):format(name, result[2] or "no reason is given")
@@ -570,14 +569,14 @@ function preflight.make_checks(spec, tools)
             names[item.name] = true
         end
     end
-    local units = list_units(spec)
+    local units = list_systemd_units(spec)
     if #units > 0 then
-        list[#list + 1] = check(make_autostart_check(units))
+        list[#list + 1] = check(make_no_autostart_check(units))
     end
-    list[#list + 1] = make_stray_process_check(spec) or nil
+    list[#list + 1] = make_no_escaping_process_check(spec) or nil
     list[#list + 1] = group.peers and make_guardian_may_kill_check(spec) or nil
     if group.share and can_login_session_reach_share(spec) then
-        list[#list + 1] = check(make_share_check(spec, tools))
+        list[#list + 1] = check(make_share_writable_check(spec, tools))
         if #group.nodes > 1 and not remote.is_peer_mode() then
             list[#list + 1] = check(same_share)
         end

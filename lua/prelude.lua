@@ -51,7 +51,7 @@ function secret(name)
 end
 
 -- Normalises a script's result to true, false or nil, a detail and a value. Also accepts the result of a request.
-local function normalise_result(value, detail, measured)
+local function normalise_script_result(value, detail, measured)
     if type(value) == "table" and value.ok ~= nil then
         if value.ok then
             return true, value.detail
@@ -111,33 +111,26 @@ end
 migrating = false -- set to true by baton-migrate
 to_base64, from_base64 = core.to_base64, core.from_base64
 
-local function join_floating_addresses()
-    local list = {}
-    for i, one in ipairs(group.addresses) do
-        list[i] = one.cidr
-    end
-    return table.concat(list, " ")
-end
-
 --- Returns an action that runs the administrator's programs in hooks/EVENT.d. The action fails if a program fails, or
 --- if no program gives a result.
 function hook(event)
-    local function run_hook_event(name, node, timeout)
+    local function run_hook_programs(name, node, timeout)
         local facts = {
             GROUP = group.name, EVENT = name, NODE = node.name, ADDRESS = node.address,
             STATE = node.state, EPOCH = tostring(group.epoch),
             ACTIVE_NODE = group.active_node and group.active_node.name or "",
             FLOATING = group.floating or "", INTERFACE = group.interface or "",
-            FLOATING_ALL = join_floating_addresses(), SHARE = group.share or "",
+            FLOATING_ALL = table.concat(require("tables").list_field(group.addresses, "cidr"), " "),
+            SHARE = group.share or "",
         }
         return core.wait("hook", { event = name, facts = facts, timeout = timeout })
     end
     return action {
         name = "hook " .. event,
         deadline = 30,
-        run = function(node) return run_hook_event(event, node, 30) end,
+        run = function(node) return run_hook_programs(event, node, 30) end,
         -- Many fence scripts cut the power whatever their arguments, so the status query is a separate event.
-        is_off = event == "fence" and function(node) return run_hook_event("fence-status", node, 3) end or nil,
+        is_off = event == "fence" and function(node) return run_hook_programs("fence-status", node, 3) end or nil,
     }
 end
 
@@ -285,23 +278,23 @@ local function run_clock_probe(p, node)
 end
 
 local function run_exec_probe(p, node)
-    return normalise_result(core.wait("exec", {
+    return normalise_script_result(core.wait("exec", {
         command = p.command(node), input = p.input, env = p.env, secrets = p.secrets, query = p.query,
         node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
     }))
 end
 
 local function run_custom_probe(p, node)
-    return normalise_result(p.run(node))
+    return normalise_script_result(p.run(node))
 end
 
-local function list_probe_keys_with(...)
+local function common_probe_keys_plus(...)
     return { "kind", "every", "timeout", "fall", "rise", "on", "via", ... }
 end
 
 local function define_mail_probe_kind(proto, greeting)
     return {
-        keys = list_probe_keys_with("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
+        keys = common_probe_keys_plus("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
             patient = true,
         request = function(p, node)
             return {
@@ -317,30 +310,30 @@ end
 --
 --   keys       the keys that the probe's table may have
 --   request    (probe, node) → a request that is built once and repeated without Lua; nil: `run` is used. Its
---              `greeting` is the service's banner, for which a drill waits; without one, only for the connection
+--              `greeting` is the service's banner; `baton drill` waits for it, or else only for a connection
 --   run        (probe, node) → true, false or nil, a detail, a value. May wait
 --   script     `run` calls the policy's own code, which may keep state
 --   patient    a service that has accepted the connection may answer late
---   command    the probe has no connection that a tripwire could hold open
+--   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
 --   heartbeat  the probe shows whether the server is up at all
 --   external   a monitoring system reports the result; Baton does not run the probe
 local kinds = {
-    tcp     = { keys = list_probe_keys_with("response_timeout", "port", "send", "expect", "host", "tripwire"),
+    tcp     = { keys = common_probe_keys_plus("response_timeout", "port", "send", "expect", "host", "tripwire"),
                 request = build_tcp_request, patient = true },
-    ping    = { keys = list_probe_keys_with "host", request = build_ping_request, heartbeat = true },
-    ssh     = { keys = list_probe_keys_with "response_timeout", request = build_ssh_request, patient = true },
+    ping    = { keys = common_probe_keys_plus "host", request = build_ping_request, heartbeat = true },
+    ssh     = { keys = common_probe_keys_plus "response_timeout", request = build_ssh_request, patient = true },
     smtp    = define_mail_probe_kind("smtp", "220"),
     imap    = define_mail_probe_kind("imap", "* "),
     pop3    = define_mail_probe_kind("pop3", "+OK"),
-    http    = { keys = list_probe_keys_with("response_timeout", "path", "port", "scheme", "url", "expect", "match",
+    http    = { keys = common_probe_keys_plus("response_timeout", "path", "port", "scheme", "url", "expect", "match",
         "verify", "ca_file", "headers", "secret", "method", "host"), request = build_http_request, patient = true },
-    exec    = { keys = list_probe_keys_with("command", "where", "query", "input", "env", "secrets", "tripwire"),
+    exec    = { keys = common_probe_keys_plus("command", "where", "query", "input", "env", "secrets", "tripwire"),
                 request = build_exec_request, run = run_exec_probe, command = true },
-    address = { keys = list_probe_keys_with("address", "interface"), request = build_address_request,
+    address = { keys = common_probe_keys_plus("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = list_probe_keys_with("path", "mounted"), request = build_share_request },
-    clock   = { keys = list_probe_keys_with "max_skew", run = run_clock_probe },
-    custom  = { keys = list_probe_keys_with("run", "pure"), run = run_custom_probe, script = true },
+    share   = { keys = common_probe_keys_plus("path", "mounted"), request = build_share_request },
+    clock   = { keys = common_probe_keys_plus "max_skew", run = run_clock_probe },
+    custom  = { keys = common_probe_keys_plus("run", "pure"), run = run_custom_probe, script = true },
     alert   = { keys = { "kind", "expires", "on" }, external = true },
 }
 
@@ -376,7 +369,7 @@ end
 local function run_probe_once(p, node)
     local wanted = build_probe_request(p, node)
     if wanted then
-        return normalise_result(core.wait(wanted.kind, wanted))
+        return normalise_script_result(core.wait(wanted.kind, wanted))
     end
     return run_lua_probe(p, node)
 end
@@ -392,7 +385,7 @@ local function run_action(a, node)
         if type(reached) == "table" then
             unreachable = reached.unknown
         end
-        reached, why = normalise_result(reached, why)
+        reached, why = normalise_script_result(reached, why)
         if reached == true then
             return true, "already done"
         elseif reached == nil and unreachable then
@@ -408,14 +401,14 @@ local function run_action(a, node)
         if value == nil then
             value = true
         end
-        local done, run_detail = normalise_result(value, why)
+        local done, run_detail = normalise_script_result(value, why)
         if not done then
             return false, run_detail or "the action failed without giving a reason"
         end
         detail = run_detail
     end
     while status do
-        local reached, why = normalise_result(status(node))
+        local reached, why = normalise_script_result(status(node))
         if reached == true then
             return true, why or detail
         end
@@ -440,10 +433,7 @@ local ADVICE = {
 }
 
 local function check_policy_keys(spec)
-    local known = {}
-    for _, key in ipairs(POLICY_KEYS) do
-        known[key] = true
-    end
+    local known = require("tables").to_set(POLICY_KEYS)
     for key in pairs(spec) do
         if ADVICE[key] then
             core.refuse(spec, ("policy has no key '%s': %s; see baton-policy(7)"):format(key, ADVICE[key]))
@@ -479,17 +469,13 @@ end
 
 -- Returns the node argument for a preflight check or set-up step: `node`, or nil if it runs once for the group.
 local function get_node_unless_group_wide(item, node, otherwise)
-    if (item.on or otherwise) ~= "group" then
+    if (item.on or otherwise or "group") ~= "group" then
         return node
     end
 end
 
-local function get_node_unless_group_step(s, node)
-    return get_node_unless_group_wide(s, node, "group")
-end
-
 local function normalise_step_result(value, detail, more)
-    local result, text = normalise_result(value, detail)
+    local result, text = normalise_script_result(value, detail)
     return result, text, more ~= nil and tostring(more) or nil
 end
 
@@ -499,7 +485,7 @@ local function run_check(c, node)
 end
 
 local function describe_step_for_dry_run(s, node)
-    local lines = s.plan(get_node_unless_group_step(s, node))
+    local lines = s.plan(get_node_unless_group_wide(s, node))
     if type(lines) ~= "table" then
         core.raise(("the plan function of step %s must return a list of lines, not a %s"):format(s.name, type(lines)))
     end
@@ -509,7 +495,7 @@ end
 -- Runs a step of `baton init` or `baton migrate`. A step that returns nothing has succeeded.
 local function run_step(s, node)
     local value, detail, memo =
-        s.run(get_node_unless_group_step(s, node), core.memo(s, get_node_unless_group_step(s, node)))
+        s.run(get_node_unless_group_wide(s, node), core.memo(s, get_node_unless_group_wide(s, node)))
     if value == nil and detail == nil then
         value = true
     end
@@ -517,7 +503,7 @@ local function run_step(s, node)
 end
 
 local function undo_step(s, node)
-    local value, detail = s.undo(get_node_unless_group_step(s, node), core.memo(s, get_node_unless_group_step(s, node)))
+    local value, detail = s.undo(get_node_unless_group_wide(s, node), core.memo(s, get_node_unless_group_wide(s, node)))
     if value == nil and detail == nil then
         value = true
     end
@@ -549,12 +535,12 @@ return {
     end,
     request = build_probe_request,
     probe = run_lua_probe,
-    resource_status = function(index, node) return resources:status(node, index == 2) end,
-    resource_start = function(i, node, seconds) return resources:start(i, node, seconds) end,
-    resource_stop = function(i, node, seconds) return resources:stop(i, node, seconds) end,
-    resource_kill = function(i, node, seconds) return resources:kill(i, node, seconds) end,
-    stop_list = function(node) return resources:stop_list(node) end,
-    sync = function(_, node, seconds) return resources:sync(node, seconds) end,
+    resource_status = function(index, node) return resources:fetch_node_status(node, index == 2) end,
+    resource_start = function(i, node, seconds) return resources:start_resource(i, node, seconds) end,
+    resource_stop = function(i, node, seconds) return resources:stop_resource(i, node, seconds) end,
+    resource_kill = function(i, node, seconds) return resources:kill_resource(i, node, seconds) end,
+    stop_list = function(node) return resources:get_guardian_stop_script(node) end,
+    sync = function(_, node, seconds) return resources:sync_shares_and_disarm(node, seconds) end,
     arm = function(_, node) return resources.self_fence:arm_before_start(node) end,
     act = run_action,
     status = function(a, node)
@@ -562,12 +548,12 @@ return {
         if not status then
             return nil, "this fence can't report whether the server is off"
         end
-        return normalise_result(status(node))
+        return normalise_script_result(status(node))
     end,
     check = run_check,
     step_status = function(s, node)
-        return normalise_step_result(s.status(get_node_unless_group_step(s, node),
-            core.memo(s, get_node_unless_group_step(s, node))))
+        return normalise_step_result(s.status(get_node_unless_group_wide(s, node),
+            core.memo(s, get_node_unless_group_wide(s, node))))
     end,
     step_plan = describe_step_for_dry_run,
     step_run = run_step,

@@ -15,7 +15,7 @@ local MOUNT = script_file "resource/mount.sh"
 local REFUSAL     = 400 -- a probe value from here up is the error code of a service that runs but refuses requests
 local NOT_MOUNTED = 2   -- the value of probe.share if the share is not mounted
 local HANG        = 5   -- seconds; a probe that takes this long to fail was waiting for a hung service
-local LAST_RESORT = 30  -- seconds of failure after which any usable standby would have taken over
+local LAST_RESORT = 30  -- seconds; after a failure this long, a usable standby would already have taken over
 
 local function is_probe_failing(observed)
     return observed.failed and observed.last ~= "ok"
@@ -40,10 +40,10 @@ local function find_first_broken_resource(list, node)
     for i = 1, broken or #list do
         local failed = {}
         for _, name in ipairs(list.probes_of[i]) do
-            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_probe_passed(name) and name or nil
+            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_probe_ever_passed(name) and name or nil
         end
         failed = health.filter_conflict_failures(node, failed, list.address_conflict)
-        if #failed > 0 and not list:is_starting(node, i) then
+        if #failed > 0 and not list:is_resource_starting(node, i) then
             return i, ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
         end
     end
@@ -111,7 +111,7 @@ function remediation.start_added()
                 run = function(node)
                     local done, why = true, nil
                     while done and list:find_newly_added_resource(node) do
-                        done, why = list:start(list:find_newly_added_resource(node), node)
+                        done, why = list:start_resource(list:find_newly_added_resource(node), node)
                     end
                     return done, why
                 end,
@@ -181,7 +181,7 @@ local function probe_fails_on_all_nodes(name, r)
     return true
 end
 
-local function restart_service(list, name, node)
+local function restart_service_if_useful(list, name, node)
     local r = list.services[name]
     if requirements.is_probe_misconfigured(list, name) and resource.status(r, node) == "running"
         or probe_fails_on_all_nodes(name, r) then
@@ -198,8 +198,8 @@ local function restart_service(list, name, node)
     return started, started and detail or ("start %s: %s"):format(r.name, detail)
 end
 
--- Runs the probe again, because the cause, such as a full disk, may be gone. Skips a hung service, which is too slow.
-local function retry_probe(list, name, node)
+-- Reruns a service's failed port probe, since the cause may be gone. Skipped if the probe was slow: the service hangs.
+local function does_port_probe_pass_now(list, name, node)
     return list.probes[name].port and node[name].latency < HANG and list.host.run_probe(list.probes[name], node)
 end
 
@@ -208,9 +208,9 @@ local function restart_failed_services(list, node)
     while true do -- Repeat, because more services' probes may fail during the restarts.
         local settled = true
         for name, r in pairs(list.services) do
-            if node[name].failed and not restarted[r] and not retry_probe(list, name, node) then
+            if node[name].failed and not restarted[r] and not does_port_probe_pass_now(list, name, node) then
                 restarted[r] = true
-                local done, why = restart_service(list, name, node)
+                local done, why = restart_service_if_useful(list, name, node)
                 if not done then
                     return false, why
                 end

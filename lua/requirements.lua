@@ -69,7 +69,7 @@ local function is_probe_failing(observed)
 end
 
 -- Returns true if the requirement fails on all reachable nodes. An unreachable node fails every probe, so is ignored.
-local function fails_on_all_nodes(list, name)
+local function fails_on_all_reachable_nodes(list, name)
     local failing, confirmed = 0, false
     for _, node in ipairs(group.nodes) do
         local observed = node[name]
@@ -89,7 +89,7 @@ end
 ---@param name string  the probe's name
 ---@return boolean
 function requirements.is_probe_misconfigured(list, name)
-    return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_probe_passed(name)
+    return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_probe_ever_passed(name)
         and health.failed_everywhere(name)
 end
 
@@ -102,8 +102,8 @@ end
 function requirements.find_outage(list, names)
     local why, seconds
     for _, name in ipairs(names or list.required) do
-        local ends = list:start_record().recovery_ends[name]
-        if not requirements.is_probe_misconfigured(list, name) and fails_on_all_nodes(list, name) then
+        local ends = list:get_start_record().recovery_ends[name]
+        if not requirements.is_probe_misconfigured(list, name) and fails_on_all_reachable_nodes(list, name) then
             ends, why, seconds = math.huge, name .. " fails on all nodes: a move would not help", nil
         elseif ends and (list.services[name] or not list.has_share) and not list:has_data_writer() then
             ends = nil -- If only addresses move, no data is at risk: use the first node whose service is back.
@@ -115,16 +115,17 @@ function requirements.find_outage(list, names)
                 why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
             end
         end
-        list:start_record():set_outage_recovery_end(name, ends)
+        list:get_start_record():set_outage_recovery_end(name, ends)
     end
     return why, seconds
 end
 
---- Returns the rest of a recovery period that began before this policy was loaded. The engine's own timer is not saved.
+--- Returns the seconds left for the service to recover from an outage that began before this policy was loaded. The
+--- engine needs this because it does not save its own timer.
 ---@param list ResourceList
 ---@return number seconds  the remaining recovery time after an outage; 0 if there is none
-function requirements.grace_left_after_reload(list)
-    local inherited, seconds = list:start_record().inherited, 0
+function requirements.get_recovery_left_after_reload(list)
+    local inherited, seconds = list:get_start_record().inherited, 0
     for _, name in ipairs(list.shared_requirements) do
         if inherited[name] then
             seconds = math.max(seconds, math.min(inherited[name], list.loaded_at + RECOVERY) - now())

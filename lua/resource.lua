@@ -86,7 +86,7 @@ local KEYS = {
 local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout",
     "start_hook" }
 
-local function format_keys(set)
+local function join_table_keys(set)
     local names = {}
     for name in pairs(set) do
         names[#names + 1] = name
@@ -97,7 +97,7 @@ end
 local function check_resource_field(spec, key, value)
     local wanted = KEYS[key]
     if not wanted then
-        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, format_keys(KEYS)), 0)
+        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, join_table_keys(KEYS)), 0)
     elseif wanted == "command" then
         if type(value) ~= "function" and not (type(value) == "table" and (value[1] or value.command or value.op)) then
             error(('resource %s: %s must be a command, such as { "program", "argument" }'):format(spec.name, key), 0)
@@ -184,7 +184,7 @@ local CONVERT = {
 ---@param common? table<string, string>  attributes to accept instead of the options of resource.new
 ---@return table options
 function resource.read_attributes(element, types, common)
-    local function raise_error(text, ...)
+    local function raise_xml_error(text, ...)
         error(("%s: <%s>: %s"):format(element.where, element.tag, text:format(...)), 0)
     end
     local known, options = tables.merge({}, common or COMMON_ATTRIBUTES), {}
@@ -194,16 +194,16 @@ function resource.read_attributes(element, types, common)
     for name, text in pairs(element.attributes) do
         local key = name:gsub("%-", "_")
         if not known[key] or name:find "_" then
-            raise_error("there is no attribute %s; there are: %s", name, (format_keys(known):gsub("_", "-")))
+            raise_xml_error("there is no attribute %s; there are: %s", name, (join_table_keys(known):gsub("_", "-")))
         end
         options[key] = CONVERT[known[key]](text)
         if options[key] == nil then
-            raise_error("%s=%q is not a valid %s", name, text, known[key])
+            raise_xml_error("%s=%q is not a valid %s", name, text, known[key])
         end
     end
     for key, wanted in pairs(types) do
         if wanted:find "!" and options[key] == nil then
-            raise_error("the attribute %s is missing", (key:gsub("_", "-")))
+            raise_xml_error("the attribute %s is missing", (key:gsub("_", "-")))
         end
     end
     return options
@@ -211,7 +211,7 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send_command(r, verb, node, timeout)
+local function send_resource_command(r, verb, node, timeout)
     local fields = tables.merge({}, r[verb])
     fields.timeout, fields.login = timeout, r.login
     if fields.op then
@@ -221,7 +221,7 @@ local function send_command(r, verb, node, timeout)
     return node:exec(fields)
 end
 
-local function parse_status(r, node, text)
+local function parse_resource_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
     if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
         status.state = "running"
@@ -231,8 +231,9 @@ local function parse_status(r, node, text)
     return status or { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
 end
 
--- Checks a resource whose status needs a request of its own. Returns nil and why if the node does not answer.
-local function request_single_status(r, node)
+-- Fetches the status of a resource that can't be part of the node's combined status request. Returns nil and why if the
+-- node does not answer.
+local function request_status_separately(r, node)
     if type(r.status) == "function" then
         local state, detail = r.status(node)
         if state == nil then
@@ -241,7 +242,7 @@ local function request_single_status(r, node)
         return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
             or error(("the status of %s returned %s, which is not a state"):format(r.name, tostring(state)), 0)
     end
-    local result = send_command(r, "status", node, resource.status_timeout)
+    local result = send_resource_command(r, "status", node, resource.status_timeout)
     if result.unknown then
         return nil, remote.format_error(result)
     end
@@ -251,7 +252,7 @@ local function request_single_status(r, node)
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
-local function call_back_unless_stopped(on_found, status)
+local function call_back_if_resource_not_stopped(on_found, status)
     if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" and not status.unstarted then
         on_found()
     end
@@ -259,7 +260,7 @@ end
 
 -- Treats a failed status check of a never started resource as "stopped" if an earlier resource, which may provide its
 -- files, is stopped.
-local function infer_stopped_if_never_started(statuses, i)
+local function assume_stopped_if_dependency_stopped(statuses, i)
     local status = statuses[i]
     status.unstarted = nil
     for earlier = 1, i - 1 do
@@ -310,7 +311,7 @@ function resource.make_status_checker(list, ports)
             if items[i].port then
                 statuses.ports[items[i].port] = status
                     or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
-                call_back_unless_stopped(on_found, statuses.ports[items[i].port])
+                call_back_if_resource_not_stopped(on_found, statuses.ports[items[i].port])
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
                 statuses.grant = status.grant
@@ -319,25 +320,25 @@ function resource.make_status_checker(list, ports)
             end
         end
         for i, r in ipairs(list) do
-            statuses[i] = item_of[i] and parse_status(r, node, answer[item_of[i]] or "no output")
-            call_back_unless_stopped(r.exclusive and on_found, statuses[i])
+            statuses[i] = item_of[i] and parse_resource_status(r, node, answer[item_of[i]] or "no output")
+            call_back_if_resource_not_stopped(r.exclusive and on_found, statuses[i])
         end
         for i, r in ipairs(list) do
             local why
             if is_watched[i] and answer and node.transport == "ssh" then
                 if not answer[r] then -- Cache the IP address's status with the node's combined status response.
-                    answer[r], why = request_single_status(r, node)
+                    answer[r], why = request_status_separately(r, node)
                 end
                 statuses[i] = answer[r] and tables.merge({}, answer[r])
             elseif not item_of[i] then
-                statuses[i], why = request_single_status(r, node)
+                statuses[i], why = request_status_separately(r, node)
             end
             if not statuses[i] then
                 return nil, why
             elseif statuses[i].unstarted then
-                infer_stopped_if_never_started(statuses, i)
+                assume_stopped_if_dependency_stopped(statuses, i)
             end
-            call_back_unless_stopped(r.exclusive and on_found, statuses[i])
+            call_back_if_resource_not_stopped(r.exclusive and on_found, statuses[i])
         end
         return statuses
     end
@@ -397,7 +398,7 @@ end
 
 -- Runs a resource's command. Returns success (nil: the node does not answer), the error, and any status that it
 -- printed.
-local function run_command(r, verb, node, timeout)
+local function run_resource_command(r, verb, node, timeout)
     local command = r[verb]
     if type(command) == "function" then
         local done, why = command(node)
@@ -406,13 +407,13 @@ local function run_command(r, verb, node, timeout)
         end
         return done or done == nil and why == nil or done, why
     end
-    local result = resource.await_timeout(send_command(r, verb, node, timeout), timeout)
+    local result = resource.await_timeout(send_resource_command(r, verb, node, timeout), timeout)
     local done, why = remote.to_outcome(result)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end
 
 -- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.
-local function poll_status(r, node, status, evaluate)
+local function poll_status_until_decided(r, node, status, evaluate)
     local began = now()
     local answered, why = began, nil
     while true do
@@ -435,7 +436,7 @@ local function poll_status(r, node, status, evaluate)
 end
 
 local function explain_start_failure(r, node, otherwise)
-    local result = r.explain and send_command(r, "explain", node, 3)
+    local result = r.explain and send_resource_command(r, "explain", node, 3)
     local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
     return text and text ~= "" and text or otherwise
 end
@@ -464,12 +465,12 @@ function resource.start(r, node, timeout, is_ready)
     if hooks and not hooks.ok then
         return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
     end
-    local sent, why, first = run_command(r, "start", node, timeout)
+    local sent, why, first = run_resource_command(r, "start", node, timeout)
     if sent == nil then
         return nil, why
     end
     local grace_until = now() + (r.start_grace or 0)
-    return poll_status(r, node, first, function(status)
+    return poll_status_until_decided(r, node, first, function(status)
         if status.state == "running" then
             grace_until = -math.huge
             if is_ready then
@@ -483,18 +484,18 @@ function resource.start(r, node, timeout, is_ready)
     end)
 end
 
-local function stop_or_kill(verb, r, node, timeout)
-    local sent, why, first = run_command(r, verb, node, timeout)
+local function run_and_await_stop_or_kill(verb, r, node, timeout)
+    local sent, why, first = run_resource_command(r, verb, node, timeout)
     if sent == nil or not r.exclusive then
         return sent, why
     end
     local last_state
-    local done, detail = poll_status(r, node, first, function(status)
+    local done, detail = poll_status_until_decided(r, node, first, function(status)
         local state = status.state
         if state == "stopped" and (sent or r.status_is_proof) then
             return true, r.name .. " is stopped"
         elseif last_state == "starting" and state == "running" then -- Windows can't stop a starting service.
-            sent, why = run_command(r, verb, node, timeout)
+            sent, why = run_resource_command(r, verb, node, timeout)
         elseif not sent and state ~= "stopping" and state ~= "starting" then
             return false, why or ("%s %s has failed"):format(verb, r.name)
         end
@@ -520,7 +521,7 @@ function resource.stop(r, node, timeout)
     if r.before_stop then
         r.before_stop(node)
     end
-    return stop_or_kill("stop", r, node, timeout)
+    return run_and_await_stop_or_kill("stop", r, node, timeout)
 end
 
 --- Runs the kill command, then polls until the resource is proven stopped. Waits.
@@ -533,7 +534,7 @@ function resource.kill(r, node, timeout)
     if not timeout then
         return call_with_timeout(10, resource.kill, r, node, 10)
     end
-    return stop_or_kill("kill", r, node, timeout)
+    return run_and_await_stop_or_kill("kill", r, node, timeout)
 end
 
 return resource

@@ -10,6 +10,7 @@ local resource       = require "resource"
 local shutdown       = require "shutdown"
 local start_record   = require "start_record"
 local status_request = require "status_request"
+local tables         = require "tables"
 local stop_list      = group.peers and require "stop_list"
 local watcher        = require "watcher"
 
@@ -36,6 +37,7 @@ local List = {}
 List.__index = List
 
 local function flatten_resources(items, into)
+    tables.reject_gaps(items, "resources")
     for i, item in ipairs(items) do
         if resource.is_resource(item) then
             into[#into + 1] = item
@@ -49,7 +51,7 @@ local function flatten_resources(items, into)
     return into
 end
 
-local function check_operating_system(r)
+local function require_matching_node_os(r)
     for _, node in ipairs(group.nodes) do
         local system = remote.is_windows(node) and "windows" or "linux"
         if r.system and r.system ~= system and node.transport ~= "peer" then
@@ -67,7 +69,7 @@ function resource_list.new(items, host)
     if type(items) ~= "table" then
         error("resources must be a list, such as { address.floating(), systemd.unit { \"NAME\" } }", 0)
     end
-    local list = flatten_resources({ resource.is_resource(items) and items or { table.unpack(items) } }, {})
+    local list = flatten_resources(resource.is_resource(items) and { items } or items, {})
     local names, addresses = {}, 0
     for _, r in ipairs(list) do
         local identity = r.kind .. " " .. r.name
@@ -75,7 +77,7 @@ function resource_list.new(items, host)
             error(("resources has %s twice"):format(identity), 0)
         end
         names[identity], addresses = true, addresses + (r.address and 1 or 0)
-        check_operating_system(r)
+        require_matching_node_os(r)
     end
     if #list == 0 then
         error("resources is empty: a group needs at least one, in <resources> or in its policy", 0)
@@ -105,8 +107,8 @@ function List:has_data_writer()
     return false
 end
 
--- Returns the policy's persistent state. It is opened on first use, because it is provided after the policy is loaded.
-function List:start_record()
+-- Returns the policy's persistent state. It is opened on first use, as it is not available while the policy loads.
+function List:get_start_record()
     self.opened_record = self.opened_record or start_record.open(self, self.host.record)
     return self.opened_record
 end
@@ -116,8 +118,8 @@ end
 ---@param with_waiting? boolean  include the current resources that take effect only at the next move
 ---@return Resource[]
 function List:resources_maybe_started_on(node, with_waiting)
-    local old = self:start_record().old[node]
-    return old and old:resources(with_waiting) or self
+    local old = self:get_start_record().old[node]
+    return old and old:list_maybe_started_resources(with_waiting) or self
 end
 
 --- Returns the shares to which the node may have written. Not available during policy loading.
@@ -133,27 +135,27 @@ function List:shares_written_by(node)
 end
 
 --- Returns the guardian's script that stops all that may have been started on the node. Not available during loading.
-function List:stop_list(node)
+function List:get_guardian_stop_script(node)
     local resources = self:resources_maybe_started_on(node, true)
     return resources == self and self.current_stop_list
-        or self:format_stop_list(resources, self:shares_written_by(node), self:start_record().old[node])
+        or self:format_guardian_stop_script(resources, self:shares_written_by(node), self:get_start_record().old[node])
 end
 
 --- Formats the guardian's stop script, or returns nil if not in peer mode. Call this after adding the requirements.
-function List:format_stop_list(resources, shares, old)
+function List:format_guardian_stop_script(resources, shares, old)
     local listeners = {}
     for _, node in ipairs(stop_list and group.nodes or {}) do
-        listeners = node.transport ~= "peer" and self:make_listener_commands(node, old) or listeners
+        listeners = node.transport ~= "peer" and self:make_port_check_commands(node, old) or listeners
     end
     return stop_list and stop_list.format_guardian_script(resources, shares, listeners)
 end
 
 --- Returns true if the probe has ever passed on any node. A probe that has not may be misconfigured, and only warns.
-function List:has_probe_passed(name)
-    local record = self:start_record()
+function List:has_probe_ever_passed(name)
+    local record = self:get_start_record()
     if not record.passed[name] then
         for _, node in ipairs(group.nodes) do
-            if node[name].last == "ok" and record:is_probe_result_current(node, name) then
+            if node[name].last == "ok" and record:is_result_from_current_probe_config(node, name) then
                 record:set_probe_passed(name)
             end
         end
@@ -169,7 +171,7 @@ function List:store_resource_status(node, i, status)
     local state, count = status.state, 0
     local since = old.state == state and old.since or now()
     local timeout = self[i].start_timeout or status.start_timeout or resource.DEFAULT_TIMEOUT
-    -- A crash before the probes have passed does not restart the start timeout, so a slow crash loop fails too.
+    -- Keep the start time if a resource crashes before its probes pass, so that a slow crash loop times out too.
     local began = old.awaits_probe and old.began or since
     local works = state == "running" or state == "unknown" or state == "starting" and now() - began <= timeout
     if state ~= "stopped" and state ~= "unknown" and not status.is_queued then
@@ -186,7 +188,7 @@ function List:store_resource_status(node, i, status)
         awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
 end
 
--- Returns true if a start need not wait for the probe: a custom probe without a result defers to the other probes.
+-- Returns true if a start need not wait for this probe: it is a custom probe without a result, and there are others.
 function List:can_start_skip_probe(i, name, is_unknown)
     return is_unknown and self.probes[name].kind == "custom" and #self.probes_of[i] > 1
 end
@@ -196,7 +198,7 @@ function List:apply_probes_to_status(node, i, status)
     local seen, waiting = self.seen[node][i], nil
     for _, name in ipairs(self.probes_of[i]) do
         local observed = node[name]
-        if not self:has_probe_passed(name) then
+        if not self:has_probe_ever_passed(name) then
             status.detail = observed.failed and ("the probe %s has never passed: %s"):format(name, observed.detail)
                 or status.detail
         elseif seen.awaits_probe and not observed.ok and not self:can_start_skip_probe(i, name, observed.unknown) then
@@ -229,7 +231,7 @@ function List:mark_added_resources_pending(node, statuses)
         end
     end
     for _, i in ipairs(serves and queued or {}) do
-        local other = self:find_node_maybe_running(node, i)
+        local other = self:find_other_node_maybe_running(node, i)
         statuses[i] = { state = "running", is_queued = true, detail = "added to the configuration, not started yet"
             .. (other and (": it may still run on %s"):format(other.name) or "") }
     end
@@ -237,7 +239,7 @@ end
 
 -- Returns the TCP ports of the resources, each with the index of the resource that may listen on it.
 function List:list_resource_ports(old)
-    local uses = old and old:list_removed_ports() or {}
+    local uses = old and old:list_ports_of_removed_resources() or {}
     for i, r in ipairs(self) do
         uses[#uses + 1] = r.port and { slot = i, port = r.port, is_shared = r.shared_port }
     end
@@ -245,7 +247,7 @@ function List:list_resource_ports(old)
 end
 
 -- Describes a process that listens on a stopped resource's port, unless a resource or requirement accounts for it.
-function List:find_stray_port_listener(node, statuses, old)
+function List:describe_unexpected_listener(node, statuses, old)
     local explained = {}
     for _, use in ipairs(self:list_resource_ports(old)) do
         if statuses[use.slot].state ~= "stopped" then
@@ -273,7 +275,7 @@ function List:mark_unknown_if_port_check_failed(statuses, old)
     end
 end
 
-function List:list_checked_ports(old)
+function List:list_ports_for_listener_check(old)
     local ports, known = {}, {}
     for _, use in ipairs(self:list_resource_ports(old)) do
         if not (use.is_shared or known[use.port] or self.other_ports[use.port]) then
@@ -287,10 +289,10 @@ end
 ---@param node Node
 ---@param old? OldResources
 ---@return string[][]
-function List:make_listener_commands(node, old)
+function List:make_port_check_commands(node, old)
     local commands = {}
-    for i, port in ipairs(self:list_checked_ports(old)) do
-        commands[i] = status_request.make_listener_command(port, node)
+    for i, port in ipairs(self:list_ports_for_listener_check(old)) do
+        commands[i] = status_request.make_port_check_command(port, node)
     end
     return commands
 end
@@ -375,12 +377,12 @@ end
 ---@return boolean? runs  true: a resource runs; false: all are stopped; nil: unknown
 ---@return string detail
 ---@return number? fraction  the share of the single-node resources that are running, from 0 to 1
----@return table? status  a flat list, for resources_read_status in core/engine/policy/resources.c
-function List:status(node, periodic)
-    local recorded = self:start_record().old[node]
+---@return table? status  a flat list, for resources_parse_status_result in core/engine/policy/resources.c
+function List:fetch_node_status(node, periodic)
+    local recorded = self:get_start_record().old[node]
     local owner = recorded or self
     periodic = periodic and not recorded
-    owner.checker = owner.checker or resource.make_status_checker(self, self:list_checked_ports(recorded))
+    owner.checker = owner.checker or resource.make_status_checker(self, self:list_ports_for_listener_check(recorded))
     local began = now()
     local reuse_since = periodic and (self:is_node_status_as_expected(node) and self.seen[node].changed_at or math.huge)
         or nil
@@ -402,15 +404,15 @@ function List:status(node, periodic)
     if statuses.boot == nil and not self:has_data_writer() then
         self:fetch_node_shutdown_state(node, statuses, periodic, began + resource.status_timeout)
     end
-    local old = self:start_record().old[node]
-    statuses = old and old:status(statuses) or statuses
-    local listener = self:find_stray_port_listener(node, statuses, recorded)
+    local old = self:get_start_record().old[node]
+    statuses = old and old:fetch_and_merge_status(statuses) or statuses
+    local listener = self:describe_unexpected_listener(node, statuses, recorded)
     if not listener then
         self:mark_added_resources_pending(node, statuses)
     end
     self:mark_unknown_if_port_check_failed(statuses, recorded)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_written_by(node) > 0,
-        requirements.grace_left_after_reload(self) }
+        requirements.get_recovery_left_after_reload(self) }
     for i in ipairs(self) do
         local status = statuses[i]
         -- Discard the status if a start or stop ran during the check.
@@ -430,15 +432,16 @@ function List:status(node, periodic)
     seen.boot = statuses.boot or seen.boot
     if self.self_fence and shows_watcher then
         self.self_fence:update_lease_from_node(node, began, grant, runs ~= false)
-    elseif not self.self_fence and self:start_record().leases[node.name] then -- Self-fencing is no longer configured.
-        deadline(resource.status_timeout / 2, watcher.disarm, self:start_record(), node, resource.status_timeout / 2)
+    elseif not self.self_fence and self:get_start_record().leases[node.name] then -- Self-fencing was turned off.
+        local seconds = resource.status_timeout / 2
+        deadline(seconds, watcher.disarm, self:get_start_record(), node, seconds)
     end
-    -- Install the systemd unit that stops the resources at shutdown here: in the start it would lengthen the outage,
-    -- and miss an adopted service. The dry run of `baton restrict` gets no boot ID, and must see this request too.
+    -- Install the systemd unit that stops the resources at shutdown. Doing that in the start would lengthen the outage,
+    -- and miss a service that was already running. A `baton restrict` dry run has no boot ID, but must send it too.
     local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
-        and not (self.self_fence and self.self_fence:is_arming(node))
+        and not (self.self_fence and self.self_fence:is_about_to_arm(node))
     if is_due and (seen.prepared_boot ~= statuses.boot or now() >= (seen.prepare_again_at or math.huge)) then
-        -- Mark the shutdown unit as installed first: a concurrent check must not do it too, and this may be cancelled.
+        -- Mark the shutdown unit as installed first, so that a concurrent status check does not install it too.
         seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout
         seen.prepare_again_at = shutdown.install_stop_unit(self, node, resource.status_timeout) == nil and now() or nil
     end
@@ -466,7 +469,7 @@ function List:find_broken_resource(node, addresses)
 end
 
 -- Returns another node on which the exclusive resource may still run, or nil.
-function List:find_node_maybe_running(node, i)
+function List:find_other_node_maybe_running(node, i)
     for _, other in ipairs(self[i].exclusive and group.nodes or {}) do
         if other ~= node and not other.clear then
             return other
@@ -480,14 +483,14 @@ end
 function List:find_newly_added_resource(node)
     local seen = self.seen[node]
     for i in ipairs(self) do
-        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_node_maybe_running(node, i) then
+        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_other_node_maybe_running(node, i) then
             return i
         end
     end
 end
 
 --- Returns why the node could not start one of the resources, or nil if no reason is known.
-function List:find_unstartable_resource(node)
+function List:explain_unstartable_resource(node)
     for i, r in ipairs(self) do
         local seen = self.seen[node][i]
         if seen and seen.unready then
@@ -500,14 +503,14 @@ end
 ---@param node Node
 ---@param i integer  the resource's index
 ---@return boolean
-function List:is_starting(node, i)
+function List:is_resource_starting(node, i)
     local seen = self.seen[node][i]
     return seen ~= nil and seen.awaits_probe and seen.count == 0
 end
 
 --- Returns true if an address was missing at the last status check, or takes effect only at the next move.
 function List:lacks_address(node)
-    local old = self:start_record().old[node]
+    local old = self:get_start_record().old[node]
     for i, r in ipairs(self) do
         local seen = self.seen[node][i]
         if r.address and (seen and seen.state == "stopped" or old and old:is_config_change_pending(i)) then
@@ -520,7 +523,7 @@ end
 -- Start, stop and sync ----------------------------------------------------------------------------------------
 
 -- Returns the probes that the resource's start waits for. Probes of a floating address wait for the last address.
-function List:list_awaited_probes(index)
+function List:list_probes_awaited_by_start(index)
     local last_address, names = 0, {}
     for i, r in ipairs(self) do
         last_address = r.address and i or last_address
@@ -546,8 +549,8 @@ function List:run_probe(name, node)
 end
 
 -- Returns the `is_ready` callback for resource.start, which reports whether the probes have passed.
-function List:make_probes_passed_callback(index, node)
-    local names, next_name, conflict_at = self:list_awaited_probes(index), 1, -math.huge
+function List:make_probe_readiness_poller(index, node)
+    local names, next_name, conflict_at = self:list_probes_awaited_by_start(index), 1, -math.huge
     local warning, clients_since
     local conflict -- set if another machine has the floating address; failed probes of that address are then ignored
     local function has_address_conflict(name)
@@ -570,10 +573,10 @@ function List:make_probes_passed_callback(index, node)
                 ok, detail = self:run_probe(name, node)
             end
             local excuse = not ok and (has_address_conflict(name)
-                or not self:has_probe_passed(name) and "it has never passed"
+                or not self:has_probe_ever_passed(name) and "it has never passed"
                 or self:can_start_skip_probe(index, name, ok == nil) and "it has no result")
             if ok then
-                self:start_record():set_probe_passed(name)
+                self:get_start_record():set_probe_passed(name)
             elseif excuse then
                 warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
             elseif clients_since and now() - clients_since >= CLIENTS_TIMEOUT then
@@ -596,13 +599,13 @@ function List:store_start_stop_result(node, i, state, done, why)
     return done, why
 end
 
--- Rechecks a node that counts as stopped if its status came from a cache, once per operation. If a resource runs on
--- that node, this waits until the next periodic check reports it to the engine, which ends the operation.
+-- Before a start, fetches a fresh status of a node that counts as stopped only by a cached one. If a resource runs
+-- there, this waits until a periodic check reports that to the engine, which then cancels the start.
 function List:recheck_stopped_node(node)
     local seen, since = self.seen[node], now() - RECENT
     local is_due = (seen.checked_at or math.huge) < since and now() - (self.started_at or -math.huge) > RECENT
     while is_due and node.clear and node.running == false do
-        local runs, _, _, has_answered = self:status(node)
+        local runs, _, _, has_answered = self:fetch_node_status(node)
         is_due = has_answered and (runs or (seen.checked_at or math.huge) < since)
         sleep(is_due and 0.2 or 0)
     end
@@ -627,44 +630,45 @@ end
 ---@param timeout? number  seconds, as for resource.start
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
-function List:start(i, node, timeout)
-    local record, is_ready = self:start_record(), self:make_probes_passed_callback(i, node)
+function List:start_resource(i, node, timeout)
+    local record, is_ready = self:get_start_record(), self:make_probe_readiness_poller(i, node)
     if record.old[node] then
         record.old[node]:drop_outdated_before_start()
     end
     record:await_durable()
     self:await_other_nodes_status(node)
-    self.seen[node].prepared_boot = nil -- A soft reboot removes the unit of shutdown.lua, but keeps the boot ID.
+    self.seen[node].prepared_boot = nil -- Install the shutdown unit again: a soft reboot removes it unnoticed.
     self.seen[node].added[i] = nil
     self.seen[node].start_expires = self[i].address and now() + (timeout or resource.DEFAULT_TIMEOUT)
         or self.seen[node].start_expires
     if record.old[node] then
-        return self:store_start_stop_result(node, i, "running", record.old[node]:start(i, timeout, is_ready))
+        return self:store_start_stop_result(node, i, "running",
+            record.old[node]:start_recorded_resources(i, timeout, is_ready))
     end
     return self:store_start_stop_result(node, i, "running", resource.start(self[i], node, timeout, is_ready))
 end
 
-function List:stop_or_kill(stop, i, node, timeout)
-    local old = self:start_record().old[node]
+function List:stop_resource_with_function(stop, i, node, timeout)
+    local old = self:get_start_record().old[node]
     self.seen[node].added = {}
     if old then
-        return self:store_start_stop_result(node, i, "stopped", old:stop(stop, i, timeout))
+        return self:store_start_stop_result(node, i, "stopped", old:stop_recorded_resources(stop, i, timeout))
     end
     return self:store_start_stop_result(node, i, "stopped", stop(self[i], node, timeout))
 end
 
---- Stops one resource, and waits until it is proven stopped. Parameters and results are those of List:start.
-function List:stop(i, node, timeout)
-    return self:stop_or_kill(resource.stop, i, node, timeout)
+--- Stops one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.
+function List:stop_resource(i, node, timeout)
+    return self:stop_resource_with_function(resource.stop, i, node, timeout)
 end
 
---- Kills one resource, and waits until it is proven stopped. Parameters and results are those of List:start.
-function List:kill(i, node, timeout)
-    local function kill() return self:stop_or_kill(resource.kill, i, node, timeout) end
+--- Kills one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.
+function List:kill_resource(i, node, timeout)
+    local function kill_resource() return self:stop_resource_with_function(resource.kill, i, node, timeout) end
     if self.self_fence and self[i].exclusive then
-        return self.self_fence:kill_and_note_survivors(node, kill)
+        return self.self_fence:run_kill_and_record_survival(node, kill_resource)
     end
-    return kill()
+    return kill_resource()
 end
 
 --- Flushes the node's cached writes to the shares, then disarms its self-fencing watcher. Waits.
@@ -672,7 +676,7 @@ end
 ---@param timeout number  seconds
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
-function List:sync(node, timeout)
+function List:sync_shares_and_disarm(node, timeout)
     local shares = self:shares_written_by(node)
     if #shares == 0 then
         return true, "there is no share whose writes need flushing"

@@ -49,7 +49,7 @@ function serial.encode(root)
     return table.concat(items)
 end
 
-local function resolve_item_references(body, values)
+local function resolve_back_references(body, values)
     local list = {}
     for number in body:gmatch "%d+" do
         local value = values[tonumber(number)]
@@ -63,9 +63,9 @@ local READERS = {
     s = function(body) return body end,
     n = function(body) return (assert(tonumber(body), "a serialized number is damaged")) end,
     b = function(body) return body == "true" end,
-    c = function(body, values) return table.concat(resolve_item_references(body, values)) end,
+    c = function(body, values) return table.concat(resolve_back_references(body, values)) end,
     t = function(body, values)
-        local list, fields = resolve_item_references(body, values), {}
+        local list, fields = resolve_back_references(body, values), {}
         for i = 1, #list, 2 do
             fields[list[i]] = list[i + 1]
         end

@@ -77,7 +77,7 @@ end
 
 -- Rejects a relative path, which each program would resolve differently, and which as a prefix to rewrite would match
 -- in any text. Also rejects control characters, which XML can't represent.
-local function check_path(name, value)
+local function validate_absolute_path(name, value)
     local whole = value:find "^/" or value:find "^%a:[\\/]" or value:find "^%a:$" or value:find "^\\\\[^\\]"
     if not whole or value:find "[\0-\31]" then
         reject_setting_value(name, value, "an absolute path, such as /srv/mail or D:\\Mail")
@@ -88,12 +88,12 @@ end
 local function parse_paths(name, value)
     local list = {}
     for one in value:gmatch "[^,]+" do
-        list[#list + 1] = check_path(name, one:match "^%s*(.-)%s*$")
+        list[#list + 1] = validate_absolute_path(name, one:match "^%s*(.-)%s*$")
     end
     return list
 end
 
-local function validate_value(name, rule, value)
+local function validate_setting_value(name, rule, value)
     if type(rule) == "number" then
         rule = settings.number(rule, 0)
     elseif getmetatable(rule) ~= Kind then
@@ -126,10 +126,10 @@ local function validate_value(name, rule, value)
     if rule.paths then
         return parse_paths(name, value)
     end
-    return rule.path and check_path(name, value) or value
+    return rule.path and validate_absolute_path(name, value) or value
 end
 
-local function get_default(rule)
+local function get_setting_default(rule)
     if getmetatable(rule) == Kind then
         return rule.paths and {} or rule.default
     end
@@ -168,9 +168,9 @@ function settings.read(rules, given)
     for _, name in ipairs(names) do
         local value = given[name]
         if value == nil then
-            values[name] = get_default(rules[name])
+            values[name] = get_setting_default(rules[name])
         else
-            values[name] = validate_value(name, rules[name], value)
+            values[name] = validate_setting_value(name, rules[name], value)
         end
     end
     return values

@@ -20,10 +20,10 @@ local UNIT, WATCHER = shutdown.UNIT_PREFIX .. "-shutdown", "/run/baton-watcher/"
 --- The status command that reports the node's boot ID, and whether it is shutting down.
 shutdown.status = { "sh", "-c", STATUS, "sh", UNIT, WATCHER }
 
--- A dummy for a status command that needs Lua on the controller. At shutdown the node then relies on the stop's result.
+-- A status command that always prints "stopped". The shutdown script uses it if the real one needs the controller.
 local UNCHECKED = { command = { "echo", "stopped" } }
 
-local function is_plain_command(command)
+local function can_run_without_controller(command)
     return type(command) == "table" and type(command.command) == "table" and not command.secrets
 end
 
@@ -33,13 +33,13 @@ local function format_stop_script(resources, shares, listeners)
     for i, r in ipairs(resources) do
         local is_address = type(r.stop) == "table" and r.stop.op
         local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
-        local is_checked = is_plain_command(r.status) and not r.parse
-        if not is_plain_command(stop) or r.login or has_disk and not (is_checked or is_address) then
+        local is_checked = can_run_without_controller(r.status) and not r.parse
+        if not can_run_without_controller(stop) or r.login or has_disk and not (is_checked or is_address) then
             return nil
         end
         has_disk = has_disk or r.disk
         plain[i] = { name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
-            kill = is_plain_command(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
+            kill = can_run_without_controller(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
             status_is_proof = is_checked and r.status_is_proof }
     end
     return stop_list.format_shutdown_script(plain, shares, listeners)
@@ -56,7 +56,7 @@ function shutdown.install_stop_unit(list, node, timeout)
     end
     local has_watcher = list.self_fence ~= nil
     local script = format_stop_script(list:resources_maybe_started_on(node, has_watcher), list:shares_written_by(node),
-        has_watcher and list:make_listener_commands(node, list:start_record().old[node]) or {})
+        has_watcher and list:make_port_check_commands(node, list:get_start_record().old[node]) or {})
         or has_watcher and "exit 1"
     return not script or (remote.to_outcome(node:exec { command = remote.shell(PREPARE, UNIT, script, WATCHER),
         timeout = timeout, effect = "shutdown.prepare", housekeeping = true }))

@@ -50,7 +50,7 @@ local function snapshot_configured_resources(list, host)
     return today
 end
 
-local function list_node_resource_entries(definitions, node)
+local function pair_definitions_with_ssh_user(definitions, node)
     local entries = {}
     for i, definition in ipairs(definitions) do
         entries[i] = { definition = definition, user = definitions.users[node.name] }
@@ -58,7 +58,7 @@ local function list_node_resource_entries(definitions, node)
     return entries
 end
 
-local function decode_record(text)
+local function decode_saved_policy_state(text)
     local ok, saved = pcall(function() return serial.decode(assert(from_base64(text))) end)
     if not ok or type(saved) ~= "table" or saved.version ~= VERSION then
         error("the saved list of started resources is damaged, or of another version: "
@@ -67,7 +67,7 @@ local function decode_record(text)
     return saved
 end
 
--- Returns a hash of a probe's definition. Functions can't be compared, so they hash as the whole policy and settings.
+-- Returns a hash of a probe's definition. For a field that is a function, the policy's text and settings are hashed.
 function Record:hash_probe_definition(name)
     local p, fields = self.list.probes[name], {}
     for key, value in pairs(p) do
@@ -80,8 +80,8 @@ function Record:hash_probe_definition(name)
     return self.host.hash(serial.encode { fields, p.via == "floating" and group.floating })
 end
 
--- Returns the recorded resources for an unknown node, which may have been renamed: a copy of those of a removed node,
--- preferably of one whose resources may still run.
+-- Returns the saved resource list for a node that has none, because it may have been renamed: a copy of the list of a
+-- node that is no longer configured, preferably of one whose resources may still run.
 local function inherit_renamed_node_entries(saved)
     local is_listed, best, fewest = tables.to_set(tables.list_field(group.nodes, "name")), nil, math.huge
     for name, entries in pairs(saved.nodes) do
@@ -108,7 +108,7 @@ local function find_node_name_after_rename(saved, name)
     return #new == 1 and new[1] or name
 end
 
-function Record:restore(saved)
+function Record:restore_from_saved(saved)
     self.is_restored = true
     for disk, name in pairs(saved.only_copy or {}) do
         self.only_copy[disk] = find_node_name_after_rename(saved, name)
@@ -134,8 +134,8 @@ function Record:restore(saved)
         if node.transport ~= "peer" and not (is_unchanged and saved.nodes[node.name] == false) then
             local entries = saved.nodes[node.name]
                 or saved.nodes[node.name] == nil and inherit_renamed_node_entries(saved)
-                or list_node_resource_entries(saved.today, node)
-            self.old[node] = old_resources.new(self, node, entries, list_node_resource_entries(self.today, node))
+                or pair_definitions_with_ssh_user(saved.today, node)
+            self.old[node] = old_resources.new(self, node, entries, pair_definitions_with_ssh_user(self.today, node))
         end
     end
 end
@@ -152,7 +152,7 @@ function start_record.open(list, host)
         share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()
     if text then
-        self:restore(decode_record(text))
+        self:restore_from_saved(decode_saved_policy_state(text))
     end
     self:save()
     return self
@@ -163,7 +163,7 @@ function Record:save()
     local nodes = {}
     self.host.extend_time_budget()
     for _, node in ipairs(group.nodes) do
-        nodes[node.name] = self.old[node] and self.old[node]:export() or false
+        nodes[node.name] = self.old[node] and self.old[node]:export_entries_for_journal() or false
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
@@ -239,7 +239,7 @@ end
 ---@param node Node
 ---@param name string  the probe's name
 ---@return boolean
-function Record:is_probe_result_current(node, name)
+function Record:is_result_from_current_probe_config(node, name)
     if node.transport == "peer" then
         return not self.changed[name]
     end

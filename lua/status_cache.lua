@@ -63,7 +63,7 @@ function status_cache.make_caching_requester(items, login, addresses)
                 cached[node] = last
                 return last.answer
             end
-            -- On the local node a status check runs in a transient systemd unit, which itself looks like a change.
+            -- On the local node a status check runs in a transient systemd unit, which itself changes the fingerprint.
             may_reuse = is_same or not fingerprint or node.transport ~= "ssh"
         end
         local built = requests[may_reuse]

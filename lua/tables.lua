@@ -19,6 +19,21 @@ function tables.find(list, test)
     end
 end
 
+--- Raises an error if a nil precedes an item of the list, because ipairs would silently drop that item.
+---@param list table
+---@param name string  the list's name in the error message
+function tables.reject_gaps(list, name)
+    local first_nil = 1
+    while list[first_nil] ~= nil do
+        first_nil = first_nil + 1
+    end
+    for key in pairs(list) do
+        if math.type(key) == "integer" and key > first_nil then
+            error(("%s: item %d is nil (misspelt, or not set); correct it, or remove it"):format(name, first_nil), 0)
+        end
+    end
+end
+
 --- Returns true if the list contains the value.
 function tables.contains(list, value)
     for _, item in ipairs(list) do

@@ -25,7 +25,7 @@ static struct controller *submit_command(
     const char *node_name)
 {
     struct baton_error error = {0};
-    struct controller *controller = control_require_group(client, command->group);
+    struct controller *controller = control_find_group_or_send_error(client, command->group);
     const struct group *group;
     enum baton_err err;
     char by[256], known[512];
@@ -103,7 +103,8 @@ void actions_failback(struct control_client *client, const struct command *comma
     run_move_command(client, command, GROUP_CMD_FAILBACK, NULL);
 }
 
-static void preview_fence_drill(struct control_client *client, const struct controller *controller)
+static void send_fence_drill_preview(
+    struct control_client *client, const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     struct baton_error error = {0};
@@ -130,7 +131,7 @@ static void schedule_or_cancel_drill(
 
     format_requester(client, command, by, sizeof by);
     if (command->at == NULL) {
-        controller_cancel_drill(controller, by, command->reason, &error);
+        controller_cancel_scheduled_drill(controller, by, command->reason, &error);
     } else if (
         datetime_parse_future(command->at, world->ops->wall_ms(world), &at_ms, &error) ==
         BATON_OK) {
@@ -141,10 +142,11 @@ static void schedule_or_cancel_drill(
         return;
     }
     control_wait_for_journal(
-        client, controller, json_pack("{s:o}", "drill", control_json_drill(controller, world)));
+        client, controller,
+        json_pack("{s:o}", "drill", control_drill_state_to_json(controller, world)));
 }
 
-void actions_run_drill(struct control_client *client, const struct command *command)
+void actions_start_or_schedule_drill(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find_group(client->control, command->group, &error);
@@ -158,7 +160,7 @@ void actions_run_drill(struct control_client *client, const struct command *comm
             "or \"dry_run\", and can't have \"at\" or \"cancel\"; \"node\" and \"dry_run\" are "
             "valid only with \"fence\"");
     } else if (command->dry_run && controller != NULL) {
-        preview_fence_drill(client, controller);
+        send_fence_drill_preview(client, controller);
     } else if (command->at == NULL && !command->cancel) {
         controller = submit_command(
             client, command, command->fence ? GROUP_CMD_FENCE_DRILL : GROUP_CMD_DRILL,
@@ -167,7 +169,8 @@ void actions_run_drill(struct control_client *client, const struct command *comm
             control_wait_for_drill(client, controller);
         } else if (controller != NULL) {
             control_send_ok(
-                client, json_pack("{s:o}", "drill", control_json_drill(controller, world)));
+                client,
+                json_pack("{s:o}", "drill", control_drill_state_to_json(controller, world)));
         }
     } else if (controller == NULL) {
         control_send_baton_error(client, &error);
@@ -181,7 +184,7 @@ void actions_run_drill(struct control_client *client, const struct command *comm
     }
 }
 
-static void run_command_without_move(
+static void submit_command_and_await_journal(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node)
 {
@@ -214,7 +217,7 @@ void actions_pause(struct control_client *client, const struct command *command)
 
 void actions_resume(struct control_client *client, const struct command *command)
 {
-    run_command_without_move(client, command, GROUP_CMD_RESUME, NULL);
+    submit_command_and_await_journal(client, command, GROUP_CMD_RESUME, NULL);
 }
 
 void actions_confirm_stopped(struct control_client *client, const struct command *command)
@@ -225,7 +228,7 @@ void actions_confirm_stopped(struct control_client *client, const struct command
             "confirm-stopped needs \"node\" and \"reason\": say how you know that the node is off");
         return;
     }
-    run_command_without_move(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
+    submit_command_and_await_journal(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
 }
 
 void actions_set_maintenance(struct control_client *client, const struct command *command)
@@ -245,11 +248,11 @@ void actions_set_maintenance(struct control_client *client, const struct command
         control_send_error(
             client, BATON_INVALID, "maintenance needs \"node\", and either \"reason\" or \"end\"");
     } else if (command->end) {
-        run_command_without_move(client, command, GROUP_CMD_MAINTAINED, command->node);
+        submit_command_and_await_journal(client, command, GROUP_CMD_MAINTAINED, command->node);
     } else if (node != GROUP_NOBODY && group->owner == node && !only_until) {
         run_move_command(client, command, GROUP_CMD_MAINTENANCE, command->node);
     } else {
-        run_command_without_move(client, command, GROUP_CMD_MAINTENANCE, command->node);
+        submit_command_and_await_journal(client, command, GROUP_CMD_MAINTENANCE, command->node);
     }
 }
 

@@ -107,8 +107,8 @@ bool alert_is_placeholder(const char *text)
     return (text[0] == '%' && isalpha((unsigned char)text[1])) || strncmp(text, "${", 2) == 0;
 }
 
-/* Compares a host name with `known`. "server01.example.com" matches "server01", but a `known` that
- * has a domain must match exactly. */
+/* Returns true if the host name matches `known`, a node's name or address. "server01.example.com"
+ * matches "server01", but a `known` that has a domain must match exactly. */
 static bool is_same_host(const char *host, size_t len, const char *known)
 {
     size_t known_len = strlen(known);
@@ -119,7 +119,7 @@ static bool is_same_host(const char *host, size_t len, const char *known)
     return len == known_len || (host[known_len] == '.' && strpbrk(known, ".:") == NULL);
 }
 
-int alert_find_node(const char *text, const struct site *site)
+int alert_find_node_by_host(const char *text, const struct site *site)
 {
     const char *host = strstr(text, "://");
     size_t len;
@@ -213,14 +213,14 @@ static const char *find_alert_field_value(const json_t *from, enum field field)
 
 /* Returns the first node of the group that one of the alert's host fields names. Some of those
  * fields may hold names that Baton does not know. */
-static int find_alert_node(const json_t *from, const struct site *site)
+static int find_node_named_in_alert_fields(const json_t *from, const struct site *site)
 {
     int i, node = GROUP_NOBODY;
 
     for (i = 0; i < 12 && node == GROUP_NOBODY && field_names[NODE][i] != NULL; i++) {
         const char *text = get_json_string_ignoring_case(from, field_names[NODE][i]);
 
-        node = text != NULL ? alert_find_node(text, site) : GROUP_NOBODY;
+        node = text != NULL ? alert_find_node_by_host(text, site) : GROUP_NOBODY;
     }
     return node;
 }
@@ -232,7 +232,7 @@ static enum baton_err check_alert_node_field(
     const char *text = get_json_string_ignoring_case(from, "node");
     char known[256];
 
-    if (text == NULL || text[0] == '\0' || alert_find_node(text, site) != GROUP_NOBODY) {
+    if (text == NULL || text[0] == '\0' || alert_find_node_by_host(text, site) != GROUP_NOBODY) {
         return BATON_OK;
     }
     return baton_fail(
@@ -285,7 +285,7 @@ static enum baton_err parse_flat_alert(
     if (check_alert_node_field(from, site, error) != BATON_OK) {
         return BATON_NOT_FOUND;
     }
-    alert->node = find_alert_node(from, site);
+    alert->node = find_node_named_in_alert_fields(from, site);
     if (alert->node == GROUP_NOBODY && alert_is_placeholder(find_alert_field_value(from, NODE))) {
         /* Ignore an alert whose host is a placeholder, or it would apply to the whole service. */
         status = find_alert_field_value(from, NODE);
@@ -355,7 +355,8 @@ static enum baton_err parse_form_alert(
 
 /* ---- Alertmanager ----------------------------------------------------------------------- */
 
-static void build_alert_name(struct alert_read *alert, json_t *from, const json_t *labels)
+static void set_name_from_alertmanager_labels(
+    struct alert_read *alert, json_t *from, const json_t *labels)
 {
     const char *name = json_string_value(json_object_get(labels, "alertname"));
     const char *fingerprint = json_string_value(json_object_get(from, "fingerprint"));
@@ -386,8 +387,8 @@ static enum baton_err parse_alertmanager_alert(
     }
     copy_trimmed(alert->raw_status, sizeof alert->raw_status, status);
     copy_trimmed(alert->by, sizeof alert->by, "Alertmanager");
-    build_alert_name(alert, from, labels);
-    alert->node = find_alert_node(labels, site);
+    set_name_from_alertmanager_labels(alert, from, labels);
+    alert->node = find_node_named_in_alert_fields(labels, site);
     copy_trimmed(alert->text, sizeof alert->text, find_alert_field_value(annotations, TEXT));
     since = json_string_value(
         json_object_get(from, alert->status == ALERT_CLEAR ? "endsAt" : "startsAt"));

@@ -20,7 +20,7 @@ struct evhttp_request;
 
 /* State of a client whose response is deferred until a move ends or a journal record is written. */
 struct control_wait {
-    const struct controller *controller; /* of the awaited group; NULL if not waiting */
+    const struct controller *controller; /* the group that the client waits for, or NULL */
     int64_t move_id;
     int64_t began_ms;
     int next_step; /* first step of the move not yet reported to the client */
@@ -44,8 +44,8 @@ struct control_wait {
  * result is discarded. */
 struct control_async {
     struct control_client *client;
-    /* May be used only after a successful configuration reload; otherwise `struct control` may have
-     * been freed. */
+    /* The API's setup. Use it only after a successful configuration reload; after a failed one, the
+     * API may already have been freed. */
     const struct control_setup *setup;
     char by[256], reason[GROUP_TEXT_MAX]; /* who requested the reload, and why */
 };
@@ -82,7 +82,8 @@ void control_log(struct control *control, enum world_level level, const char *fo
 struct controller *control_find_group(
     const struct control *control, const char *name, struct baton_error *error);
 /* Like control_find_group, but sends the error as the client's response. */
-struct controller *control_require_group(struct control_client *client, const char *name);
+struct controller *control_find_group_or_send_error(
+    struct control_client *client, const char *name);
 
 /* Returns true if the group's history can be queried from this daemon. That includes a group that
  * is now assigned to another member of the controller pool, because this daemon may have run it
@@ -90,8 +91,8 @@ struct controller *control_require_group(struct control_client *client, const ch
 bool control_is_known_group(
     const struct control *control, const char *name, struct baton_error *error);
 
-/* These three send the final response to an API request. control_send_ok steals the reference to
- * `line`, a JSON object of extra keys or NULL. */
+/* Each control_send_ function below sends the final response to an API request. control_send_ok
+ * steals the reference to `line`, a JSON object of extra keys or NULL. */
 void control_send_ok(struct control_client *client, json_t *line);
 void control_send_error(struct control_client *client, enum baton_err code, const char *text);
 void control_send_baton_error(struct control_client *client, const struct baton_error *error);
@@ -117,7 +118,7 @@ void control_wait_init_for_move(
 void control_wait_for_move(struct control_client *client, const struct controller *controller);
 /* Passes a group's event record to an API client that awaits a move. `line` is the record as JSON,
  * borrowed. */
-void control_wait_on_group_event(
+void control_wait_handle_group_event(
     struct control_client *client, const struct group_record *record, json_t *line);
 /* Defers the API response until a drill's failover and failback have both ended. */
 void control_wait_for_drill(struct control_client *client, const struct controller *controller);
@@ -133,10 +134,10 @@ void control_wait_for_pause(
     struct control_client *client, const struct controller *controller, json_t *answer,
     bool reports_move);
 /* Handles the result of a journal write for the group. `why_not` is the error, or NULL. */
-void control_wait_on_journal_write(
+void control_wait_handle_journal_write(
     struct control_client *client, const struct controller *controller, const char *why_not);
 /* Sends the result of a move to the API client that was waiting for it, and ends the wait. */
-void control_wait_send_result(struct control_client *client, bool completed, const char *text);
+void control_wait_send_move_result(struct control_client *client, bool completed, const char *text);
 
 /* ---- control_peers.c ------------------------------------------------------------------ */
 
@@ -148,12 +149,12 @@ bool control_respond_if_move_forwarded(
     const char *to, bool wait);
 /* If the target node's batond has taken over a move that this batond began, starts polling for the
  * end of that move and returns true. */
-bool control_wait_for_peer_takeover(struct control_client *client);
+bool control_follow_move_on_other_peer(struct control_client *client);
 /* If a pause or resume must first be written to etcd, defers the response and returns true. */
 bool control_wait_for_etcd_write(
     struct control_client *client, const struct controller *controller, enum group_command what);
-/* Handles the result of writing a pause or resume to etcd. */
-void control_respond_after_etcd_write(
+/* Responds to a pause or resume request once `record` reports its write to etcd. */
+void control_send_etcd_write_result(
     struct control_client *client, const struct group_record *record);
 void control_on_forwarded_move_event(
     struct control_client *client, const struct group_record *record, json_t *line);
@@ -165,39 +166,20 @@ void control_on_forwarded_move_event(
  * question marks. The key names are stable; openapi.json describes them in the schema Group
  * and the schemas that it refers to. In peer mode a node also has "alive" (its batond is
  * reporting) and "blocked", and another peer's values are those that it reported last. */
-json_t *control_json_group(const struct controller *controller, struct world *world);
+json_t *control_group_status_to_json(const struct controller *controller, struct world *world);
 /* Returns the group's alert state: {"down":"nothing|failover","clear":"nothing|failback",
  * "firing":[{"node":NODE|null,"name","by","for_ms"}],"wanted":null|"failover|failback",
  * "last":null|{"text","result","for_ms"}}. */
-json_t *control_json_alerts(const struct group *group);
-/* Returns the state of peer mode, or JSON null without peers:
- * {"self","owner":NODE|null,"has_snapshot":bool,"mine":bool,"unknown_owner":bool,"alive":[NODE,…],
- * "consent_given_for_ms":N|null,"stale_ms":N|null,"service_unknown":bool,
- * "lease":{"valid_for_ms":N|null,"renewals","failures","renewed_ago_ms":N|null,
- *          "store":TEXT|null,"error":TEXT|null,"refusal":TEXT|null},
- * "guardian":{"armed":bool,"stops_in_ms":N|null,"error":TEXT|null},
- * "failsafe":{"serves":bool,"requesting":bool,"consent_age_ms":N|null,"error":TEXT|null,
- *             "active_node":NODE|null,"asked_ago_ms":N|null}}.
- * For `stale_ms`, `service_unknown`, and failsafe's `active_node` and `asked_ago_ms`, see struct
- * controller_peer_visibility. `self` is the responding node. `owner` owns the group; if null, each
- * peer decides for its own node. `unknown_owner`: the owner is not a configured node.
- * `has_snapshot`: etcd has delivered a snapshot since startup. `refusal`: why etcd rejects writes.
+json_t *control_alert_state_to_json(const struct group *group);
+/* Returns the state of peer mode, or JSON null without peers. See the schema Peers in openapi.json.
  */
 json_t *control_peer_mode_status_to_json(const struct controller *controller, struct world *world);
-/* Returns the drill state: {"phase":"none|checking|failover|waiting|failback",
- * "planned":null|{"at":TIME,"in_ms","why"},
- * "last":null|{"time","for_ms","ok":bool,"failover_ms":N|null,"failback_ms":N|null,"text"}}.
- * The phases are: checking the standby, moving to it, staying on it, moving back. "failover_ms" and
- * "failback_ms" are the outages of the two moves, or null if unknown. */
-json_t *control_json_drill(const struct controller *controller, struct world *world);
-/* Returns the readiness checks and their results, also for `baton preflight --json`:
- * {"ok":bool,"at":TIME|null,"checks":[{"name","title","node":NODE|null,"outcome":"ok|fail|unknown",
- * "detail","advice":TEXT|null,"since":TIME|null,["for_ms"],["age_ms"]}]}.
- * "ok": all checks have run and passed. "at": time of the most recent check. "since": when the
- * outcome last changed; null if the check has not run yet. */
-json_t *control_json_readiness(
+/* Returns the state of the group's drills. See the schema Drill in openapi.json. */
+json_t *control_drill_state_to_json(const struct controller *controller, struct world *world);
+/* Returns the readiness checks and their results. See the schema Readiness in openapi.json. */
+json_t *control_readiness_to_json(
     const struct readiness *readiness, const struct group *group, struct world *world);
-json_t *control_json_move_event(
+json_t *control_move_start_event_to_json(
     const struct controller *controller, struct world *world, const struct group_move *move);
 json_t *control_group_event_to_json(
     const struct controller *controller, struct world *world, const struct group_record *record);
@@ -205,7 +187,7 @@ json_t *control_split_lines_to_json(
     const char *text); /* returns an array with one string per line */
 /* Formats a time as RFC 3339 in UTC, with milliseconds. */
 json_t *control_json_time(int64_t wall_ms);
-/* These three return JSON null for the time 0, for "", and for a negative node index. */
+/* Convert a time, a text or a node index to JSON; 0, "" and a negative index give JSON null. */
 json_t *control_json_optional_time(int64_t wall_ms);
 json_t *control_json_optional_text(const char *text);
 json_t *control_json_node_name(const struct group *group, int node);

@@ -23,12 +23,12 @@ enum baton_err command_parse_parameters(
 
 typedef void command_fn(struct control_client *client, const struct command *command);
 
-command_fn queries_get_health, queries_get_caller_identity, queries_get_state_machine,
-    queries_list_groups, queries_get_group, queries_get_history;
-command_fn actions_failover, actions_failback, actions_run_drill, actions_pause, actions_resume,
-    actions_confirm_stopped;
+command_fn queries_answer_liveness_check, queries_get_caller_identity, queries_get_state_machine,
+    queries_list_groups, queries_send_group_status, queries_get_history;
+command_fn actions_failover, actions_failback, actions_start_or_schedule_drill, actions_pause,
+    actions_resume, actions_confirm_stopped;
 command_fn actions_set_maintenance, actions_announce_addresses, actions_reload;
 command_fn control_receive_alerts; /* parses the request body itself; see alert_read.h */
-command_fn control_token_add, control_token_remove, control_token_list;
+command_fn control_create_api_token, control_remove_api_token, control_list_api_tokens;
 
 #endif

@@ -122,7 +122,7 @@ struct controller *control_find_group(
     return NULL;
 }
 
-struct controller *control_require_group(struct control_client *client, const char *name)
+struct controller *control_find_group_or_send_error(struct control_client *client, const char *name)
 {
     struct baton_error error;
     struct controller *controller = control_find_group(client->control, name, &error);
@@ -159,7 +159,7 @@ void control_remove_controller(struct control *control, const struct controller 
     DL_FOREACH_SAFE(control->clients, client, next)
     {
         if (client->wait.controller == controller) {
-            control_wait_send_result(
+            control_wait_send_move_result(
                 client, false,
                 "another controller watches this group now: get the result from that controller");
         }
@@ -209,7 +209,7 @@ void control_reload_tokens_and_api(struct control *control, const struct config_
 {
     struct baton_error bad = {0};
 
-    if (tokens_read(control->tokens, &bad) != BATON_OK) {
+    if (tokens_reload_from_file(control->tokens, &bad) != BATON_OK) {
         control_log(control, WORLD_ALERT, "%s", bad.text);
     }
     api_configure(control->api, config);
@@ -227,13 +227,13 @@ void control_dispatch_group_event(
     if (record->kind == GROUP_REC_WRITTEN) { /* a journal write has finished */
         DL_FOREACH(control->clients, client)
         {
-            control_wait_on_journal_write(
+            control_wait_handle_journal_write(
                 client, controller, record->outcome == GROUP_OK ? NULL : record->text);
         }
         return;
     }
     metrics_count_group_event(control->metrics, controller, record);
-    api_publish_record(control->api, controller, record);
+    api_queue_event_for_subscribers(control->api, controller, record);
     if (record->kind == GROUP_REC_OBSERVED) {
         return; /* single probe results are not sent to waiting clients */
     }
@@ -245,7 +245,7 @@ void control_dispatch_group_event(
         if (line == NULL) {
             line = control_group_event_to_json(controller, control->setup.world, record);
         }
-        control_wait_on_group_event(client, record, line);
+        control_wait_handle_group_event(client, record, line);
     }
     json_decref(line);
 }

@@ -76,8 +76,8 @@ enum baton_err control_new(
  * pending journal queries are discarded when they arrive. */
 void control_free(struct control *control);
 
-/* Registers a group's controller with the API. It was just appended to the array `all`, which may
- * have been reallocated. */
+/* Registers a new group's controller with the API. `all` is the array of all controllers, possibly
+ * reallocated, and its last element is the new one. */
 void control_add_controller(struct control *control, struct controller *const *all);
 /* Unregisters a controller that was removed from the array but is not yet freed. Clients that wait
  * for its group get an error. */

@@ -89,7 +89,7 @@ void control_receive_alerts(struct control_client *client, const struct command 
     if (controller == NULL ||
         alert_parse_body(
             api_get_header(client->request, "Content-Type"), body, strlen(body),
-            policy_get_site_config(controller_policy(controller)), &list, &error) != BATON_OK) {
+            policy_get_group_config(controller_policy(controller)), &list, &error) != BATON_OK) {
         control_send_baton_error(client, &error);
     } else {
         submit_alerts(client, controller, &list);
@@ -100,7 +100,7 @@ void control_receive_alerts(struct control_client *client, const struct command 
 
 /* ---- Alert state as JSON --------------------------------------------------------------- */
 
-json_t *control_json_alerts(const struct group *group)
+json_t *control_alert_state_to_json(const struct group *group)
 {
     const struct group_alerts *a = &group->alerts;
     json_t *firing = json_array(), *last = json_null();

@@ -29,7 +29,7 @@ static json_t *last_drill_to_json(const struct group_drills *kept, int64_t wall_
         outage_duration_to_json(kept->outage_ms[1]), "text", text_to_json_string(kept->last));
 }
 
-json_t *control_json_drill(const struct controller *controller, struct world *world)
+json_t *control_drill_state_to_json(const struct controller *controller, struct world *world)
 {
     static const char *const phases[] = {
         [CONTROLLER_DRILL_NONE] = "none",         [CONTROLLER_DRILL_CHECKING] = "checking",

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-void control_token_add(struct control_client *client, const struct command *command)
+void control_create_api_token(struct control_client *client, const struct command *command)
 {
     const char *name = command->name, *role = command->role;
     struct control *control = client->control;
@@ -29,7 +29,7 @@ void control_token_add(struct control_client *client, const struct command *comm
     control_send_ok(client, json_pack("{s:s,s:s,s:s}", "name", name, "role", role, "token", text));
 }
 
-void control_token_remove(struct control_client *client, const struct command *command)
+void control_remove_api_token(struct control_client *client, const struct command *command)
 {
     const char *name = command->name;
     struct baton_error error;
@@ -41,7 +41,7 @@ void control_token_remove(struct control_client *client, const struct command *c
     control_send_ok(client, NULL);
 }
 
-void control_token_list(struct control_client *client, const struct command *command)
+void control_list_api_tokens(struct control_client *client, const struct command *command)
 {
     const struct tokens *tokens = client->control->tokens;
     json_t *list = json_array();

@@ -20,7 +20,7 @@ void control_wait_reset(struct control_client *client)
     memset(&client->wait, 0, sizeof client->wait);
 }
 
-void control_wait_send_result(struct control_client *client, bool completed, const char *text)
+void control_wait_send_move_result(struct control_client *client, bool completed, const char *text)
 {
     const struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -29,7 +29,7 @@ void control_wait_send_result(struct control_client *client, bool completed, con
 
     json_object_set_new(line, "ok", json_boolean(completed));
     if (wait->drill) {
-        json_object_set_new(line, "drill", control_json_drill(wait->controller, world));
+        json_object_set_new(line, "drill", control_drill_state_to_json(wait->controller, world));
     }
     if (!wait->forwarded && !wait->drill) {
         json_object_set_new(line, "move_id", json_integer((json_int_t)wait->move_id));
@@ -59,10 +59,10 @@ static void on_move_end_notice_timeout(evutil_socket_t fd, short what, void *arg
 
     (void)fd;
     (void)what;
-    if (!serves && control_wait_for_peer_takeover(client)) {
+    if (!serves && control_follow_move_on_other_peer(client)) {
         return;
     }
-    control_wait_send_result(
+    control_wait_send_move_result(
         client, serves,
         serves ? "the move has ended, and the node that owns the group is Active"
                : "the move has ended, but no node is Active; see `baton status`");
@@ -95,7 +95,7 @@ void control_wait_for_move(struct control_client *client, const struct controlle
         return;
     }
     control_send_progress(
-        client, control_json_move_event(controller, client->control->setup.world, move));
+        client, control_move_start_event_to_json(controller, client->control->setup.world, move));
 }
 
 void control_wait_for_drill(struct control_client *client, const struct controller *controller)
@@ -135,7 +135,7 @@ static bool describe_running_move(const struct group *group, char *text, size_t 
 
 /* Sends the deferred response once the command is in the journal and, for a pause, no move is
  * running. If `why_not` has a journal error, responds at once with a warning. */
-static void send_response_if_ready(struct control_client *client, const char *why_not)
+static void respond_if_command_journaled(struct control_client *client, const char *why_not)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -200,11 +200,11 @@ void control_wait_for_pause(
     client->wait.awaits_idle = true;
 }
 
-void control_wait_on_journal_write(
+void control_wait_handle_journal_write(
     struct control_client *client, const struct controller *controller, const char *why_not)
 {
     if (client->wait.controller == controller && client->wait.answer != NULL) {
-        send_response_if_ready(client, why_not);
+        respond_if_command_journaled(client, why_not);
     }
 }
 
@@ -212,7 +212,7 @@ void control_wait_on_journal_write(
 
 /* Sends progress lines for the steps of a move that produce no event record: the grant of
  * ownership, and skipped steps. */
-static void send_progress_for_silent_steps(
+static void send_progress_for_eventless_steps(
     struct control_client *client, const struct group_record *record, const struct group_move *move)
 {
     struct control_wait *wait = &client->wait;
@@ -221,7 +221,7 @@ static void send_progress_for_silent_steps(
         struct group_record silent = *record;
 
         silent.step = wait->next_step;
-        /* the message of a STEP_BEGIN record is just its `text` field */
+        /* Pose as a step's start record, so that the progress line shows only the step's detail. */
         silent.kind = GROUP_REC_STEP_BEGIN;
         text_copy(silent.text, sizeof silent.text, move->steps[wait->next_step].detail);
         if (move->steps[wait->next_step].status >= GROUP_STEP_DONE) {
@@ -233,7 +233,7 @@ static void send_progress_for_silent_steps(
     wait->next_step = record->step + 1;
 }
 
-/* Makes the client follow a drill's next move when that begins: the failback has its own ID. */
+/* Makes a client that waits for a drill follow its next move (the failback has a new move ID). */
 static void track_next_move_of_drill(
     struct control_client *client, const struct group_record *record)
 {
@@ -245,7 +245,8 @@ static void track_next_move_of_drill(
         wait->move_id = move->id;
         wait->next_step = 0;
         control_send_progress(
-            client, control_json_move_event(wait->controller, client->control->setup.world, move));
+            client,
+            control_move_start_event_to_json(wait->controller, client->control->setup.world, move));
     }
 }
 
@@ -260,18 +261,18 @@ static bool is_move_end_notice(const struct control_wait *wait, const struct gro
             record->notice == GROUP_NOTICE_FAILED);
 }
 
-void control_wait_on_group_event(
+void control_wait_handle_group_event(
     struct control_client *client, const struct group_record *record, json_t *line)
 {
     struct control_wait *wait = &client->wait;
     const struct group_move *move = &controller_group(wait->controller)->move;
 
     if (wait->answer != NULL) {
-        send_response_if_ready(client, NULL);
+        respond_if_command_journaled(client, NULL);
         return;
     }
     if (wait->in_store) {
-        control_respond_after_etcd_write(client, record);
+        control_send_etcd_write_result(client, record);
         return;
     }
     if (wait->forwarded) {
@@ -280,13 +281,13 @@ void control_wait_on_group_event(
     }
     track_next_move_of_drill(client, record);
     if (group_record_describes_step(record) && record->move_id == wait->move_id) {
-        send_progress_for_silent_steps(client, record, move);
+        send_progress_for_eventless_steps(client, record, move);
         control_send_progress(client, json_copy(line));
     } else if (group_record_is_notice(record)) {
         control_send_progress(client, json_copy(line));
     }
     if (is_move_end_notice(wait, record)) {
-        control_wait_send_result(
+        control_wait_send_move_result(
             client,
             record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_DRILLED,
             record->text);

@@ -54,7 +54,7 @@ static bool convert_to_epoch_ms(
 }
 
 /* Parses a date and an optional time of day. Returns the rest of `text`, or NULL on error. */
-static const char *parse_date_prefix(const char *text, struct tm *date, int *ms)
+static const char *parse_leading_date_and_time(const char *text, struct tm *date, int *ms)
 {
     const char *rest = strptime(text, "%Y-%m-%d", date);
     int unit = 100;
@@ -78,7 +78,7 @@ bool datetime_parse_rfc3339(const char *text, int64_t *wall_ms)
 {
     struct tm date = {0}, zone = {0};
     int ms = 0;
-    const char *rest = parse_date_prefix(text, &date, &ms);
+    const char *rest = parse_leading_date_and_time(text, &date, &ms);
 
     rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
     if (rest == NULL || *rest != '\0' || !convert_to_epoch_ms(&date, timegm, wall_ms)) {
@@ -88,11 +88,11 @@ bool datetime_parse_rfc3339(const char *text, int64_t *wall_ms)
     return true;
 }
 
-static bool parse_date(const char *text, int64_t *wall_ms)
+static bool parse_date_and_optional_time(const char *text, int64_t *wall_ms)
 {
     struct tm date = {.tm_isdst = -1};
     int ms = 0;
-    const char *rest = parse_date_prefix(text, &date, &ms);
+    const char *rest = parse_leading_date_and_time(text, &date, &ms);
 
     if (rest == NULL || *rest != '\0') {
         return datetime_parse_rfc3339(text, wall_ms);
@@ -141,7 +141,7 @@ enum baton_err datetime_parse_past(
         *wall_ms = now_ms - span_ms;
         return BATON_OK;
     }
-    return parse_date(text, wall_ms)
+    return parse_date_and_optional_time(text, wall_ms)
                ? BATON_OK
                : fail_invalid_time(
                      text,
@@ -159,7 +159,8 @@ enum baton_err datetime_parse_future(
         *wall_ms = now_ms + span_ms;
         return BATON_OK;
     }
-    return parse_next_time_of_day(text, now_ms, wall_ms) || parse_date(text, wall_ms)
+    return parse_next_time_of_day(text, now_ms, wall_ms) ||
+                   parse_date_and_optional_time(text, wall_ms)
                ? BATON_OK
                : fail_invalid_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
 }

@@ -149,7 +149,7 @@ static int open_listen_socket(const char *where)
     return -1;
 }
 
-static void ensure_listening(struct health *health)
+static void ensure_health_port_listening(struct health *health)
 {
     if (health->listener == NULL) {
         int fd = open_listen_socket(health->where);
@@ -178,7 +178,7 @@ static void on_listen_retry_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    ensure_listening(arg);
+    ensure_health_port_listening(arg);
 }
 
 struct health *health_new(struct control *control, const char *address, int port)
@@ -191,7 +191,7 @@ struct health *health_new(struct control *control, const char *address, int port
         address, port);
     health->tick = event_new(control->setup.base, -1, EV_PERSIST, on_listen_retry_timer, health);
     event_add(health->tick, &each_second);
-    ensure_listening(health);
+    ensure_health_port_listening(health);
     return health;
 }
 

@@ -3,7 +3,7 @@
 #include "api/status/fsm_json.h"
 #include "engine/pool/pool.h"
 
-void queries_get_health(struct control_client *client, const struct command *command)
+void queries_answer_liveness_check(struct control_client *client, const struct command *command)
 {
     (void)command;
     control_send_ok(client, NULL);
@@ -24,7 +24,7 @@ void queries_get_caller_identity(struct control_client *client, const struct com
 void queries_get_state_machine(struct control_client *client, const struct command *command)
 {
     (void)command;
-    control_send_ok(client, json_pack("{s:o}", "machine", control_json_state_machine()));
+    control_send_ok(client, json_pack("{s:o}", "machine", fsm_transitions_to_json()));
 }
 
 static json_t *controller_pool_to_json(const struct pool *pool)
@@ -35,7 +35,8 @@ static json_t *controller_pool_to_json(const struct pool *pool)
 
     controller_pool_get_state(pool, &state);
     for (i = 0; i < state.n_controllers; i++) {
-        json_array_append_new(running, text_to_json_string(pool_controller_name(pool, i)));
+        json_array_append_new(
+            running, text_to_json_string(pool_get_controller_name_by_index(pool, i)));
     }
     return json_pack(
         "{s:o,s:o,s:i,s:i,s:o,s:o}", "self", text_to_json_string(pool_own_controller_name(pool)),
@@ -56,7 +57,8 @@ static void add_paginated_groups(
         json_object_set_new(answer, "after", json_integer(end));
     }
     for (i = command->after; i < end; i++) {
-        json_array_append_new(groups, control_json_group(setup->controller[i], setup->world));
+        json_array_append_new(
+            groups, control_group_status_to_json(setup->controller[i], setup->world));
     }
     json_object_set_new(answer, "groups", groups);
 }
@@ -68,7 +70,7 @@ void queries_list_groups(struct control_client *client, const struct command *co
     json_t *answer;
 
     if (command->group != NULL) {
-        only = control_require_group(client, command->group);
+        only = control_find_group_or_send_error(client, command->group);
         if (only == NULL) {
             return;
         }
@@ -80,7 +82,7 @@ void queries_list_groups(struct control_client *client, const struct command *co
         add_paginated_groups(answer, setup, command);
     } else {
         json_object_set_new(
-            answer, "groups", json_pack("[o]", control_json_group(only, setup->world)));
+            answer, "groups", json_pack("[o]", control_group_status_to_json(only, setup->world)));
     }
     if (setup->pool != NULL) {
         json_object_set_new(answer, "controllers", controller_pool_to_json(setup->pool));
@@ -88,13 +90,14 @@ void queries_list_groups(struct control_client *client, const struct command *co
     control_send_ok(client, answer);
 }
 
-void queries_get_group(struct control_client *client, const struct command *command)
+void queries_send_group_status(struct control_client *client, const struct command *command)
 {
-    struct controller *controller = control_require_group(client, command->group);
+    struct controller *controller = control_find_group_or_send_error(client, command->group);
     struct world *world = client->control->setup.world;
 
     if (controller != NULL) {
-        control_send_ok(client, json_pack("{s:o}", "group", control_json_group(controller, world)));
+        control_send_ok(
+            client, json_pack("{s:o}", "group", control_group_status_to_json(controller, world)));
     }
 }
 

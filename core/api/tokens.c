@@ -130,7 +130,7 @@ static enum baton_err read_token_file(struct tokens *tokens, struct baton_error 
     return err;
 }
 
-enum baton_err tokens_read(struct tokens *tokens, struct baton_error *error)
+enum baton_err tokens_reload_from_file(struct tokens *tokens, struct baton_error *error)
 {
     tokens->count = 0;
     tokens->load_error = (struct baton_error){0};
@@ -156,11 +156,15 @@ static enum baton_err write_token_file(const struct tokens *tokens, struct baton
     fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     folder = open(tokens->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || folder < 0 || write(fd, text, strlen(text)) != (ssize_t)strlen(text) ||
-        fsync(fd) != 0 || rename(temporary, tokens->file) != 0 || fsync(folder) != 0) {
+        fsync(fd) != 0 || rename(temporary, tokens->file) != 0) {
         err = baton_fail(
             error, BATON_IO, "%s: can't write it: %s; nothing has changed", tokens->file,
             strerror(errno));
         unlink(temporary);
+    } else if (fsync(folder) != 0) {
+        err = baton_fail(
+            error, BATON_IO, "%s is changed, but may not be on the disk yet: %s", tokens->file,
+            strerror(errno));
     }
     if (fd >= 0) {
         close(fd);
@@ -180,7 +184,7 @@ enum baton_err tokens_open(const char *directory, struct tokens **out, struct ba
     *out = tokens;
     tokens->directory = strdup(directory);
     tokens->file = text_format_alloc("%s/" TOKENS_FILE, directory);
-    return tokens_read(tokens, error);
+    return tokens_reload_from_file(tokens, error);
 }
 
 void tokens_free(struct tokens *tokens)

@@ -31,7 +31,7 @@ struct tokens;
 enum baton_err tokens_open(const char *directory, struct tokens **out, struct baton_error *error);
 /* Rereads the token file. After an error, tokens can't be added or removed until a read
  * succeeds. */
-enum baton_err tokens_read(struct tokens *tokens, struct baton_error *error);
+enum baton_err tokens_reload_from_file(struct tokens *tokens, struct baton_error *error);
 void tokens_free(struct tokens *tokens); /* accepts NULL */
 
 /* Returns the API token whose secret is `text`, valid until the tokens change. Returns NULL if the

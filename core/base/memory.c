@@ -50,13 +50,13 @@ static size_t find_size_class(size_t size, size_t *rounded)
     return class + step - 1;
 }
 
-static bool is_in_region(const void *block)
+static bool is_block_in_arena(const void *block)
 {
     return arena != NULL && (const char *)block >= (const char *)arena &&
            (const char *)block < (const char *)arena + arena->size;
 }
 
-static void *allocate_from_region(size_t size)
+static void *allocate_from_arena(size_t size)
 {
     size_t rounded, class;
     struct head *head;
@@ -101,7 +101,7 @@ void *memory_calloc(size_t count, size_t size)
     if (size != 0 && count > SIZE_MAX / size) {
         memory_exit_out_of_memory(SIZE_MAX);
     }
-    block = allocate_from_region(count * size);
+    block = allocate_from_arena(count * size);
     return memset(block, 0, count * size);
 }
 
@@ -109,13 +109,13 @@ void *memory_resize(void *block, size_t size)
 {
     void *resized;
 
-    if (block == NULL ? !in_use : !is_in_region(block)) {
+    if (block == NULL ? !in_use : !is_block_in_arena(block)) {
         return realloc(block, size);
     }
     if (block != NULL && size <= get_block_capacity(block)) {
         return block;
     }
-    resized = allocate_from_region(size);
+    resized = allocate_from_arena(size);
     if (block != NULL) {
         memcpy(resized, block, get_block_capacity(block));
         memory_free(block);
@@ -128,7 +128,7 @@ void memory_free(void *block)
     struct free_block *freed = block;
     size_t class;
 
-    if (!is_in_region(block)) {
+    if (!is_block_in_arena(block)) {
         free(block);
         return;
     }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* Returns the name of array element `i`, or NULL if that name is not set yet. */
-static const char *get_element_name(struct names names, int i)
+static const char *get_name_at_array_index(struct names names, int i)
 {
     const void *member = (const char *)names.first + (size_t)i * names.size + names.offset;
 
@@ -14,7 +14,8 @@ static const char *get_element_name(struct names names, int i)
 int names_find(struct names names, const char *name)
 {
     for (int i = 0; name != NULL && i < names.count; i++) {
-        if (get_element_name(names, i) != NULL && strcmp(get_element_name(names, i), name) == 0) {
+        if (get_name_at_array_index(names, i) != NULL &&
+            strcmp(get_name_at_array_index(names, i), name) == 0) {
             return i;
         }
     }
@@ -32,7 +33,7 @@ const char *names_join_with_commas(struct names names, char *text, size_t size)
 {
     text[0] = '\0';
     for (int i = 0; i < names.count; i++) {
-        names_append_with_comma(text, size, get_element_name(names, i));
+        names_append_with_comma(text, size, get_name_at_array_index(names, i));
     }
     return text;
 }

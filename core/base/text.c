@@ -20,7 +20,7 @@ char *text_format_alloc(const char *format, ...)
     return text;
 }
 
-void text_append(struct text_buffer *buffer, const char *format, ...)
+void text_appendf_truncating(struct text_buffer *buffer, const char *format, ...)
 {
     size_t room = buffer->len < buffer->size ? buffer->size - buffer->len : 0;
     va_list args;
@@ -33,7 +33,7 @@ void text_append(struct text_buffer *buffer, const char *format, ...)
 }
 
 /* Returns the length of the UTF-8 sequence that starts with `lead`; 0 if invalid (RFC 3629). */
-static size_t get_utf8_length(unsigned char lead)
+static size_t get_utf8_sequence_length(unsigned char lead)
 {
     return lead < 0x80   ? 1
            : lead < 0xC2 ? 0
@@ -67,7 +67,7 @@ void text_repair_utf8(char *text)
     unsigned char *c = (unsigned char *)text;
 
     while (*c != '\0') {
-        size_t size = get_utf8_length(*c), i = 1;
+        size_t size = get_utf8_sequence_length(*c), i = 1;
 
         while (i < size && (i == 1 ? is_valid_utf8_second_byte(*c, c[i]) : (c[i] & 0xC0) == 0x80)) {
             i++;

@@ -158,7 +158,7 @@ static void track_expiry_if_file_readable(
 
 /* ---- The certificates that a group depends on ------------------------------------------- */
 
-static void track_daemon_certificate_expiry(struct survey *survey)
+static void track_peer_etcd_and_api_cert_expiry(struct survey *survey)
 {
     const struct config *config = survey->expiry->config;
     const struct config_etcd *etcd = config_etcd(config);
@@ -232,7 +232,7 @@ static void track_winrm_certificate_expiry(struct survey *survey, const struct c
 
 /* ---- Formatting the result -------------------------------------------------------------- */
 
-static void report_expiring_certificate(
+static void fail_check_for_expiring_certificate(
     const struct survey *survey, struct readiness_fact_result *result)
 {
     int64_t left_ms = survey->ends_ms - survey->now_ms, days = left_ms / DAY_MS;
@@ -254,7 +254,7 @@ static void report_expiring_certificate(
         renewed ? "baton reload" : survey->use->advice);
 }
 
-/* Reports that no certificate expires soon. Other checks report unreachable servers. */
+/* Reports that no certificate expires soon, even if a server's certificate could not be fetched. */
 static void report_no_certificate_expiring(
     const struct survey *survey, struct readiness_fact_result *result)
 {
@@ -263,14 +263,15 @@ static void report_no_certificate_expiring(
 
     result->outcome = GROUP_OK;
     if (survey->first != NULL) {
-        text_append(
+        text_appendf_truncating(
             &text, "the first certificate expires on %.10s",
             date_format(survey->ends_ms, false, date));
     } else {
-        text_append(&text, "no certificate with an expiry date was found");
+        text_appendf_truncating(&text, "no certificate with an expiry date was found");
     }
     if (survey->unread != NULL) {
-        text_append(&text, "; the certificate of %s could not be fetched", survey->unread->name);
+        text_appendf_truncating(
+            &text, "; the certificate of %s could not be fetched", survey->unread->name);
     }
 }
 
@@ -279,7 +280,7 @@ int certificate_expiry_check(
 {
     struct survey survey = {.expiry = expiry, .now_ms = datetime_now()};
 
-    track_daemon_certificate_expiry(&survey);
+    track_peer_etcd_and_api_cert_expiry(&survey);
     for (int i = 0; i < group->n_nodes; i++) {
         if (group->node[i].transport == CONFIG_SSH) {
             track_ssh_certificate_expiry(&survey, &group->node[i]);
@@ -292,7 +293,7 @@ int certificate_expiry_check(
     }
     result->ends_ms = survey.ends_ms;
     if (survey.first != NULL && survey.ends_ms - survey.now_ms <= WARN_MS) {
-        report_expiring_certificate(&survey, result);
+        fail_check_for_expiring_certificate(&survey, result);
     } else {
         report_no_certificate_expiring(&survey, result);
     }
@@ -312,7 +313,7 @@ struct expiry *certificate_expiry_new(
     return expiry;
 }
 
-bool certificate_expiry_is_busy(const struct expiry *expiry)
+bool certificate_expiry_is_fetching(const struct expiry *expiry)
 {
     return expiry->handshakes > 0;
 }

@@ -11,7 +11,7 @@
 #include <uthash.h>
 
 #define CACHE_MS     10000 /* cache lifetime of etcd's status report or of a DNS lookup */
-#define FULL_PERCENT 80    /* of etcd's space quota; baton-peers(7) states this limit */
+#define FULL_PERCENT 80    /* etcd's space quota check fails from this usage on */
 /* Revision counts above which etcd is assumed to have no automatic compaction. */
 #define HISTORY_MAX_NEVER_COMPACTED 1000
 #define HISTORY_MAX                 100000
@@ -86,7 +86,7 @@ static void check_endpoints_not_on_one_node(
     for (int i = 0; i < report->n_servers; i++) {
         endpoint[i] = report->server[i].url;
     }
-    store = etcd_placement_from_endpoints(placement, report->n_servers, endpoint);
+    store = etcd_count_members_per_node(placement, report->n_servers, endpoint);
     for (int i = 0; i < placement->site->n_nodes; i++) {
         if (store.on_node[i] > 0 && store.on_node[i] == store.n_members) {
             result->outcome = GROUP_FAIL;
@@ -121,7 +121,7 @@ static void check_quorum_survives_node_loss(
         }
     }
     result->outcome = GROUP_FAIL;
-    if ((node = etcd_placement_find_critical_node(&store, 0)) != GROUP_NOBODY) {
+    if ((node = etcd_find_node_needed_for_quorum(&store, 0)) != GROUP_NOBODY) {
         SET_TEXT(
             result->detail,
             "if %s dies, etcd loses its majority and no node can take over: %s has %d of %d etcd "
@@ -130,8 +130,7 @@ static void check_quorum_survives_node_loss(
             store.n_members);
         SET_TEXT(result->advice, "run three etcd members on three machines; see baton-peers(7)");
     } else if (
-        down != NULL &&
-        (node = etcd_placement_find_critical_node(&store, n_down)) != GROUP_NOBODY) {
+        down != NULL && (node = etcd_find_node_needed_for_quorum(&store, n_down)) != GROUP_NOBODY) {
         SET_TEXT(
             result->detail,
             "if %s dies, etcd loses its majority and no node can take over: the etcd member %s "
@@ -154,7 +153,7 @@ static void check_quorum_survives_node_loss(
 
 /* ---- Space and compaction ------------------------------------------------------------------- */
 
-static void report_no_metrics(struct readiness_fact_result *result)
+static void report_etcd_metrics_missing(struct readiness_fact_result *result)
 {
     result->outcome = GROUP_UNKNOWN;
     SET_TEXT(result->detail, "no endpoint of etcd has answered GET /metrics");
@@ -186,7 +185,7 @@ static void check_etcd_space_quota(
             result->detail,
             "etcd is full (alarm NOSPACE) and accepts no writes, so no node can take over");
     } else if (fullest == NULL) {
-        report_no_metrics(result);
+        report_etcd_metrics_missing(result);
     } else {
         result->outcome = get_quota_percent_used(fullest) >= FULL_PERCENT ? GROUP_FAIL : GROUP_OK;
         SET_TEXT(
@@ -196,8 +195,8 @@ static void check_etcd_space_quota(
     }
 }
 
-/* Checks that every member has automatic compaction, because only the leader compacts and any
- * member may lead. Without the command-line option, the number of retained revisions decides. */
+/* Checks that every etcd member has automatic compaction, because any member may become the leader,
+ * which compacts. A member without that option is judged by how many revisions it retains. */
 static void check_auto_compaction_enabled(
     const struct etcd_report *report, struct readiness_fact_result *result)
 {
@@ -212,7 +211,7 @@ static void check_auto_compaction_enabled(
         unset = server->revision > 0 && !server->auto_compaction ? server : unset;
     }
     if (!answered) {
-        report_no_metrics(result);
+        report_etcd_metrics_missing(result);
         return;
     }
     result->outcome = GROUP_OK;
@@ -281,8 +280,8 @@ static void resolve_host_name_cached(
     }
     if (name->query == NULL && now_ms - name->lookup_ms >= CACHE_MS) {
         name->lookup_ms = now_ms;
-        name->query =
-            resolve_start(live_from_world(health->world), host, 0, on_name_resolved, name);
+        name->query = resolve_start_dns_lookup(
+            live_from_world(health->world), host, 0, on_name_resolved, name);
     }
     text_copy(addresses, PLACEMENT_ADDRESSES_MAX, name->addresses);
 }
@@ -290,7 +289,7 @@ static void resolve_host_name_cached(
 /* ---- Surveys of etcd's state ---------------------------------------------------------------- */
 
 /* Stores etcd's status report. The first time, also starts the DNS lookups for all groups. */
-static void on_etcd_status_report(void *arg, const struct etcd_report *report)
+static void cache_etcd_cluster_status_report(void *arg, const struct etcd_report *report)
 {
     struct etcd_health *health = arg;
     const struct config *config = live_from_world(health->world)->config;
@@ -312,7 +311,7 @@ static void start_etcd_status_query(struct etcd_health *health)
 {
     health->surveyed_ms = world_now_ms(health->world);
     health->survey = store_start_etcd_health_check(
-        live_from_world(health->world), on_etcd_status_report, health);
+        live_from_world(health->world), cache_etcd_cluster_status_report, health);
 }
 
 void etcd_health_check(
@@ -327,7 +326,7 @@ void etcd_health_check(
     }
 }
 
-bool etcd_health_is_busy(const struct etcd_health *health)
+bool etcd_health_is_query_pending(const struct etcd_health *health)
 {
     if (health == NULL) {
         return false;
@@ -368,7 +367,7 @@ void etcd_health_free(struct etcd_health *health)
     HASH_CLEAR(hh, health->names);
     for (; name != NULL; name = next) {
         next = name->hh.next;
-        resolve_cancel(name->query);
+        resolve_cancel_dns_lookup(name->query);
         free(name->name);
         free(name);
     }

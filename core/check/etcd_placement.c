@@ -94,7 +94,7 @@ static bool has_loopback_address(const char *addresses)
     return strstr(addresses, " 127.") != NULL || has_common_address(" ::1 0.0.0.0 :: ", addresses);
 }
 
-static bool is_this_machine(const char *addresses)
+static bool has_address_of_this_machine(const char *addresses)
 {
     struct ifaddrs *all = NULL;
     bool found = has_loopback_address(addresses);
@@ -153,11 +153,12 @@ int etcd_placement_find_node_by_url(const struct placement *placement, const cha
             return i;
         }
     }
-    return site->self != NULL && is_this_machine(addresses) ? names_find(NODES_OF(site), site->self)
-                                                            : GROUP_NOBODY;
+    return site->self != NULL && has_address_of_this_machine(addresses)
+               ? names_find(NODES_OF(site), site->self)
+               : GROUP_NOBODY;
 }
 
-struct run_store etcd_placement_from_endpoints(
+struct run_store etcd_count_members_per_node(
     const struct placement *placement, int n_endpoints, const char *const *endpoint)
 {
     struct run_store store = {0};
@@ -185,7 +186,7 @@ struct run_store etcd_placement_from_endpoints(
     return store;
 }
 
-int etcd_placement_find_critical_node(const struct run_store *store, int n_down)
+int etcd_find_node_needed_for_quorum(const struct run_store *store, int n_down)
 {
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
         if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
@@ -197,32 +198,33 @@ int etcd_placement_find_critical_node(const struct run_store *store, int n_down)
 
 /* ---- Placement according to the configuration ----------------------------------------------- */
 
-static void resolve_blocking(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
+static void resolve_host_name_blocking(
+    void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     (void)arg;
     resolve_addresses(name, 0, addresses);
 }
 
-struct run_store etcd_placement_from_config(
+struct run_store etcd_count_configured_members(
     const struct config *config, const struct config_group *group)
 {
     const struct config_etcd *etcd = config_etcd(config);
     struct site site = {0};
-    struct placement placement = {&site, config->peers != NULL, resolve_blocking, NULL};
+    struct placement placement = {&site, config->peers != NULL, resolve_host_name_blocking, NULL};
 
     if (etcd == NULL) {
         return (struct run_store){0};
     }
     config_describe_group_for_policy(config, group, &site);
     site.self = group->self != GROUP_NOBODY ? site.self : NULL;
-    return etcd_placement_from_endpoints(
+    return etcd_count_members_per_node(
         &placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
 }
 
 void etcd_placement_warn_of_quorum_risk(
     const struct config *config, const struct config_group *group, const struct run_store *store)
 {
-    int node = etcd_placement_find_critical_node(store, 0);
+    int node = etcd_find_node_needed_for_quorum(store, 0);
 
     if (node == GROUP_NOBODY) {
         return;

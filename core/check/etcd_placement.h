@@ -38,16 +38,16 @@ int etcd_placement_find_node_by_url(const struct placement *placement, const cha
 
 /* Counts the etcd members per node, assuming one member per endpoint. In peer mode, a loopback
  * endpoint counts as one member on each node that has no other. */
-struct run_store etcd_placement_from_endpoints(
+struct run_store etcd_count_members_per_node(
     const struct placement *placement, int n_endpoints, const char *const *endpoint);
 
 /* Returns the first node whose failure would cost etcd its majority, given that `n_down` members
  * outside the nodes are down as well. Returns GROUP_NOBODY if there is no such node. */
-int etcd_placement_find_critical_node(const struct run_store *store, int n_down);
+int etcd_find_node_needed_for_quorum(const struct run_store *store, int n_down);
 
 /* Counts the etcd members per node from the configured endpoints, without contacting etcd. Returns
  * all zero if no etcd is configured. Blocks during DNS lookups. */
-struct run_store etcd_placement_from_config(
+struct run_store etcd_count_configured_members(
     const struct config *config, const struct config_group *group);
 /* Prints a warning to stderr if etcd would lose its majority with one node of `group`. */
 void etcd_placement_warn_of_quorum_risk(

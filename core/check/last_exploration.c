@@ -16,13 +16,13 @@
 #define EXPLORED_PATH_MAX  4096
 #define EXPLORED_BYTES_MAX ((size_t)64 * 1024) /* size limit; a normal file has about 500 bytes */
 
-static bool format_result_path(
+static bool format_exploration_file_path(
     const char *state_directory, const char *group, const char *suffix, char *path, size_t size)
 {
     return snprintf(path, size, "%s/explored/%s%s", state_directory, group, suffix) < (int)size;
 }
 
-static enum baton_err write_result_json_file(
+static enum baton_err write_exploration_json_file(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
@@ -36,8 +36,9 @@ static enum baton_err write_result_json_file(
         return baton_fail(
             error, BATON_IO, "%s: can't create the directory: %s", path, strerror(errno));
     }
-    if (!format_result_path(state_directory, group, ".json", path, sizeof path) ||
-        !format_result_path(state_directory, group, ".new", temp_path, sizeof temp_path)) {
+    if (!format_exploration_file_path(state_directory, group, ".json", path, sizeof path) ||
+        !format_exploration_file_path(
+            state_directory, group, ".new", temp_path, sizeof temp_path)) {
         return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
     snprintf(digest, sizeof digest, "%016" PRIx64, explored->digest);
@@ -58,7 +59,7 @@ static enum baton_err write_result_json_file(
     return BATON_OK;
 }
 
-enum baton_err last_exploration_write(
+enum baton_err last_exploration_save_result(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
@@ -66,15 +67,15 @@ enum baton_err last_exploration_write(
     struct owner_saved saved;
     enum baton_err err;
 
-    format_result_path(state_directory, group, ".json", path, sizeof path);
+    format_exploration_file_path(state_directory, group, ".json", path, sizeof path);
     err = owner_impersonate_path_owner(path, TRUST_NO_USER, &saved)
-              ? write_result_json_file(state_directory, group, explored, error)
+              ? write_exploration_json_file(state_directory, group, explored, error)
               : baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
     owner_end_impersonation(&saved);
     return err;
 }
 
-enum baton_err last_exploration_read(
+enum baton_err last_exploration_load_result(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error)
 {
@@ -88,7 +89,7 @@ enum baton_err last_exploration_read(
     int fd;
 
     memset(explored, 0, sizeof *explored);
-    if (!format_result_path(state_directory, group, ".json", path, sizeof path)) {
+    if (!format_exploration_file_path(state_directory, group, ".json", path, sizeof path)) {
         return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
     fd = owner_open_as_file_owner(path);

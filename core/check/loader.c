@@ -1,4 +1,3 @@
-/* Loads Lua policies and modules from files; see loader.h. */
 #include "check/loader.h"
 
 #include "engine/policy/host.h"
@@ -207,7 +206,7 @@ static void stub_write_log(struct world *world, const struct world_log *line)
     (void)line;
 }
 
-struct world *loader_stub_io_interface(void)
+struct world *loader_get_noop_io_interface(void)
 {
     static const struct world_ops ops = {
         .now_ms = stub_get_time,
@@ -293,7 +292,7 @@ enum baton_err loader_load_policy(
     return err;
 }
 
-struct loader_options loader_make_group_options(
+struct loader_options loader_make_policy_load_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site)
 {
@@ -315,7 +314,7 @@ enum baton_err loader_load_group_policy(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error)
 {
-    struct loader_options options = loader_make_group_options(config, group, world, site);
+    struct loader_options options = loader_make_policy_load_options(config, group, world, site);
 
     return loader_load_policy(&options, out, error);
 }

@@ -21,7 +21,7 @@ struct loader_options {
     bool check_trust; /* the policy will control real nodes: its files must pass
                          trust_check_file_and_parent_dirs */
     bool checks;      /* also load the standard readiness checks; see policy_source */
-    /* registers extra Lua globals; NULL: loader_add_lua_globals */
+    /* Callback that registers extra Lua globals for the policy; NULL: loader_add_lua_globals. */
     void (*add_globals)(struct lua_State *L);
 };
 
@@ -52,11 +52,11 @@ enum baton_err loader_load_group_policy(
     struct site *site, struct policy **out, struct baton_error *error);
 
 /* Returns the options of loader_load_group_policy, for a caller to adjust. Fills `site`. */
-struct loader_options loader_make_group_options(
+struct loader_options loader_make_policy_load_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site);
 
 /* Returns an I/O interface that does nothing, for loading a policy only to inspect it. */
-struct world *loader_stub_io_interface(void);
+struct world *loader_get_noop_io_interface(void);
 
 #endif

@@ -21,7 +21,8 @@ static void warn_about_missing_hooks(
         readiness_is_required_hook_missing(
             setup->hooks_directory, out->policy, text, sizeof text)) {
         setup->found(
-            setup->arg, policy_file(out->policy), policy_get_definition_line(out->policy), text);
+            setup->arg, policy_file(out->policy), policy_get_top_level_table_line(out->policy),
+            text);
         out->warnings++;
     }
 }
@@ -40,7 +41,7 @@ static void warn_if_group_always_blocked(
         text, sizeof text, "the policy was not explored (tested with faults), because %s",
         out->result.failure.text);
     setup->found(
-        setup->arg, policy_file(out->policy), policy_get_definition_line(out->policy), text);
+        setup->arg, policy_file(out->policy), policy_get_top_level_table_line(out->policy), text);
     out->warnings++;
     out->explored = false;
     explore_result_fini(&out->result);
@@ -65,14 +66,14 @@ static bool is_simulated_node_active(const struct run *run, int node)
 
 /* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run fails
  * or exceeds the CPU time limit. */
-static bool simulate_while_node_inactive(struct run *run, int node, int64_t end_ms)
+static bool simulate_until_active_or_timeout(struct run *run, int node, int64_t end_ms)
 {
     clock_t limit = clock() + CPU_MAX_S * CLOCKS_PER_SEC;
     struct baton_error error;
     bool more = true;
 
     while (more) {
-        if (run_step(run, end_ms, &more, &error) != BATON_OK ||
+        if (run_simulate_next_event(run, end_ms, &more, &error) != BATON_OK ||
             is_simulated_node_active(run, node) || clock() > limit) {
             return false;
         }
@@ -127,7 +128,7 @@ static bool simulated_planned_move_fails(
     trial.scenario = scenario;
     trial.seed = 1;
     if (run_new(&trial, &run, &error) == BATON_OK &&
-        simulate_while_node_inactive(run, target, end_s * 1000)) {
+        simulate_until_active_or_timeout(run, target, end_s * 1000)) {
         step = find_failed_move_step(run);
     }
     unsafe = run != NULL && run_get_simulator(run)->unsafe.at_ms >= 0;
@@ -145,13 +146,13 @@ static bool simulated_planned_move_fails(
     return unsafe || step != NULL;
 }
 
-/* Simulates a planned move. If it fails, that is reported instead of any fault-injection result. */
-static void simulate_planned_move_and_record(const struct run_setup *run, struct policy_trial *out)
+/* Simulates a planned move. If it fails, its error replaces the result of the fault simulation. */
+static void fail_trial_if_planned_move_fails(const struct run_setup *run, struct policy_trial *out)
 {
     struct explore_failure failure;
 
     if (out->explored && out->result.livelock[0] == '\0' &&
-        simulated_planned_move_fails(run, policy_table(out->policy), &failure)) {
+        simulated_planned_move_fails(run, policy_get_parsed_definition(out->policy), &failure)) {
         free(out->result.failure.scenario);
         out->result.failure = failure;
         out->result.failed = true;
@@ -181,7 +182,7 @@ enum baton_err policy_trial_lint_and_simulate(
     out->simulation->store = setup->store;
     simulation_fill_run_setup(out->simulation, &exploration.run);
     err = exploration.run.load(
-        exploration.run.load_arg, loader_stub_io_interface(), NULL, &out->simulation->site,
+        exploration.run.load_arg, loader_get_noop_io_interface(), NULL, &out->simulation->site,
         &out->policy, error);
     if (err != BATON_OK) {
         return err;
@@ -192,7 +193,7 @@ enum baton_err policy_trial_lint_and_simulate(
     err = explore(&exploration, &out->result, error);
     out->explored = err == BATON_OK;
     warn_if_group_always_blocked(setup, out);
-    simulate_planned_move_and_record(&exploration.run, out);
+    fail_trial_if_planned_move_fails(&exploration.run, out);
     return err;
 }
 
@@ -215,7 +216,7 @@ enum baton_err policy_trial_get_failure_error(
     }
     return baton_fail(
         error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy),
-        policy_get_definition_line(policy), trial->result.failure.text);
+        policy_get_top_level_table_line(policy), trial->result.failure.text);
 }
 
 void policy_trial_format_summary(const struct policy_trial *trial, char *text, size_t size)

@@ -13,14 +13,14 @@
 /* ---- Fencing of an unreachable server ----------------------------------------------------- */
 
 /* Returns the number of enabled, runnable programs in HOOKS/EVENT.d. */
-static int count_hooks(const char *hooks_directory, const char *event)
+static int count_enabled_hooks_of_event(const char *hooks_directory, const char *event)
 {
     char path[4096];
     struct hooks_folder folder;
     int i, count = 0;
 
     snprintf(path, sizeof path, "%s/%s.d", hooks_directory, event);
-    hooks_folder_read(path, &folder);
+    hooks_scan_directory(path, &folder);
     for (i = 0; i < folder.n && folder.refused[0] == 0; i++) {
         count += folder.file[i].state == HOOKS_ON;
     }
@@ -28,7 +28,7 @@ static int count_hooks(const char *hooks_directory, const char *event)
     return count;
 }
 
-static bool is_hook_fence(const struct group_action_rules *level)
+static bool is_fence_level_a_hook(const struct group_action_rules *level)
 {
     return strcmp(level->name, "hook fence") == 0;
 }
@@ -39,18 +39,21 @@ static int find_fence_that_stops_writes(
 {
     for (int i = 0; i < rules->n_fences; i++) {
         if (!rules->fence[i].clients_only &&
-            (!is_hook_fence(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
+            (!is_fence_level_a_hook(&rules->fence[i]) ||
+             count_enabled_hooks_of_event(hooks_directory, "fence") > 0)) {
             return i;
         }
     }
     return -1;
 }
 
-/* Returns true if the fence hook has no program and no other level can stop a server's writes. */
-static bool lacks_fence_hook(const char *hooks_directory, const struct group_rules *rules)
+/* Returns true if a <fence> uses hooks, fence.d has no program, and no other fence can replace
+ * it. */
+static bool is_needed_fence_hook_missing(
+    const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (is_hook_fence(&rules->fence[i])) {
+        if (is_fence_level_a_hook(&rules->fence[i])) {
             return find_fence_that_stops_writes(hooks_directory, rules) < 0;
         }
     }
@@ -60,12 +63,12 @@ static bool lacks_fence_hook(const char *hooks_directory, const struct group_rul
 bool readiness_is_required_hook_missing(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size)
 {
-    const struct group_rules *rules = &policy_table(policy)->rules;
+    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
 
     for (int i = 0; i < rules->n_resources; i++) {
-        const char *event = policy_table(policy)->resource[i].start_hook;
+        const char *event = policy_get_parsed_definition(policy)->resource[i].start_hook;
 
-        if (event != NULL && count_hooks(hooks_directory, event) == 0) {
+        if (event != NULL && count_enabled_hooks_of_event(hooks_directory, event) == 0) {
             snprintf(
                 text, size,
                 "no program can be run in %.150s/%s.d: the hook works in the simulation, but in "
@@ -75,7 +78,7 @@ bool readiness_is_required_hook_missing(
             return true;
         }
     }
-    if (!lacks_fence_hook(hooks_directory, rules)) {
+    if (!is_needed_fence_hook_missing(hooks_directory, rules)) {
         return false;
     }
     snprintf(
@@ -124,12 +127,13 @@ void readiness_check_fencing_configured(
     const struct config *config, const struct policy *policy, struct readiness_fact_result *result)
 {
     const char *hooks_directory = config->hooks_directory;
-    const struct group_rules *rules = &policy_table(policy)->rules;
+    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
     int level = find_fence_that_stops_writes(hooks_directory, rules);
 
     result->outcome = GROUP_OK;
     if (config->peers != NULL) {
-        check_watchdog_configuration(config, policy_table(policy)->stop_list, result);
+        check_watchdog_configuration(
+            config, policy_get_parsed_definition(policy)->stop_list, result);
         return;
     }
     if (rules->n_fences == 0) {
@@ -139,7 +143,7 @@ void readiness_check_fencing_configured(
             "confirm-stopped)");
         return;
     }
-    if (lacks_fence_hook(hooks_directory, rules)) {
+    if (is_needed_fence_hook_missing(hooks_directory, rules)) {
         result->outcome = GROUP_FAIL;
         snprintf(
             result->detail, sizeof result->detail,
@@ -225,7 +229,8 @@ void readiness_check_policy_explored(
     struct site copy = make_group_config_for_explorer(site);
     struct baton_error error = {0};
     struct explored explored;
-    enum baton_err err = last_exploration_read(state_directory, site->group, &explored, &error);
+    enum baton_err err =
+        last_exploration_load_result(state_directory, site->group, &explored, &error);
 
     result->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {

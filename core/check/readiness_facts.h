@@ -14,7 +14,7 @@
 void readiness_check_fencing_configured(
     const struct config *config, const struct policy *policy, struct readiness_fact_result *result);
 
-/* Returns true, with a warning in `text`, if starting or fencing needs a hook without a program. */
+/* Returns true and a warning if a start or fence hook that the policy needs is not installed. */
 bool readiness_is_required_hook_missing(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);
 

@@ -54,7 +54,7 @@ static enum baton_err read_module_cached(
 /* Registers the Lua globals, and applies any simulated configuration edit. [-0, +0] MAY_THROW */
 static void add_lua_globals_and_edit_config(lua_State *L)
 {
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
 
     loader_add_lua_globals(L);
     if (site->edits == 0) {
@@ -91,14 +91,14 @@ static enum baton_err load_cached_policy(
 
 /* Returns true if fence.d has a program. File ownership is not checked, because a simulation may
  * run as any user, from a copy of the files. */
-static bool has_fence_hook(const struct config *config)
+static bool has_program_in_fence_hook_directory(const struct config *config)
 {
     struct hooks_folder folder;
     char path[4096];
     bool found = false;
 
     snprintf(path, sizeof path, "%s/fence.d", config->hooks_directory);
-    hooks_folder_read(path, &folder);
+    hooks_scan_directory(path, &folder);
     for (int i = 0; i < folder.n; i++) {
         found = found || folder.file[i].state == HOOKS_ON || folder.file[i].state == HOOKS_REFUSED;
     }
@@ -113,7 +113,8 @@ void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *
     setup->peers = simulation->peers.times.ttl_ms > 0 ? &simulation->peers : NULL;
     setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
     setup->store = simulation->store;
-    setup->no_fence_hook = simulation->config != NULL && !has_fence_hook(simulation->config);
+    setup->no_fence_hook =
+        simulation->config != NULL && !has_program_in_fence_hook_directory(simulation->config);
     setup->load = load_cached_policy;
     setup->load_arg = simulation;
 }
@@ -140,7 +141,7 @@ void simulation_free(struct simulation *simulation)
     free(simulation);
 }
 
-static enum baton_err report_group_not_found(
+static enum baton_err set_group_not_found_error(
     const struct config *config, const char *group, struct baton_error *error)
 {
     char names[BATON_ERROR_TEXT_MAX / 2] = "none";
@@ -171,7 +172,7 @@ static enum baton_err select_named_or_first_group(
             return BATON_OK;
         }
     }
-    return report_group_not_found(simulation->config, group, error);
+    return set_group_not_found_error(simulation->config, group, error);
 }
 
 void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers)
@@ -202,7 +203,7 @@ enum baton_err simulation_load_from_config(
                                                     simulation->group->instructions_max};
         config_describe_group_for_policy(simulation->config, simulation->group, &simulation->site);
         simulation_enable_peer_mode(simulation, simulation->config->peers);
-        simulation->store = etcd_placement_from_config(simulation->config, simulation->group);
+        simulation->store = etcd_count_configured_members(simulation->config, simulation->group);
         if (simulation->config->pool != NULL) {
             simulation->pool = (struct run_pool){simulation->config->pool->ttl_ms,
                                                  simulation->config->pool->renew_ms,

@@ -37,7 +37,7 @@ void simulation_free(struct simulation *simulation);
 /* Makes the simulation use peer mode with the settings in `peers`. Does nothing for NULL. */
 void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers);
 
-/* Fills in the members of `setup` that describe the group and load its policy. */
+/* Fills in a simulator run's `setup`: the group's configuration and the policy-loading callback. */
 void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *setup);
 
 #endif

@@ -31,7 +31,8 @@ void api_read_xml_element(const struct reader *r, const xmlNode *node)
     api->line = xml_line(node);
     api->enabled = attribute_get_flag(node, "enabled", true);
     attribute_assign_if_not_null(
-        &api->address, attribute_get_validated_text(r, node, "address", value_is_listen_address));
+        &api->address,
+        attribute_get_validated_text(r, node, "address", value_is_unicast_or_wildcard_ip));
     api->port = (int)attribute_get_number(r, node, "port", 1, 65535, CONFIG_API_PORT);
     attribute_assign_if_not_null(
         &api->certificate, attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE));

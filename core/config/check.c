@@ -21,7 +21,7 @@ static bool is_same_address(const char *a, const char *b)
 }
 
 /* Returns the group's floating address that equals `ip`, ignoring the prefix length, or NULL. */
-static const struct site_floating_ip *find_floating_address(
+static const struct site_floating_ip *find_matching_floating_address(
     const struct config_group *group, const char *ip)
 {
     for (int i = 0; i < group->n_addresses; i++) {
@@ -73,7 +73,7 @@ static void reject_own_address_as_ping_target(
                 element, address, group->node[i].name != NULL ? group->node[i].name : "?");
         }
     }
-    if (find_floating_address(group, address) != NULL) {
+    if (find_matching_floating_address(group, address) != NULL) {
         report_add_error(
             report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <%s> has the floating address %s, which stops answering when a node "
@@ -125,9 +125,9 @@ static void check_floating_addresses(const struct config_group *group, struct re
 
     for (int i = 0; i < group->n_addresses; i++) {
         const struct site_floating_ip *address = &group->address[i];
-        const struct site_floating_ip *first = find_floating_address(group, address->ip);
+        const struct site_floating_ip *first = find_matching_floating_address(group, address->ip);
 
-        /* An invalid value is also NULL here, but has already been reported. */
+        /* A malformed ip= is also NULL here; its error exists already, so add no second one. */
         if (address->ip == NULL && report->count == 0) {
             report_add_error(
                 report, BATON_INVALID, group->file, address->line,
@@ -167,7 +167,7 @@ static void check_fence_host_names_unique(const struct config_group *group, stru
     }
 }
 
-static void check_group(const struct config_group *group, struct report *report)
+static void check_conflicts_within_group(const struct config_group *group, struct report *report)
 {
     int i, j, locals = 0;
 
@@ -180,7 +180,7 @@ static void check_group(const struct config_group *group, struct report *report)
         for (j = 0; j < i; j++) {
             check_node_pair_conflicts(group, &group->node[j], node, report);
         }
-        if (find_floating_address(group, node->address) != NULL) {
+        if (find_matching_floating_address(group, node->address) != NULL) {
             report_add_error(
                 report, BATON_INVALID, group->file, node->line,
                 "node \"%s\" has the floating address %s as its own: give the node a permanent "
@@ -247,7 +247,8 @@ static bool group_has_resource(const struct config_group *group, const struct si
     return false;
 }
 
-static const char *find_common_node(const struct config_group *a, const struct config_group *b)
+static const char *find_node_in_both_groups(
+    const struct config_group *a, const struct config_group *b)
 {
     for (int i = 0; i < a->n_nodes; i++) {
         if (names_find(NODES_OF(b), a->node[i].name) >= 0) {
@@ -257,7 +258,7 @@ static const char *find_common_node(const struct config_group *a, const struct c
     return NULL;
 }
 
-static const char *find_setting(const struct config_group *group, const char *name)
+static const char *get_policy_setting_value(const struct config_group *group, const char *name)
 {
     int index = names_find(NAMES_OF(group->param, group->n_params), name);
 
@@ -265,24 +266,25 @@ static const char *find_setting(const struct config_group *group, const char *na
 }
 
 /* Returns a service that both groups name in <resources> or in the setting "unit", or NULL. */
-static const char *find_common_service(const struct config_group *a, const struct config_group *b)
+static const char *find_service_in_both_groups(
+    const struct config_group *a, const struct config_group *b)
 {
-    const char *unit = find_setting(b, "unit");
+    const char *unit = get_policy_setting_value(b, "unit");
 
     for (int i = 0; i < b->n_resources; i++) {
         if (group_has_resource(a, &b->resource[i])) {
             return site_get_element_attribute(&b->resource[i], "name");
         }
     }
-    return is_same_unit_name(find_setting(a, "unit"), unit) ? unit : NULL;
+    return is_same_unit_name(get_policy_setting_value(a, "unit"), unit) ? unit : NULL;
 }
 
 /* Rejects two groups that control one service on the same node: they would stop each other. */
 static void reject_service_in_two_groups(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
-    const char *service = find_common_service(a, b);
-    const char *node = service != NULL ? find_common_node(a, b) : NULL;
+    const char *service = find_service_in_both_groups(a, b);
+    const char *node = service != NULL ? find_node_in_both_groups(a, b) : NULL;
 
     if (node != NULL) {
         report_add_error(
@@ -297,7 +299,7 @@ static void reject_shared_floating_addresses(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
     for (int i = 0; i < b->n_addresses; i++) {
-        if (find_floating_address(a, b->address[i].ip) != NULL) {
+        if (find_matching_floating_address(a, b->address[i].ip) != NULL) {
             report_add_error(
                 report, BATON_INVALID, b->file, b->address[i].line,
                 "two groups have the floating address %s: each needs its own; the other is at "
@@ -307,14 +309,14 @@ static void reject_shared_floating_addresses(
     }
 }
 
-static void check_groups(const struct config *config, struct report *report)
+static void check_all_groups_for_conflicts(const struct config *config, struct report *report)
 {
     int i, j;
 
     for (i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
 
-        check_group(group, report);
+        check_conflicts_within_group(group, report);
         for (j = 0; j < i; j++) {
             if (is_same_string(config->group[j].name, group->name)) {
                 report_add_error(
@@ -373,7 +375,7 @@ void check_config(const struct config *config, struct report *report)
             "<hooks>: there is no user \"%s\": create that user, or name another one",
             config->hooks_user);
     }
-    check_groups(config, report);
+    check_all_groups_for_conflicts(config, report);
     winrm_check_credentials_config(config, report);
     peers_check_config(config, report);
     controllers_validate_config(config, report);

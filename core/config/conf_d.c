@@ -20,7 +20,7 @@ static int is_xml_file(const struct dirent *entry)
 
 static void read_included_file(const char *file, struct config *config, struct report *report)
 {
-    xmlDoc *doc = xml_read(file, report);
+    xmlDoc *doc = xml_parse_file(file, report);
 
     if (doc == NULL) {
         return;
@@ -54,7 +54,7 @@ static void read_included_directory(
     free((void *)entry);
 }
 
-void conf_d_read(struct config *config, struct report *report)
+void conf_d_read_config_files(struct config *config, struct report *report)
 {
     char *folder = files_resolve_path(config->file, "conf.d");
     struct stat status;

@@ -94,7 +94,7 @@ static enum baton_err load_config_file(
 {
     struct report report = {.check_trust = for_daemon};
     struct config *config = create_default_config(file);
-    xmlDoc *doc = xml_read(file, &report);
+    xmlDoc *doc = xml_parse_file(file, &report);
     enum baton_err err;
 
     *out = NULL;
@@ -154,15 +154,15 @@ const struct config_node *config_find_node(const struct config_group *group, con
     return index >= 0 ? &group->host[index] : NULL;
 }
 
-bool config_uses_sudo(const struct config_group *group, const struct config_node *node)
+bool config_node_uses_sudo(const struct config_group *group, const struct config_node *node)
 {
     int index = names_find(NAMES_OF(group->param, group->n_params), "sudo");
 
     return index >= 0 && strcmp(group->param[index].value, "false") != 0 &&
-           config_node_can_sudo(node);
+           config_node_transport_supports_sudo(node);
 }
 
-bool config_is_group_managed(const struct config *config, const struct config_group *group)
+bool config_is_group_run_here(const struct config *config, const struct config_group *group)
 {
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
 }
@@ -264,7 +264,7 @@ void config_describe_group_for_policy(
         site->node[i].transport =
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
-            node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
+            node->transport == CONFIG_WINRM ? winrm_get_port(node) : node->ssh.port;
         site->is_controller[i] =
             config->peers == NULL && config->pool == NULL &&
             (node->transport == CONFIG_LOCAL ||

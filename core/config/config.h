@@ -27,7 +27,7 @@
 #define CONFIG_TRANSPORT_ID(ID, name) CONFIG_##ID,
 enum config_transport {
     CONFIG_TRANSPORTS(CONFIG_TRANSPORT_ID)
-    /* Transport of the other nodes in peer mode: none. Also the number of transports. */
+    /* Peer mode: another node, on which this batond runs no commands. Also the transport count. */
     CONFIG_PEER
 };
 extern const char *const config_transport_names[CONFIG_PEER + 1];
@@ -86,7 +86,7 @@ struct config_group {
     struct site_element *resource, *requirement, *fence;
     int n_addresses;                  /* number of floating addresses */
     struct site_floating_ip *address; /* in file order; the strings belong to `resource` */
-    const char *floating, *interface; /* of the first floating address; NULL if none */
+    const char *floating, *interface; /* IP and interface of the first address, or NULL */
     char *share, *gateway;
     char *share_user, *share_secret; /* Windows nodes' file share login; NULL: none */
     char *token_directory; /* of the fencing tokens; NULL: the default; "": none are kept */
@@ -218,8 +218,8 @@ enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error);
 void config_free(struct config *config);
 
-/* Return a copy of `text` that config_free frees, or NULL for NULL. The second function also frees
- * `text`, which must be malloc'd. Never pass a member of a configuration to free(). */
+/* Both return a copy of `text` that config_free frees, or NULL for NULL.
+ * config_take_string_ownership also frees the malloc'd `text`. Never free() the copy. */
 char *config_copy_text(struct config *config, const char *text);
 char *config_take_string_ownership(struct config *config, char *text);
 
@@ -232,7 +232,7 @@ static inline const struct config_etcd *config_etcd(const struct config *config)
 }
 
 /* Returns true if the group is enabled and, in peer mode, contains the local node. */
-bool config_is_group_managed(const struct config *config, const struct config_group *group);
+bool config_is_group_run_here(const struct config *config, const struct config_group *group);
 
 /* Returns true if an interface of this machine has this IP address; false for NULL, host names and
  * loopback addresses. */
@@ -268,12 +268,12 @@ static inline bool config_node_is_windows(const struct config_node *node)
     return node->transport == CONFIG_WINRM || node->ssh.powershell;
 }
 /* Returns true if the node's commands can use sudo. On the local node, no_new_privs prevents it. */
-static inline bool config_node_can_sudo(const struct config_node *node)
+static inline bool config_node_transport_supports_sudo(const struct config_node *node)
 {
     return node->transport != CONFIG_LOCAL && !config_node_is_windows(node);
 }
 /* Returns true if the group's setting `sudo` is on and the node can use sudo. */
-bool config_uses_sudo(const struct config_group *group, const struct config_node *node);
+bool config_node_uses_sudo(const struct config_group *group, const struct config_node *node);
 
 /* Returns the path of a shipped file or directory, such as "lua": the installed one, or for a
  * program in the build folder the one in its source tree. The caller frees the result. */

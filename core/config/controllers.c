@@ -18,7 +18,7 @@ void controllers_read_xml_element(const struct reader *r, const xmlNode *node)
     }
     r->config->pool = pool = config_realloc_owned_memory(r->config, NULL, sizeof *pool);
     *pool = (struct config_pool){.line = xml_line(node), .ttl_ms = 10000, .renew_ms = 2000};
-    pool->self = attribute_get_validated_text(r, node, "self", value_is_name);
+    pool->self = attribute_get_validated_text(r, node, "self", value_is_valid_name);
     attribute_get_duration(r, node, "ttl", &pool->ttl_ms);
     attribute_get_duration(r, node, "renew", &pool->renew_ms);
     while ((child = xml_next_child(node, child, "etcd")) != NULL) {
@@ -71,7 +71,7 @@ void controllers_resolve_own_name(
         host[strcspn(host, ".")] = '\0';
         pool->self = config_copy_text(config, host);
     }
-    if (pool->self != NULL && !value_is_name(pool->self, &expected)) {
+    if (pool->self != NULL && !value_is_valid_name(pool->self, &expected)) {
         report_add_error(
             report, BATON_INVALID, config->file, pool->line,
             "<controllers>: \"%.64s\" can't be this controller's name, which must be %s: set "

@@ -8,7 +8,8 @@
 
 #define ENDPOINTS_MAX 16
 
-static void read_endpoint(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
+static void read_etcd_endpoint_element(
+    const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
     char *url = attribute_get_validated_text(r, node, "url", value_is_endpoint_url), **more;
     int i;
@@ -92,9 +93,10 @@ void etcd_read_xml_element(const struct reader *r, const xmlNode *node, struct c
     attribute_assign_if_not_null(
         &etcd->user, attribute_get_validated_text(r, node, "user", value_is_user_name));
     attribute_assign_if_not_null(
-        &etcd->password_secret, attribute_get_validated_text(r, node, "password", value_is_name));
+        &etcd->password_secret,
+        attribute_get_validated_text(r, node, "password", value_is_valid_name));
     while ((child = xml_next_child(node, child, "endpoint")) != NULL) {
-        read_endpoint(r, child, etcd);
+        read_etcd_endpoint_element(r, child, etcd);
     }
     check_both_attributes_or_none(
         r, node, etcd->certificate_file, etcd->key_file, "certificate", "key");

@@ -64,13 +64,10 @@ static void read_failsafe_element(const struct reader *r, const xmlNode *node)
     peers->failsafe = true;
     peers->failsafe_port =
         (int)attribute_get_number(r, node, "port", 1, 65535, peers->failsafe_port);
-    attribute_assign_if_not_null(
-        &peers->failsafe_ca, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &peers->failsafe_certificate,
-        attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &peers->failsafe_key, attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET));
+    peers->failsafe_ca = attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE);
+    peers->failsafe_certificate =
+        attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE);
+    peers->failsafe_key = attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET);
 }
 
 static void read_health_element(const struct reader *r, const xmlNode *node)
@@ -80,7 +77,7 @@ static void read_health_element(const struct reader *r, const xmlNode *node)
     peers->health_address = config_copy_text(r->config, "0.0.0.0");
     attribute_assign_if_not_null(
         &peers->health_address,
-        attribute_get_validated_text(r, node, "address", value_is_listen_address));
+        attribute_get_validated_text(r, node, "address", value_is_unicast_or_wildcard_ip));
     peers->health_port = (int)attribute_get_number(r, node, "port", 1, 65535, 7401);
 }
 
@@ -95,7 +92,7 @@ void peers_read_xml_element(const struct reader *r, const xmlNode *node)
     }
     r->config->peers = peers = config_realloc_owned_memory(r->config, NULL, sizeof *peers);
     *peers = (struct config_peers){.line = xml_line(node), .guardian = true, .failsafe_port = 7400};
-    peers->self = attribute_get_validated_text(r, node, "self", value_is_name);
+    peers->self = attribute_get_validated_text(r, node, "self", value_is_valid_name);
     peers->times = lease_times_default();
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         if (xml_is_element(child, "etcd")) {
@@ -167,7 +164,7 @@ static bool is_node_name(const struct config *config, const char *name)
 }
 
 /* Returns the host name, without its domain unless a node has the full name. */
-static char *get_local_node_name(struct config *config)
+static char *get_hostname_as_node_name(struct config *config)
 {
     char name[256] = "";
     size_t len;
@@ -230,7 +227,7 @@ void peers_identify_local_node(
     }
     if (peers->self == NULL) {
         from = "the host name";
-        peers->self = get_local_node_name(config);
+        peers->self = get_hostname_as_node_name(config);
     }
     if (peers->self == NULL || !is_node_name(config, peers->self)) {
         report_add_error(

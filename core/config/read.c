@@ -22,22 +22,18 @@
 
 static void read_ssh_element(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
-    attribute_assign_if_not_null(
-        &to->ssh.user, attribute_get_validated_text(r, node, "user", value_is_user_name));
+    to->ssh.user = attribute_get_validated_text(r, node, "user", value_is_user_name);
     to->ssh.port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
-    attribute_assign_if_not_null(
-        &to->ssh.identity, attribute_get_trusted_file_path(r, node, "identity", TRUST_SECRET));
-    attribute_assign_if_not_null(
-        &to->ssh.known_hosts, attribute_get_trusted_file_path(r, node, "known-hosts", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &to->ssh.config, attribute_get_trusted_file_path(r, node, "config", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &to->ssh.host, attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip));
+    to->ssh.identity = attribute_get_trusted_file_path(r, node, "identity", TRUST_SECRET);
+    to->ssh.known_hosts = attribute_get_trusted_file_path(r, node, "known-hosts", TRUST_FILE);
+    to->ssh.config = attribute_get_trusted_file_path(r, node, "config", TRUST_FILE);
+    to->ssh.host = attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip);
     to->ssh.powershell =
         attribute_get_choice(node, "shell", (const char *const[]){"sh", "powershell"}, 2) == 1;
 }
 
-static void read_node(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_node_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     struct config_node *to;
     const xmlNode *child = NULL;
@@ -51,7 +47,7 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
     }
     to = &group->node[group->n_nodes++];
     to->line = xml_line(node);
-    to->name = attribute_get_validated_text(r, node, "name", value_is_name);
+    to->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
     to->address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
     to->priority = (int)attribute_get_number(r, node, "priority", 1, 1000, 0);
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
@@ -86,7 +82,8 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
 
 /* ---- Fences ---- */
 
-static void read_fence_host(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_fence_host_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     struct config_node *to, *more = attribute_grow_array_by_one(
                                 r, node, group->host, group->n_hosts, HOSTS_MAX, sizeof *more);
@@ -98,7 +95,7 @@ static void read_fence_host(const struct reader *r, const xmlNode *node, struct 
     group->host = more;
     to = &group->host[group->n_hosts++];
     to->line = xml_line(node);
-    to->name = attribute_get_validated_text(r, node, "name", value_is_name);
+    to->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
     to->address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
     to->transport = CONFIG_WINRM;
     while ((child = xml_next_child(node, child, "winrm")) != NULL) {
@@ -106,19 +103,21 @@ static void read_fence_host(const struct reader *r, const xmlNode *node, struct 
     }
 }
 
-static void read_fence(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_fence_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     const xmlNode *child = NULL;
 
     resources_read_fence_or_require(r, node, &group->fence, &group->n_fences);
     while ((child = xml_next_child(node, child, "host")) != NULL) {
-        read_fence_host(r, child, group);
+        read_fence_host_element(r, child, group);
     }
 }
 
 /* ---- Groups ---- */
 
-static void read_ping_host(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_ping_host_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
     int port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
@@ -200,7 +199,8 @@ static void read_share_element(
     attribute_assign_if_not_null(&group->share, path);
     attribute_assign_if_not_null(&group->share_user, attribute_get_text(r, node, "user"));
     attribute_assign_if_not_null(
-        &group->share_secret, attribute_get_validated_text(r, node, "password", value_is_name));
+        &group->share_secret,
+        attribute_get_validated_text(r, node, "password", value_is_valid_name));
 }
 
 /* Reads SmarterMail's failoverConfig.xml. The group's own settings take precedence, but a floating
@@ -212,12 +212,12 @@ static void read_smartermail_element(
     struct config_failover failover;
     const char *ip, *first;
 
-    if (file == NULL || !smartermail_read(file, &failover, r->report)) {
+    if (file == NULL || !smartermail_read_failover_config(file, &failover, r->report)) {
         return;
     }
     ip = failover.failover_ip_address;
     group->enabled = failover.is_enabled;
-    first = ip != NULL ? resources_set_default_address(r, node, group, ip) : NULL;
+    first = ip != NULL ? resources_set_floating_ip_if_missing(r, node, group, ip) : NULL;
     if (first != NULL && !value_is_same_address(ip, first)) {
         report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node),
@@ -253,11 +253,11 @@ static void read_group_child_element(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     if (xml_is_element(node, "resources")) {
-        resources_parse(r, node, group);
+        resources_read_xml_element(r, node, group);
     } else if (xml_is_element(node, "require")) {
         resources_read_fence_or_require(r, node, &group->requirement, &group->n_requirements);
     } else if (xml_is_element(node, "fence")) {
-        read_fence(r, node, group);
+        read_fence_element(r, node, group);
     } else if (xml_is_element(node, "share")) {
         read_share_element(r, node, group);
     } else if (xml_is_element(node, "fencing-tokens")) {
@@ -271,11 +271,11 @@ static void read_group_child_element(
             &group->gateway,
             attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address));
     } else if (xml_is_element(node, "ping-host")) {
-        read_ping_host(r, node, group);
+        read_ping_host_element(r, node, group);
     } else if (xml_is_element(node, "policy")) {
         read_policy_element(r, node, group);
     } else if (xml_is_element(node, "node")) {
-        read_node(r, node, group);
+        read_node_element(r, node, group);
     }
 }
 
@@ -308,7 +308,7 @@ static void sort_nodes_by_priority(const struct reader *r, struct config_group *
     qsort(group->node, (size_t)group->n_nodes, sizeof group->node[0], compare_by_priority);
 }
 
-static void read_group(const struct reader *r, const xmlNode *node)
+static void read_group_element(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
     struct config_group *group,
@@ -322,11 +322,11 @@ static void read_group(const struct reader *r, const xmlNode *node)
     config->group = more;
     group = &config->group[config->n_groups++];
     group->file = config_copy_text(config, r->file);
-    group->text_hash = xml_hash(text_hash(TEXT_HASH, r->file), node);
+    group->text_hash = xml_hash_element(text_hash(TEXT_HASH, r->file), node);
     group->line = xml_line(node);
     group->enabled = true;
     group->ready_every_ms = CONFIG_READY_MS;
-    group->name = attribute_get_validated_text(r, node, "name", value_is_name);
+    group->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
     group->ask =
         attribute_get_choice(node, "failover", (const char *const[]){"auto", "ask"}, 2) == 1;
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
@@ -354,7 +354,7 @@ static void read_secret_element(const struct reader *r, const xmlNode *node)
     }
     config->secret = more;
     secret = &config->secret[config->n_secrets++];
-    secret->name = attribute_get_validated_text(r, node, "name", value_is_name);
+    secret->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
     secret->file = attribute_get_trusted_file_path(r, node, "file", TRUST_SECRET);
     for (i = 0; i < config->n_secrets - 1; i++) {
         if (secret->name != NULL && config->secret[i].name != NULL &&
@@ -413,7 +413,7 @@ static void read_top_level_element(const struct reader *r, const xmlNode *node)
     } else if (xml_is_element(node, "controllers")) {
         controllers_read_xml_element(r, node);
     } else if (xml_is_element(node, "group")) {
-        read_group(r, node);
+        read_group_element(r, node);
     }
 }
 
@@ -422,7 +422,7 @@ void read_and_trust_daemon_user(const xmlDoc *doc)
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node = NULL;
 
     while ((node = xml_next_child(root, node, "daemon")) != NULL) {
-        char *user = xml_attribute(node, "user");
+        char *user = xml_dup_attribute_value(node, "user");
 
         if (user != NULL) {
             trust_set_service_user(user);
@@ -438,7 +438,7 @@ void read_included_document(
     const struct reader r = {file, config, report, config->peers != NULL};
 
     if (xml_is_element(root, "group")) {
-        read_group(&r, root);
+        read_group_element(&r, root);
         return;
     }
     while ((node = xml_next_child(root, node, NULL)) != NULL) {
@@ -499,7 +499,7 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
     while ((node = xml_next_child(root, node, NULL)) != NULL) {
         read_top_level_element(&r, node);
     }
-    conf_d_read(config, report);
+    conf_d_read_config_files(config, report);
     if (config->n_groups == 0 && report->count == 0) {
         report_add_error(
             report, BATON_INVALID, file, xml_line(root),

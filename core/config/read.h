@@ -25,10 +25,11 @@ void read_and_trust_daemon_user(const xmlDoc *doc);
 /* Fills `config` from the XML document and conf.d as far as possible; adds errors to `report`. */
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 
-/* Adds the groups and secrets of one file in conf.d; conf_d_read calls this for each file. */
+/* Adds the groups and secrets of one file in conf.d; conf_d_read_config_files calls this for each
+ * file. */
 void read_included_document(
     const xmlDoc *doc, const char *file, struct config *config, struct report *report);
-void conf_d_read(struct config *config, struct report *report);
+void conf_d_read_config_files(struct config *config, struct report *report);
 
 /* Checks the whole configuration for duplicates, contradictions and missing references. */
 void check_config(const struct config *config, struct report *report);
@@ -52,7 +53,8 @@ char *files_find_policy(const char *file, const char *policy, int line, struct r
 void api_read_xml_element(const struct reader *r, const xmlNode *node);
 void controllers_read_xml_element(const struct reader *r, const xmlNode *node);
 void controllers_validate_config(const struct config *config, struct report *report);
-/* Sets this controller's name from `self`, else from self=, else from the host name. */
+/* Sets this controller's name in the pool: `self` (--node), else self= in XML, else the host
+ * name. */
 void controllers_resolve_own_name(
     struct config *config, bool for_daemon, const char *self, struct report *report);
 
@@ -70,13 +72,14 @@ void peers_check_config(const struct config *config, struct report *report);
 void peers_identify_local_node(
     struct config *config, bool for_daemon, const char *self, struct report *report);
 
-void resources_parse(const struct reader *r, const xmlNode *node, struct config_group *group);
+void resources_read_xml_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group);
 /* Appends a <require> or <fence> element to `list`. */
 void resources_read_fence_or_require(
     const struct reader *r, const xmlNode *node, struct site_element **list, int *count);
 /* Uses `ip`, which has no prefix length, for the group's first <address> unless that already has an
  * ip. Adds an <address> if the group has none. Returns the first address's resulting ip. */
-const char *resources_set_default_address(
+const char *resources_set_floating_ip_if_missing(
     const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip);
 /* Fills the group's list of addresses. Call it once, after the whole group has been read. */
 void resources_build_floating_ip_array(struct config *config, struct config_group *group);
@@ -85,10 +88,11 @@ void winrm_read_xml_element(const struct reader *r, const xmlNode *node, struct 
 /* Checks the logins for WinRM and Windows shares, and that each secret they name exists. */
 void winrm_check_credentials_config(const struct config *config, struct report *report);
 /* Returns the node's WinRM port; 0 if either 5985 or 5986 may be used. */
-int winrm_port(const struct config_node *node);
+int winrm_get_port(const struct config_node *node);
 
 /* Reads SmarterMail's failoverConfig.xml. Returns false after adding errors to `report`. */
-bool smartermail_read(const char *file, struct config_failover *out, struct report *report);
+bool smartermail_read_failover_config(
+    const char *file, struct config_failover *out, struct report *report);
 void smartermail_fini(struct config_failover *failover);
 
 /* Returns the malloc'd path of the share that contains SmarterMail's system files. Removes a final

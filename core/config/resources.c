@@ -31,7 +31,7 @@ static void append_name_value_pair(
     }
 }
 
-static void add_attribute(
+static void add_resource_attribute(
     const struct reader *r, const xmlNode *node, struct site_element *element, const char *name,
     const char *value)
 {
@@ -77,7 +77,7 @@ static void read_resource_element(
     for (const xmlAttr *attr = node->properties; attr != NULL; attr = attr->next) {
         const char *name = config_copy_text(r->config, (const char *)attr->name);
 
-        add_attribute(r, node, element, name, attribute_get_text(r, node, name));
+        add_resource_attribute(r, node, element, name, attribute_get_text(r, node, name));
     }
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         if (xml_is_element(child, "set")) {
@@ -114,10 +114,10 @@ static bool add_floating_address(
     group->n_addresses++;
     element = append_resource_element(r, node, "address", &group->resource, &group->n_resources);
     /* Store the canonical form, because policies compare addresses with the output of servers. */
-    add_attribute(
+    add_resource_attribute(
         r, node, element, "ip",
         ip != NULL ? config_take_string_ownership(r->config, value_canonicalise_cidr(ip)) : NULL);
-    add_attribute(r, node, element, "interface", interface);
+    add_resource_attribute(r, node, element, "interface", interface);
     return true;
 }
 
@@ -159,12 +159,13 @@ static void read_floating_address_element(
         } else if (!add_floating_address(r, node, group, ip, interface)) {
             break;
         } else if (label != NULL && strchr(ip, ':') == NULL) { /* IPv6 has no labels. */
-            add_attribute(r, node, &group->resource[group->n_resources - 1], "label", label);
+            add_resource_attribute(
+                r, node, &group->resource[group->n_resources - 1], "label", label);
         }
     }
 }
 
-const char *resources_set_default_address(
+const char *resources_set_floating_ip_if_missing(
     const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip)
 {
     struct site_element *first;
@@ -177,7 +178,7 @@ const char *resources_set_default_address(
     if (site_get_element_attribute(first, "ip") == NULL) {
         char *prefixed = text_format_alloc("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
 
-        add_attribute(
+        add_resource_attribute(
             r, node, first, "ip",
             config_take_string_ownership(r->config, value_canonicalise_cidr(prefixed)));
         free(prefixed);
@@ -206,7 +207,8 @@ void resources_build_floating_ip_array(struct config *config, struct config_grou
 
 /* ---- Lists of resources, requirements and fences ---- */
 
-void resources_parse(const struct reader *r, const xmlNode *node, struct config_group *group)
+void resources_read_xml_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     const xmlNode *child = NULL;
 

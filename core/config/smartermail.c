@@ -24,7 +24,7 @@ struct found {
 static const char *const names[SETTINGS] = {
     "SharedSystemFilesPath", "FailoverIPAddress", "IsEnabled"};
 
-static char *copy_trimmed_text(const xmlNode *node)
+static char *copy_trimmed_xml_element_text(const xmlNode *node)
 {
     xmlChar *content = xmlNodeGetContent(node);
     const char *text = content != NULL ? (const char *)content : "";
@@ -57,12 +57,12 @@ static void store_smartermail_setting(
             return;
         }
         found->line[i] = xml_line(node);
-        found->value[i] = copy_trimmed_text(node);
+        found->value[i] = copy_trimmed_xml_element_text(node);
     }
 }
 
 /* Collects SmarterMail's settings from the XML without recursion: the depth is untrusted. */
-static void find_settings(
+static void collect_settings_from_smartermail_xml(
     const xmlDoc *doc, const char *file, struct found *found, struct report *report)
 {
     const xmlNode *node = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc);
@@ -84,7 +84,7 @@ static void find_settings(
 }
 
 /* Validates SmarterMail's settings, and frees `doc`. Returns false on error or a NULL `doc`. */
-static bool extract_smartermail_settings(
+static bool parse_and_validate_smartermail_xml(
     xmlDoc *doc, const char *file, struct config_failover *out, struct report *report)
 {
     struct found found = {{NULL}, {0}};
@@ -95,7 +95,7 @@ static bool extract_smartermail_settings(
     if (doc == NULL) {
         return false;
     }
-    find_settings(doc, file, &found, report);
+    collect_settings_from_smartermail_xml(doc, file, &found, report);
     xmlFreeDoc(doc);
     if (found.line[SHARED] == 0 && found.line[ADDRESS] == 0 && found.line[ENABLED] == 0) {
         report_add_error(
@@ -129,12 +129,13 @@ static bool extract_smartermail_settings(
     return true;
 }
 
-bool smartermail_read(const char *file, struct config_failover *out, struct report *report)
+bool smartermail_read_failover_config(
+    const char *file, struct config_failover *out, struct report *report)
 {
-    return extract_smartermail_settings(xml_read(file, report), file, out, report);
+    return parse_and_validate_smartermail_xml(xml_parse_file(file, report), file, out, report);
 }
 
-static size_t trim_trailing_slashes(const char *path, size_t len, const char *slashes)
+static size_t get_length_without_trailing_slashes(const char *path, size_t len, const char *slashes)
 {
     while (len > 0 && strchr(slashes, path[len - 1]) != NULL) {
         len--;
@@ -147,9 +148,9 @@ char *smartermail_derive_share_path(const char *system_files)
     static const char service[] = "Service";
     bool is_unc = strncmp(system_files, "\\\\", 2) == 0;
     const char *slashes = is_unc ? "\\/" : "/";
-    size_t len = trim_trailing_slashes(system_files, strlen(system_files), slashes);
+    size_t len = get_length_without_trailing_slashes(system_files, strlen(system_files), slashes);
     size_t at = len > strlen(service) ? len - strlen(service) : 0;
-    size_t above = trim_trailing_slashes(system_files, at, slashes);
+    size_t above = get_length_without_trailing_slashes(system_files, at, slashes);
     /* Windows paths are case-insensitive. */
     bool is_service = is_unc ? strncasecmp(system_files + at, service, strlen(service)) == 0
                              : strncmp(system_files + at, service, strlen(service)) == 0;
@@ -176,7 +177,7 @@ enum baton_err config_parse_smartermail_xml(
     struct report report = {0};
     enum baton_err err;
 
-    extract_smartermail_settings(xml_parse(text, len, file, &report), file, out, &report);
+    parse_and_validate_smartermail_xml(xml_parse(text, len, file, &report), file, out, &report);
     err = report_join_errors(&report, error);
     report_fini(&report);
     return err;

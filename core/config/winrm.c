@@ -10,7 +10,7 @@
 
 /* Returns fingerprint= as 64 lower-case hex digits; the input may have colons and upper case.
  * Returns NULL if the attribute is missing, or invalid (which is reported). */
-static char *read_fingerprint(const struct reader *r, const xmlNode *node)
+static char *read_certificate_fingerprint(const struct reader *r, const xmlNode *node)
 {
     const char *text = attribute_get_text(r, node, "fingerprint"), *from = text;
     char *digits = config_copy_text(r->config, text), *to = digits;
@@ -57,7 +57,7 @@ static void check_winrm_auth_settings(
     }
 }
 
-static enum config_winrm_scheme choose_url_scheme(const struct config_node *node)
+static enum config_winrm_scheme choose_winrm_url_scheme(const struct config_node *node)
 {
     if (node->winrm.auth == CONFIG_BASIC || node->winrm.ca_file != NULL ||
         node->winrm.fingerprint != NULL || node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
@@ -66,7 +66,7 @@ static enum config_winrm_scheme choose_url_scheme(const struct config_node *node
     return CONFIG_EITHER;
 }
 
-int winrm_port(const struct config_node *node)
+int winrm_get_port(const struct config_node *node)
 {
     if (node->winrm.port != 0 || node->winrm.scheme == CONFIG_EITHER) {
         return node->winrm.port;
@@ -82,16 +82,15 @@ void winrm_read_xml_element(const struct reader *r, const xmlNode *node, struct 
     to->winrm.auth = word == 1 ? CONFIG_BASIC : CONFIG_NEGOTIATE;
     attribute_assign_if_not_null(&to->winrm.user, attribute_get_text(r, node, "user"));
     attribute_assign_if_not_null(
-        &to->winrm.secret, attribute_get_validated_text(r, node, "password", value_is_name));
+        &to->winrm.secret, attribute_get_validated_text(r, node, "password", value_is_valid_name));
     attribute_assign_if_not_null(
         &to->winrm.keytab, attribute_get_trusted_file_path(r, node, "keytab", TRUST_SECRET));
     to->winrm.port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
     attribute_assign_if_not_null(
         &to->winrm.ca_file, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
-    attribute_assign_if_not_null(&to->winrm.fingerprint, read_fingerprint(r, node));
-    to->winrm.scheme = choose_url_scheme(to);
-    attribute_assign_if_not_null(
-        &to->winrm.host, attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip));
+    attribute_assign_if_not_null(&to->winrm.fingerprint, read_certificate_fingerprint(r, node));
+    to->winrm.scheme = choose_winrm_url_scheme(to);
+    to->winrm.host = attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip);
     check_winrm_auth_settings(r, to, node->parent->name);
 }
 

@@ -35,15 +35,15 @@
 struct world;
 
 enum world_kind {
-    WORLD_SLEEP = 0, /* completes with WORLD_OK after timeout_ms */
+    WORLD_SLEEP = 0, /* a timer: completes with WORLD_OK after timeout_ms */
     WORLD_TCP,       /* connects, and optionally checks the server's first line */
     WORLD_PING,      /* an ICMP echo */
     WORLD_MAIL,      /* SMTP, IMAP, POP3: reads the banner, sends EHLO, CAPABILITY or CAPA, quits */
     WORLD_HTTP,
-    WORLD_EXEC,          /* runs a program on the controller, or on a node by its transport */
+    WORLD_EXEC,          /* runs a program on the controller or on a node */
     WORLD_ADDRESS,       /* manages a floating address on a node, by netlink or `ip` */
     WORLD_HOOK,          /* runs all programs in hooks/EVENT.d, sorted by name */
-    WORLD_SSH,           /* checks that a node's sshd replies on the connection for commands */
+    WORLD_SSH,           /* checks that a node's sshd replies on the open ssh connection */
     WORLD_STORE,         /* one request to the key-value store (etcd) */
     WORLD_PEER,          /* a direct request to or from the batond of another node */
     WORLD_GUARD,         /* a request to this node's guardian */
@@ -73,7 +73,7 @@ enum world_lease_op {
     /* Transfers ownership from this node (at `epoch` - 1) to `to` (at `epoch`), and binds it to the
      * lease of `to`, which must be live. */
     WORLD_LEASE_PASS,
-    WORLD_LEASE_RELEASE, /* Gives up this node's ownership at `epoch`; the epoch stays. */
+    WORLD_LEASE_RELEASE, /* Gives up this node's ownership of the group, keeping the epoch. */
     WORLD_LEASE_PUBLISH, /* Stores this node's state in etcd until the lease expires. */
     /* Checks that the last published state is still stored, without creating a revision. With
      * `try_write`, also checks that the store accepts writes. */
@@ -96,7 +96,7 @@ enum world_peer_op {
      * won't acquire the group for `consent_ms` while `owner` owns it at `epoch`. OK: consent given,
      * counted from the time of the request. FAIL: refused. UNKNOWN: no reply. */
     WORLD_PEER_ASK = 0,
-    /* Completes with OK and `question` when a peer asks to serve without etcd. */
+    /* Waits until a peer asks for consent to keep serving while etcd is unreachable. */
     WORLD_PEER_LISTEN,
     WORLD_PEER_ANSWER, /* Tells the peer that asked (`ticket`) whether it may serve without etcd. */
 };
@@ -106,17 +106,17 @@ enum world_guard_op {
      * OK: the guardian has acknowledged. */
     WORLD_GUARD_ARM = 0,
     WORLD_GUARD_DISARM, /* Disarms the guardian, because this node no longer serves. */
-    WORLD_GUARD_ASK,    /* OK: the guardian is armed until `value`. FAIL: it is not armed. */
+    WORLD_GUARD_ASK,    /* Asks if the guardian is armed. OK: yes, until `value`. FAIL: no. */
 };
 
 /* Operations on the fencing token that a controller stores on a node. The token is an epoch and a
  * random number, which distinguishes two controllers that grant the same epoch. */
 enum world_fencing_token_op {
-    WORLD_FENCING_TOKEN_READ = 0, /* OK: `fencing_token` is the stored token; epoch 0 if none */
+    WORLD_FENCING_TOKEN_READ = 0, /* Reads a node's fencing token; epoch 0: it has none. */
     /* Stores `epoch` and `token` atomically and durably. FAIL: the node has a newer epoch or a
      * different token, returned in `fencing_token`. */
     WORLD_FENCING_TOKEN_WRITE,
-    WORLD_FENCING_TOKEN_TRY, /* like WRITE, to a test file: checks that tokens can be stored */
+    WORLD_FENCING_TOKEN_TRY, /* Writes a test file, to check that a node can store tokens. */
 };
 
 /* etcd operations of a controller that shares groups with other controllers. Outcomes are as for
@@ -132,7 +132,7 @@ enum world_pool_op {
     /* Replaces the group's saved state at revision `seen` with `text`; `value` is the new revision.
      * FAIL: this controller no longer has the group. */
     WORLD_POOL_SAVE,
-    WORLD_POOL_RELEASE, /* Releases the group; its saved state at revision `seen` stays. */
+    WORLD_POOL_RELEASE, /* Releases a group for other controllers; its saved state stays. */
     WORLD_POOL_END,     /* Revokes the lease, which releases all groups of this controller. */
 };
 
@@ -149,9 +149,9 @@ enum world_tls {
 enum world_address_op {
     WORLD_ADDRESS_ADD = 0,  /* adds and announces the address; OK if it is already present */
     WORLD_ADDRESS_DELETE,   /* removes the address; OK if it is already absent */
-    WORLD_ADDRESS_PRESENT,  /* WORLD_OK: the node has the address; WORLD_FAIL: it does not */
-    WORLD_ADDRESS_ANNOUNCE, /* announces the address, but only if the node has it */
-    WORLD_ADDRESS_UNIQUE,   /* WORLD_FAIL: another machine has the address; `out` is its MAC */
+    WORLD_ADDRESS_PRESENT,  /* checks the floating address. OK: the node has it; FAIL: it doesn't */
+    WORLD_ADDRESS_ANNOUNCE, /* announces the address to the network if the node has it */
+    WORLD_ADDRESS_UNIQUE,   /* checks for an address conflict. FAIL: found; `out` is the MAC */
 };
 
 typedef void world_output_fn(void *arg, const char *out, size_t len);
@@ -172,7 +172,7 @@ struct world_request {
     /* TCP, MAIL, HTTP, SSH: time that a server gets to reply once it has accepted the connection,
      * if longer than timeout_ms. */
     int64_t response_timeout_ms;
-    const char *group; /* the group whose node is addressed; may be NULL if no node is */
+    const char *group; /* name of the group that the request is for; NULL if it needs no node */
     /* The request comes from a start, stop, fence or other action, not from a probe, status check
      * or verification. Only shadow (dry-run) mode uses this flag. */
     bool acts;
@@ -180,12 +180,12 @@ struct world_request {
      * its caller exits; otherwise it could finish after another node has started. */
     bool starts;
     int64_t
-        /* Start time (world clock) of the operation that made the request, or of the status check
-         * if none is running; 0: none. A node rejects requests that are older than the newest
-         * operation that it has seen, and terminates any that are still running. */
+        /* When the start, stop or other action that made this request began; 0: not from an action.
+         * A node rejects requests that are older than the newest action that it has seen, and
+         * terminates any that are still running. */
         operation_ms;
-    /* EXEC and ADDRESS over ssh: the login with which a resource was started, instead of the
-     * configured one. The key is always the configured one. */
+    /* For commands over ssh: overrides the configured user and sudo, so that a resource is managed
+     * by the login that started it. The ssh key is always the configured one. */
     struct {
         const char *user; /* NULL: use the configured user and sudo; "": ssh's default user */
         bool sudo;
@@ -198,12 +198,12 @@ struct world_request {
             const char *send;
             size_t send_len;
             const char *expect; /* NULL, or the required prefix of the server's first line */
-            /* Keeps the connection open, and ignores `expect` and all input. FAIL as soon as the
-             * server closes the connection, OK at the deadline. */
+            /* Keeps the TCP connection open and ignores all input. The request fails as soon as the
+             * server closes the connection, and succeeds at the deadline. */
             bool stay_connected;
         } tcp;
         struct {
-            const char *host; /* an IP address, not a name */
+            const char *host; /* the IP address to ping; host names are not accepted */
         } ping;
         struct {
             const char *node;
@@ -232,8 +232,8 @@ struct world_request {
              * the body */
             const char *body_secret;
             size_t body_max;    /* response size limit in bytes; the rest is truncated */
-            const char *effect; /* the change that the request makes; for the simulator */
-            const char *query;  /* the state that the request queries; for the simulator */
+            const char *effect; /* names the change made ("service.stop"), for the simulator */
+            const char *query;  /* names the state queried ("address.up"), for the simulator */
         } http;
         struct {
             const char *node; /* NULL: run on `host`, or on the controller itself */
@@ -260,8 +260,8 @@ struct world_request {
             bool urgent;       /* the command gets a remote session ahead of waiting probes */
             bool housekeeping; /* the command changes only Baton's own files, not a resource */
             bool confidential; /* input and output are file contents, which reports must omit */
-            /* NULL, or the format of the command's progress output ("rsync", "robocopy"). For
-             * display only; worlds ignore it. */
+            /* NULL, or the tool ("rsync", "robocopy") whose progress output the command prints.
+             * Used only to display the progress. */
             const char *progress;
             /* NULL, or a callback for all stdout as it arrives. It is not called from within
              * `start` or after `done` or a cancel, and must not cancel the request. The result
@@ -271,32 +271,32 @@ struct world_request {
         } exec;
         struct {
             enum world_address_op op;
-            const char *node, *interface, *address; /* "10.0.0.9/24" or "fd00::9/64" */
-            const char *label;                      /* ADD: "eth0:mail", or NULL */
+            const char *node, *interface, *address; /* address in CIDR form: "10.0.0.9/24" */
+            const char *label; /* interface label for the address ("eth0:mail"), or NULL */
         } address;
         struct {
             const char *event;
             int64_t wall_ms; /* time of the event; passed as BATON_TIME (RFC 3339, UTC) */
-            const struct world_pair *fact; /* the hook's environment variables, without BATON_ */
+            const struct world_pair *fact; /* environment variables, without their prefix BATON_ */
             int n_facts;
             const char *json;           /* passed to each hook on stdin */
-            world_hook_ended_fn *ended; /* NULL, or called as each hook ends; must not cancel */
+            world_hook_ended_fn *ended; /* called when each hook exits, or NULL; must not cancel */
             void *ended_arg;
-            /* WORLD_FAIL: a hook exited non-zero; WORLD_UNKNOWN: hooks did not run to their end */
+            /* The request fails if a hook exits non-zero, and is unknown if one did not finish. */
         } hook;
         struct {
             struct kv_call *call;     /* the etcd request; a reference is taken */
             int64_t total_timeout_ms; /* timeout of the enclosing request, for error messages */
-            /* OK: etcd replied (`answer`; `out` is its URL) or a watch fired. FAIL: etcd refused */
+            /* Result: OK if etcd replied or a watched key changed, FAIL if etcd refused. */
         } store;
         struct {
             enum world_lease_op op;
             int64_t ttl_ms;           /* RENEW */
             int64_t seen;             /* WATCH */
-            int64_t epoch;            /* used by the operations ACQUIRE, PASS, RELEASE, PAUSE */
-            const char *to;           /* PASS, STRIKE_OUT */
-            enum group_move_kind how; /* ACQUIRE, PASS */
-            const char *why;          /* ACQUIRE, PASS, PAUSE */
+            int64_t epoch;            /* the group's epoch, for changes of owner and pauses */
+            const char *to;           /* the node to transfer to or remove */
+            enum group_move_kind how; /* kind of move that changes the owner */
+            const char *why;          /* reason for the move or pause */
             const struct group_member *member;         /* PUBLISH */
             bool try_write;                            /* VERIFY */
             const struct forwarded_command *forwarded; /* FORWARD */
@@ -304,8 +304,8 @@ struct world_request {
         } lease;
         struct {
             enum world_peer_op op;
-            const char *node;          /* ASK: the peer that receives the request */
-            const char *owner;         /* ASK: the active node that sends the request */
+            const char *node;          /* the peer that is asked for consent to serve */
+            const char *owner;         /* the active node that asks for the consent */
             int64_t epoch, consent_ms; /* ASK */
             uint64_t ticket;           /* ANSWER */
             bool yes;                  /* ANSWER */
@@ -325,14 +325,14 @@ struct world_request {
         } fencing_token;
         struct {
             const char *pid_file; /* file that begins with the PID */
-            const char *query;    /* the state that is queried ("address.up"), or NULL */
-            int port;             /* listening port; only the simulator reads `port` and `query` */
-        } process; /* FAIL when the process exits, OK at the deadline, UNKNOWN without a PID file */
+            const char *query; /* for the simulator: the state to watch ("address.up"), or NULL */
+            int port;          /* for the simulator: the port on which the process listens */
+        } process;             /* waits for a process: FAIL when it exits, OK at the deadline */
         struct {
             enum world_pool_op op;
             int64_t ttl_ms;   /* RENEW */
-            int64_t seen;     /* SAVE, RELEASE */
-            const char *text; /* SAVE, RENEW */
+            int64_t seen;     /* etcd revision of the group's saved state */
+            const char *text; /* the group's state to save, or the hash of the groups */
         } pool;
     } u;
 };
@@ -391,7 +391,7 @@ struct world_result {
     enum world_outcome outcome;
     int64_t latency_us;
     int code;           /* exit code, HTTP status or mail reply code; -1: none */
-    const char *detail; /* one sentence, never NULL: "connection refused" */
+    const char *detail; /* message for the user, like "connection refused"; never NULL */
     const char *out;    /* standard output, HTTP body, or the etcd endpoint; never NULL */
     size_t out_len;
     const char *err; /* standard error; never NULL */
@@ -399,16 +399,16 @@ struct world_result {
     bool truncated;  /* `out` or `err` was truncated */
     bool terminated; /* the node killed the command shortly before its deadline */
     bool shadowed;   /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
-    /* Qualifies WORLD_FAIL. TCP: the host is up, but nothing listens on the port. LEASE: the store
-     * rejects all writes. GUARD ASK: the guardian lacks its hardware watchdog. */
+    /* Details of a failure. TCP request: the host is up, but nothing listens on the port. Lease
+     * request: etcd rejects all writes. Guardian query: it has no hardware watchdog. */
     bool refused;
     int64_t value; /* a forwarded command's id, the guardian's deadline, or an etcd revision */
-    /* LEASE PUBLISH and VERIFY: how this node's configuration differs from the one that the peers
-     * agreed on; NULL if they are equal. */
+    /* After this node has published or verified its state: how its configuration differs from the
+     * one that the peers agreed on; NULL if they are equal. */
     const char *difference;
     const struct kv_answer *answer;           /* STORE */
-    const struct store_snapshot *snapshot;    /* LEASE WATCH */
-    const struct world_question *question;    /* PEER LISTEN */
+    const struct store_snapshot *snapshot;    /* the group's state in etcd, from a watch */
+    const struct world_question *question;    /* a peer's request for consent to serve */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };
 

@@ -15,7 +15,7 @@ static int64_t proxy_wall_ms(struct world *world)
     return get_wrapped_io_interface(world)->ops->wall_ms(get_wrapped_io_interface(world));
 }
 
-static int64_t cpu_time_ns(struct world *world)
+static int64_t proxy_cpu_time_ns(struct world *world)
 {
     return world_cpu_time_ns(get_wrapped_io_interface(world));
 }
@@ -62,7 +62,7 @@ void world_proxy_init(struct world_proxy *front, struct world *to)
     front->ops = (struct world_ops){
         .now_ms = proxy_now_ms,
         .wall_ms = proxy_wall_ms,
-        .cpu_time_ns = cpu_time_ns,
+        .cpu_time_ns = proxy_cpu_time_ns,
         .random = proxy_random_number,
         .start = proxy_start_request,
         .cancel = proxy_cancel_request,

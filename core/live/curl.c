@@ -49,7 +49,7 @@ static void remove_from_failed_transfer_list(struct lane *lane, struct curl_tran
     }
 }
 
-static void complete_transfers(struct lane *lane)
+static void call_finished_transfer_callbacks(struct lane *lane)
 {
     CURLMsg *message;
     int left;
@@ -70,7 +70,7 @@ static void complete_transfers(struct lane *lane)
     }
 }
 
-static void on_transfer_timer(evutil_socket_t fd, short what, void *arg)
+static void on_curl_multi_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int running;
@@ -78,10 +78,10 @@ static void on_transfer_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    complete_transfers(lane);
+    call_finished_transfer_callbacks(lane);
 }
 
-static void on_transfer_socket(evutil_socket_t fd, short what, void *arg)
+static void on_curl_socket_ready(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int mask = ((what & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
@@ -89,7 +89,7 @@ static void on_transfer_socket(evutil_socket_t fd, short what, void *arg)
     int running;
 
     curl_multi_socket_action(lane->multi, fd, mask, &running);
-    complete_transfers(lane);
+    call_finished_transfer_callbacks(lane);
 }
 
 /* Sets or cancels the timer that libcurl requests (CURLMOPT_TIMERFUNCTION). */
@@ -147,7 +147,7 @@ static int on_curl_socket_change(
     mask |= what == CURL_POLL_IN || what == CURL_POLL_INOUT ? EV_READ : 0;
     mask |= what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? EV_WRITE : 0;
     if (what != CURL_POLL_REMOVE) {
-        event = event_new(lane->base, fd, mask, on_transfer_socket, lane);
+        event = event_new(lane->base, fd, mask, on_curl_socket_ready, lane);
         if (event_add(event, NULL) != 0) {
             schedule_transfer_failure(lane, easy, errno);
         }
@@ -164,7 +164,7 @@ static bool init_curl_multi_handle(struct lane *lane, struct event_base *base)
     if (lane->multi == NULL) {
         return false;
     }
-    event_assign(&lane->timer, base, -1, 0, on_transfer_timer, lane);
+    event_assign(&lane->timer, base, -1, 0, on_curl_multi_timeout, lane);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket_change);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETDATA, lane);
     curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer_change);
@@ -186,14 +186,14 @@ enum baton_err live_curl_new(
     return BATON_OK;
 }
 
-void live_curl_poll(struct live_curl *curl, int timeout_ms)
+void live_curl_poll_transfers_once(struct live_curl *curl, int timeout_ms)
 {
     struct lane *lane = &curl->lane[0];
     int running;
 
     curl_multi_poll(lane->multi, NULL, 0, timeout_ms, NULL);
     curl_multi_perform(lane->multi, &running);
-    complete_transfers(lane);
+    call_finished_transfer_callbacks(lane);
 }
 
 void live_curl_free(struct live_curl *curl)
@@ -242,7 +242,8 @@ bool curl_parse_origin(const char *text, unsigned flags, struct url_origin *out)
 }
 
 /* Creates a non-blocking socket for libcurl and saves errno (CURLOPT_OPENSOCKETFUNCTION). */
-static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+static curl_socket_t open_socket_for_curl(
+    void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct curl_transfer *transfer = arg;
     int type = address->socktype | SOCK_CLOEXEC | SOCK_NONBLOCK;
@@ -269,7 +270,7 @@ void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_
     transfer->fd = CURL_SOCKET_BAD;
     curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->error);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket_for_curl);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
@@ -282,7 +283,8 @@ void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)CURL_BUFFER_SIZE);
-    /* Disable the DNS cache: names are resolved per transfer, and each would scan all entries. */
+    /* Disable libcurl's DNS cache: Baton resolves names itself, and libcurl would scan the whole
+     * cache for each transfer. */
     curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 }
@@ -324,7 +326,8 @@ void curl_transfer_set_connect_only(struct curl_transfer *transfer)
     curl_easy_setopt(transfer->easy, CURLOPT_FORBID_REUSE, 0L); /* or libcurl closes the socket */
 }
 
-void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file)
+void curl_transfer_set_tls_verification(
+    struct curl_transfer *transfer, bool verify, const char *ca_file)
 {
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, verify ? 2L : 0L);
@@ -350,7 +353,7 @@ static bool add_transfer_to_multi(struct curl_transfer *transfer)
 }
 
 /* Returns true if the address has a route. connect() on a datagram socket sends no packet. */
-static bool has_route(const struct evutil_addrinfo *address)
+static bool has_route_to_address(const struct evutil_addrinfo *address)
 {
     int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool found;
@@ -378,7 +381,7 @@ static struct curl_slist *build_curlopt_resolve_entry(
         if (getnameinfo(
                 found->ai_addr, (socklen_t)found->ai_addrlen, number, sizeof number, NULL, 0,
                 NI_NUMERICHOST) != 0 ||
-            (!all && !has_route(found))) {
+            (!all && !has_route_to_address(found))) {
             continue;
         }
         len += snprintf(
@@ -404,7 +407,8 @@ static const char *get_curl_error_text(const struct curl_transfer *transfer, CUR
     return transfer->error[0] != 0 ? transfer->error : curl_easy_strerror(code);
 }
 
-static void on_host_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
+static void start_transfer_after_dns_lookup(
+    void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct curl_transfer *transfer = arg;
     CURLcode code = CURLE_OK;
@@ -464,7 +468,8 @@ bool curl_transfer_start(
         transfer->port = port;
         transfer->host = strdup(host);
         transfer->sync_result = &sync_result;
-        transfer->resolve = resolve_start(transfer->live, host, port, on_host_resolved, transfer);
+        transfer->resolve = resolve_start_dns_lookup(
+            transfer->live, host, port, start_transfer_after_dns_lookup, transfer);
         transfer->sync_result = NULL;
         if (sync_result != CURLE_OK) {
             snprintf(why, why_size, "%s", get_curl_error_text(transfer, sync_result));
@@ -480,7 +485,7 @@ bool curl_transfer_start(
 
 void curl_transfer_fini(struct curl_transfer *transfer)
 {
-    resolve_cancel(transfer->resolve);
+    resolve_cancel_dns_lookup(transfer->resolve);
     if (transfer->easy != NULL) {
         struct lane *lane = get_transfer_multi_handle(transfer);
 
@@ -506,7 +511,7 @@ bool curl_transfer_is_connected(const struct curl_transfer *transfer)
     if (fd == CURL_SOCKET_BAD) {
         curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     }
-    return fd != CURL_SOCKET_BAD && tcp_client_is_connected(fd);
+    return fd != CURL_SOCKET_BAD && tcp_client_keepalive_if_connected(fd);
 }
 
 /* Returns true if libcurl has sent at least part of the request. */

@@ -19,7 +19,8 @@ struct live;
 struct resolve;
 struct curl_transfer;
 
-/* Called when a transfer has ended. May query the easy handle, and may end the request. */
+/* Called when a libcurl transfer has ended. May query the easy handle, and may free the
+ * transfer. */
 typedef void curl_done_fn(struct curl_transfer *transfer, CURLcode code);
 
 /* State of one libcurl transfer; embedded in the struct of the request that owns it. */
@@ -72,7 +73,8 @@ size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void 
 void curl_transfer_set_connect_only(struct curl_transfer *transfer);
 
 /* Sets whether the server's certificate is verified, against `ca_file` (NULL: the system's CAs). */
-void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file);
+void curl_transfer_set_tls_verification(
+    struct curl_transfer *transfer, bool verify, const char *ca_file);
 
 /* Starts the transfer. `host` (IPv6 without brackets) and `port` are those of the URL or, with
  * `override_url`, those to connect to instead. On failure, returns false and fills `why`. */
@@ -87,7 +89,8 @@ void curl_transfer_fini(struct curl_transfer *transfer);
 enum world_outcome curl_transfer_classify_error(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size);
 
-/* Returns true if the transfer's TCP connection is established; see tcp_client_is_connected. */
+/* Returns true if the transfer's TCP connection is established; see
+ * tcp_client_keepalive_if_connected. */
 bool curl_transfer_is_connected(const struct curl_transfer *transfer);
 
 #endif

@@ -36,7 +36,7 @@ struct live_ack {
 
 /* ---- Clocks and random numbers ---- */
 
-int64_t live_now_us(void)
+int64_t live_uptime_us(void)
 {
     return util_read_clock_us(CLOCK_BOOTTIME);
 }
@@ -51,10 +51,10 @@ int64_t live_wall_ms(void)
 static bool is_reading_clock_expensive(void)
 {
     for (int attempt = 0; attempt < 5; attempt++) {
-        int64_t began_us = live_now_us(), now_us = began_us;
+        int64_t began_us = live_uptime_us(), now_us = began_us;
 
         for (int i = 0; i < 100; i++) {
-            now_us = live_now_us();
+            now_us = live_uptime_us();
         }
         if (now_us - began_us < 200) {
             return false;
@@ -77,7 +77,7 @@ static int64_t live_world_cpu_time_ns(struct world *world)
 static int64_t live_world_now_ms(struct world *world)
 {
     (void)world;
-    return live_now_us() / 1000;
+    return live_uptime_us() / 1000;
 }
 
 static int64_t live_world_wall_ms(struct world *world)
@@ -92,7 +92,7 @@ static uint64_t live_world_random_number(struct world *world)
 
     (void)world;
     if (getrandom(&number, sizeof number, GRND_NONBLOCK) != (ssize_t)sizeof number) {
-        number = (uint64_t)live_now_us() * UINT64_C(0x9e3779b97f4a7c15);
+        number = (uint64_t)live_uptime_us() * UINT64_C(0x9e3779b97f4a7c15);
     }
     return number;
 }
@@ -114,7 +114,7 @@ static void deliver_fake_journal_acks(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-/* Reports records as written without writing them, for tests and shadow runs without a journal. */
+/* Reports journal records as written without writing them, for runs that have no journal. */
 static void queue_fake_journal_ack(
     struct live *live, int64_t seq, world_recorded_fn *done, void *arg)
 {
@@ -127,7 +127,8 @@ static void queue_fake_journal_ack(
     event_add(live->ack_timer, &(struct timeval){0, 0});
 }
 
-/* Logs the journal's pending warning, if any. Failed record writes are reported by their group. */
+/* Logs the journal's pending warning, if any. A failed write of records is not among these: the
+ * group that wrote them reports it. */
 static void log_journal_warning(struct live *live)
 {
     char text[GROUP_TEXT_MAX];
@@ -152,7 +153,7 @@ static void live_write_journal_records(
         live_world_wall_ms(world), done, arg);
 }
 
-static void live_record_probe_result(
+static void live_queue_probe_result_for_journal(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -213,7 +214,7 @@ static void reload_resolver_files_if_changed(struct live *live)
 }
 
 /* Returns the DNS resolver, or NULL. Creates it on first use: most configurations need no DNS. */
-struct evdns_base *live_dns_resolver(struct live *live)
+struct evdns_base *live_get_or_create_dns_resolver(struct live *live)
 {
     if (live->dns != NULL) {
         reload_resolver_files_if_changed(live);
@@ -247,7 +248,7 @@ static const struct world_ops live_ops = {
     .start = request_start,
     .cancel = request_cancel,
     .record = live_write_journal_records,
-    .observe = live_record_probe_result,
+    .observe = live_queue_probe_result_for_journal,
     .log = live_world_log_line,
 };
 
@@ -275,7 +276,7 @@ enum baton_err live_new(
     if (err != BATON_OK) {
         goto out;
     }
-    /* Root can switch to the hook user itself, so it does not use the runner's socket. */
+    /* Root can switch to the user of hooks itself, so it needs no baton-runner to start them. */
     live->runner =
         runner_link_new(setup->runner, geteuid() != 0 ? getenv("BATON_RUNNER_SOCKET") : NULL);
     err = hooks_look_up_user_account(
@@ -286,7 +287,7 @@ enum baton_err live_new(
     if (err != BATON_OK) {
         goto out;
     }
-    live->sessions = sessions_new(live);
+    live->sessions = session_create_pool_table(live);
     *out = &live->world;
     return BATON_OK;
 out:
@@ -315,9 +316,9 @@ void live_free(struct world *world)
     guardian_link_free(live->guard);
     peer_listener_free(live->listener);
     store_free_etcd_client(live->store);
-    sessions_free(live->sessions);
+    session_close_all_and_free_pools(live->sessions);
     lockout_free(live->lockout);
-    children_free(live->children, LIVE_SHUTDOWN_MS);
+    children_kill_all_and_free(live->children, LIVE_SHUTDOWN_MS);
     announcer_free(live->announcer);
     smtp_finish_pending_quits_and_free(live->smtp_quits, LIVE_SHUTDOWN_MS);
     pinger_free(live->pinger);
@@ -326,7 +327,7 @@ void live_free(struct world *world)
         evdns_base_free(live->dns, 0);
     }
     runner_link_free(live->runner);
-    log_free(live->log, LIVE_SHUTDOWN_MS);
+    log_flush_and_free(live->log, LIVE_SHUTDOWN_MS);
     free(live);
 }
 
@@ -352,7 +353,7 @@ void live_set_config(struct world *world, const struct config *config)
         guardian_link_resend_config(live->guard);
     }
     if (live->listener != NULL) {
-        peer_listener_reload(live->listener);
+        peer_listener_close_and_reopen(live->listener);
     }
     if (hooks_look_up_user_account(
             config->hooks_user, live->runner != NULL, &live->hooks_user, &error) != BATON_OK) {

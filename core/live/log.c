@@ -28,12 +28,12 @@ struct log {
     int fd;
     pthread_t writer_thread;
     pthread_mutex_t lock;
-    pthread_cond_t has_work, writer_ended; /* signal a queued line; the writer thread's exit */
+    pthread_cond_t has_work, writer_ended; /* a line was queued; the writer has exited */
     struct entry *queue[LOG_QUEUE_LINES];  /* ring buffer */
     int first, count;
     long dropped_unreported;
     bool closing, ended;
-    bool abandoned; /* log_free timed out; the writer thread frees the log */
+    bool abandoned; /* log_flush_and_free timed out; the writer thread frees the log */
 };
 
 /* ---- Formatting a line ---- */
@@ -48,28 +48,28 @@ static const struct {
     [WORLD_ALERT] = {"alert", LOG_ALERT},
 };
 
-static void append_quoted(struct text_buffer *text, const char *value)
+static void append_quoted_and_escaped(struct text_buffer *text, const char *value)
 {
     const unsigned char *c;
 
-    text_append(text, "\"");
+    text_appendf_truncating(text, "\"");
     for (c = (const unsigned char *)value; *c != 0 && text->len < text->size - 1; c++) {
         if (*c == '"' || *c == '\\') {
-            text_append(text, "\\%c", *c);
+            text_appendf_truncating(text, "\\%c", *c);
         } else if (*c == '\n') {
-            text_append(text, "\\n");
+            text_appendf_truncating(text, "\\n");
         } else if (*c == '\t') {
-            text_append(text, "\\t");
+            text_appendf_truncating(text, "\\t");
         } else if (*c < ' ' || *c == 0x7f) {
-            text_append(text, "\\x%02x", *c);
+            text_appendf_truncating(text, "\\x%02x", *c);
         } else {
-            text_append(text, "%c", *c);
+            text_appendf_truncating(text, "%c", *c);
         }
     }
-    text_append(text, "\"");
+    text_appendf_truncating(text, "\"");
 }
 
-static void append_key_value(
+static void append_logfmt_field(
     struct text_buffer *text, const char *name, const char *value, bool always_quote)
 {
     const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@+";
@@ -77,15 +77,15 @@ static void append_key_value(
     if (value == NULL || value[0] == 0) {
         return;
     }
-    text_append(text, " %s=", name);
+    text_appendf_truncating(text, " %s=", name);
     if (always_quote || value[strspn(value, plain)] != 0) {
-        append_quoted(text, value);
+        append_quoted_and_escaped(text, value);
     } else {
-        text_append(text, "%s", value);
+        text_appendf_truncating(text, "%s", value);
     }
 }
 
-size_t log_format(
+size_t log_format_logfmt_line(
     enum config_log_to to, int64_t wall_ms, const struct world_log *line, char *text, size_t size)
 {
     static const char ellipsis[] = "…\"";
@@ -93,15 +93,15 @@ size_t log_format(
     char when[DATE_SIZE];
 
     if (to == CONFIG_LOG_JOURNALD) {
-        text_append(&all, "<%d>", levels[line->level].priority);
+        text_appendf_truncating(&all, "<%d>", levels[line->level].priority);
     } else if (to == CONFIG_LOG_STDERR) {
-        text_append(&all, "time=%s ", date_format(wall_ms, true, when));
+        text_appendf_truncating(&all, "time=%s ", date_format(wall_ms, true, when));
     }
-    text_append(&all, "level=%s", levels[line->level].name);
-    append_key_value(&all, "group", line->group, false);
-    append_key_value(&all, "node", line->node, false);
-    append_key_value(&all, "event", line->event, false);
-    append_key_value(&all, "text", line->text, true);
+    text_appendf_truncating(&all, "level=%s", levels[line->level].name);
+    append_logfmt_field(&all, "group", line->group, false);
+    append_logfmt_field(&all, "node", line->node, false);
+    append_logfmt_field(&all, "event", line->event, false);
+    append_logfmt_field(&all, "text", line->text, true);
     if (all.len >= size - 1 && size > sizeof ellipsis) {
         memcpy(text + size - sizeof ellipsis, ellipsis, sizeof ellipsis);
     }
@@ -133,7 +133,7 @@ static bool send_to_journald(const struct entry *entry)
 {
     struct journald_line line = {
         .priority = entry->priority,
-        .message = entry->text + strlen("<6>"), /* skip the priority prefix for stderr */
+        .message = entry->text + strlen("<6>"), /* skip the syslog priority, such as "<6>" */
         .group = entry->group,
         .node = entry->node,
         .event = entry->event,
@@ -143,7 +143,7 @@ static bool send_to_journald(const struct entry *entry)
 }
 
 /* Writes an entry to syslog, journald or the log's descriptor, and frees the entry. */
-static void write_entry(const struct log *log, struct entry *entry)
+static void output_and_free_log_entry(const struct log *log, struct entry *entry)
 {
     if (log->to == CONFIG_LOG_SYSLOG) {
         syslog(entry->priority, "%s", entry->text);
@@ -159,8 +159,8 @@ static void write_entry(const struct log *log, struct entry *entry)
 static struct entry *log_entry_new(const struct log *log, const struct world_log *line)
 {
     char text[LOG_LINE_MAX];
-    size_t len =
-        log_format(log->to, util_read_clock_us(CLOCK_REALTIME) / 1000, line, text, sizeof text);
+    size_t len = log_format_logfmt_line(
+        log->to, util_read_clock_us(CLOCK_REALTIME) / 1000, line, text, sizeof text);
     struct entry *entry = malloc(sizeof *entry + len + 1);
 
     entry->priority = levels[line->level].priority;
@@ -181,10 +181,10 @@ static void warn_about_dropped_log_lines(const struct log *log, long dropped)
         "%ld lines dropped: the log could not be written fast "
         "enough",
         dropped);
-    write_entry(log, log_entry_new(log, &line));
+    output_and_free_log_entry(log, log_entry_new(log, &line));
 }
 
-static void log_destroy(struct log *log)
+static void free_log_and_queued_lines(struct log *log)
 {
     int i;
 
@@ -197,7 +197,7 @@ static void log_destroy(struct log *log)
     free(log);
 }
 
-static void *run_log_writer(void *arg)
+static void *run_log_writer_thread(void *arg)
 {
     struct log *log = arg;
     struct entry *entry;
@@ -223,7 +223,7 @@ static void *run_log_writer(void *arg)
         log->dropped_unreported -= dropped;
         pthread_mutex_unlock(&log->lock);
         if (entry != NULL) {
-            write_entry(log, entry);
+            output_and_free_log_entry(log, entry);
         }
         if (dropped > 0) {
             warn_about_dropped_log_lines(log, dropped);
@@ -235,7 +235,7 @@ static void *run_log_writer(void *arg)
     pthread_cond_signal(&log->writer_ended);
     pthread_mutex_unlock(&log->lock);
     if (abandoned) {
-        log_destroy(log);
+        free_log_and_queued_lines(log);
     }
     return NULL;
 }
@@ -262,9 +262,9 @@ enum baton_err log_new(
     if (to == CONFIG_LOG_SYSLOG) {
         openlog("batond", LOG_PID, LOG_DAEMON);
     }
-    failed = util_start_thread(&log->writer_thread, LOG_STACK_BYTES, run_log_writer, log);
+    failed = util_start_thread(&log->writer_thread, LOG_STACK_BYTES, run_log_writer_thread, log);
     if (failed != 0) {
-        log_destroy(log);
+        free_log_and_queued_lines(log);
         return baton_fail(error, BATON_IO, "can't start the logging thread: %s", strerror(failed));
     }
     *out = log;
@@ -297,7 +297,7 @@ void log_set_level(struct log *log, enum world_level level)
     log->level = level;
 }
 
-void log_free(struct log *log, int timeout_ms)
+void log_flush_and_free(struct log *log, int timeout_ms)
 {
     int64_t end_us = util_read_clock_us(CLOCK_MONOTONIC) + timeout_ms * INT64_C(1000);
     struct timespec until = {end_us / 1000000, end_us % 1000000 * 1000};
@@ -320,5 +320,5 @@ void log_free(struct log *log, int timeout_ms)
     }
     pthread_mutex_unlock(&log->lock);
     pthread_join(log->writer_thread, NULL);
-    log_destroy(log);
+    free_log_and_queued_lines(log);
 }

@@ -49,7 +49,7 @@ static void unregister_request(struct live_request *request)
     HASH_DEL(request->live->requests, request);
 }
 
-static void request_free(struct live_request *request)
+static void stop_and_free_request(struct live_request *request)
 {
     request->kind->stop(request);
     free(request->answer);
@@ -60,7 +60,7 @@ static void request_free(struct live_request *request)
  * stopped or starved of CPU, so neither a response nor a timeout describes the current state. */
 static bool is_result_long_past_deadline(const struct live_request *request, char *why, size_t size)
 {
-    int64_t age_ms = (live_now_us() - request->began_us) / 1000;
+    int64_t age_ms = (live_uptime_us() - request->began_us) / 1000;
 
     if (!request->observes || age_ms <= request->timeout_ms + LIVE_LATE_MS) {
         return false;
@@ -82,14 +82,14 @@ static void deliver_result_and_free_request(
         full = (struct world_result){.outcome = WORLD_UNKNOWN, .code = -1, .detail = why};
     }
     if (full.latency_us == 0) {
-        full.latency_us = live_now_us() - request->began_us;
+        full.latency_us = live_uptime_us() - request->began_us;
     }
     full.detail = full.detail != NULL ? full.detail : "";
     full.out = full.out != NULL ? full.out : "";
     full.err = full.err != NULL ? full.err : "";
     unregister_request(request);
     request->done(request->arg, request->id, &full);
-    request_free(request);
+    stop_and_free_request(request);
 }
 
 static char *copy_result_text(char *at, const char **text, size_t len)
@@ -101,7 +101,8 @@ static char *copy_result_text(char *at, const char **text, size_t len)
 }
 
 /* Copies the result, and schedules its delivery for the next event loop iteration. */
-static void defer_result(struct live_request *request, const struct world_result *result)
+static void deliver_result_in_next_iteration(
+    struct live_request *request, const struct world_result *result)
 {
     size_t detail_len = result->detail != NULL ? strlen(result->detail) : 0;
     size_t out_len = result->out != NULL ? result->out_len : 0;
@@ -114,7 +115,7 @@ static void defer_result(struct live_request *request, const struct world_result
     at = copy_result_text(at, &answer->result.out, out_len);
     copy_result_text(at, &answer->result.err, err_len);
     if (answer->result.latency_us == 0) {
-        answer->result.latency_us = live_now_us() - request->began_us;
+        answer->result.latency_us = live_uptime_us() - request->began_us;
     }
     request->answer = answer;
     /* Use a timer, not event_active: a chain of deferred results would starve socket events. */
@@ -126,7 +127,7 @@ void live_request_end(struct live_request *request, const struct world_result *r
     assert(!request->ended);
     request->ended = true;
     if (request->starting) {
-        defer_result(request, result);
+        deliver_result_in_next_iteration(request, result);
     } else {
         deliver_result_and_free_request(request, result);
     }
@@ -159,7 +160,7 @@ static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
         deliver_result_and_free_request(request, &request->answer->result);
         return;
     }
-    left_us = request->began_us + request->timeout_ms * 1000 - live_now_us();
+    left_us = request->began_us + request->timeout_ms * 1000 - live_uptime_us();
     if (left_us <= 0 && request->response_timeout_ms > request->timeout_ms &&
         request->kind->is_connected != NULL && request->kind->is_connected(request)) {
         left_us += (request->response_timeout_ms - request->timeout_ms) * 1000;
@@ -179,7 +180,7 @@ static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
     deliver_result_and_free_request(request, &result);
 }
 
-/* Allocates and registers a request, zeroed except for its head. */
+/* Allocates a request of `kind`, gives it an ID, and adds it to the table of running requests. */
 static struct live_request *request_new(struct live *live, const struct live_kind *kind)
 {
     struct live_request *request = calloc(1, kind->size);
@@ -187,7 +188,7 @@ static struct live_request *request_new(struct live *live, const struct live_kin
     request->live = live;
     request->kind = kind;
     request->id = ++live->last_id;
-    request->began_us = live_now_us();
+    request->began_us = live_uptime_us();
     event_assign(&request->deadline, live->base, -1, 0, on_request_deadline, request);
     HASH_ADD(hh, live->requests, id, sizeof request->id, request);
     return request;
@@ -195,7 +196,7 @@ static struct live_request *request_new(struct live *live, const struct live_kin
 
 /* Rounds a timeout up to end on a whole millisecond of the event loop's clock, so that the timers
  * of many groups fire in a single wakeup. */
-static struct timeval round_up_timeout(struct live *live, int64_t timeout_ms)
+static struct timeval align_timeout_to_millisecond(struct live *live, int64_t timeout_ms)
 {
     struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000}, now;
 
@@ -206,7 +207,7 @@ static struct timeval round_up_timeout(struct live *live, int64_t timeout_ms)
 }
 
 /* Returns true if the request can be started; otherwise writes the reason to `why`. */
-static bool can_start_request(
+static bool is_request_valid_and_under_limit(
     const struct live *live, const struct world_request *wanted, const struct config_node *node,
     char *why, size_t size)
 {
@@ -237,11 +238,11 @@ uint64_t request_start(
     const struct config_node *node =
         name != NULL ? live_find_node_config(live, wanted->group, name) : NULL;
     char why[384] = "";
-    bool valid = can_start_request(live, wanted, node, why, sizeof why);
+    bool valid = is_request_valid_and_under_limit(live, wanted, node, why, sizeof why);
     struct live_request *request =
         request_new(live, valid ? select_request_handler(node, wanted) : &live_kind_sleep);
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
-    struct timeval timeout = round_up_timeout(live, timeout_ms);
+    struct timeval timeout = align_timeout_to_millisecond(live, timeout_ms);
 
     request->done = done;
     request->arg = arg;
@@ -269,7 +270,7 @@ void request_cancel(struct world *world, uint64_t id)
     assert(!request->starting);
     request->ended = true;
     unregister_request(request);
-    request_free(request);
+    stop_and_free_request(request);
 }
 
 /* ---- Sleep --------------------------------------------------------------------------- */

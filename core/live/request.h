@@ -55,8 +55,8 @@ static inline struct live *live_from_world(struct world *world)
 
 struct live_kind {
     size_t size; /* size of the handler's struct, which begins with a struct live_request */
-    /* Starts the request, which is zeroed except for its head. Must copy any data that it keeps
-     * from `wanted`. On failure, returns false with a message in `why`; the request then ends with
+    /* Starts the request; the handler's own fields are zero. Must copy any data that it keeps from
+     * `wanted`. On failure, returns false with a message in `why`; the request then ends with
      * WORLD_UNKNOWN in the next event loop iteration. May call live_request_end, whose effect is
      * deferred in the same way. */
     bool (*start)(
@@ -67,7 +67,7 @@ struct live_kind {
      * start. Must not call live_request_end. */
     void (*stop)(struct live_request *request);
     enum world_outcome on_deadline; /* timeout outcome: FAIL for probes, UNKNOWN for scripts */
-    /* the request only reads state, so a late result is discarded unless it `acts` */
+    /* discard results that come long after the deadline, unless the request changes something */
     bool observes;
     /* Optional. Called at the deadline, before `stop`, to add partial output to `result`. The
      * outcome is already set; the detail is "timed out after …" unless the callback replaces it. */
@@ -109,10 +109,10 @@ void request_cancel(struct world *world, uint64_t id);
 /* Returns the node `name` of `group`, or NULL. Each group may have its own login for a node. */
 const struct config_node *live_find_node_config(
     struct live *live, const char *group, const char *name);
-struct evdns_base *live_dns_resolver(struct live *live);
+struct evdns_base *live_get_or_create_dns_resolver(struct live *live);
 void live_log(struct live *live, enum world_level level, const char *event, const char *text);
 int64_t live_wall_ms(void);
-int64_t live_now_us(void); /* current time on CLOCK_BOOTTIME */
+int64_t live_uptime_us(void); /* current time on CLOCK_BOOTTIME */
 
 extern const struct live_kind live_kind_sleep;            /* request.c */
 extern const struct live_kind live_kind_probe;            /* line_probe.c: TCP and mail probes */
@@ -134,6 +134,6 @@ enum baton_err live_curl_new(
     struct event_base *base, struct live_curl **out, struct baton_error *error);
 void live_curl_free(struct live_curl *curl);
 /* Advances running transfers for up to `timeout_ms` without the event loop. Used at shutdown. */
-void live_curl_poll(struct live_curl *curl, int timeout_ms);
+void live_curl_poll_transfers_once(struct live_curl *curl, int timeout_ms);
 
 #endif

@@ -21,11 +21,11 @@ bool resolve_parse_ip_literal(
 
 /* Starts resolving `host`. Returns NULL if `done` has already been called, which happens if the
  * result is known at once or there is no resolver. There is no timeout: the caller must enforce its
- * own with resolve_cancel. */
-struct resolve *resolve_start(
+ * own with resolve_cancel_dns_lookup. */
+struct resolve *resolve_start_dns_lookup(
     struct live *live, const char *host, int port, resolve_done_fn *done, void *arg);
 
 /* Cancels a lookup; its `done` callback will not be called. Accepts NULL. */
-void resolve_cancel(struct resolve *resolve);
+void resolve_cancel_dns_lookup(struct resolve *resolve);
 
 #endif

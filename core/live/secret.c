@@ -130,7 +130,7 @@ void secret_redact(char *text, size_t len, const char *secret)
     }
 }
 
-char **secrets_read(
+char **secrets_read_for_command(
     const struct config *config, const struct world_request *request, char *why, size_t why_size)
 {
     char **secrets = calloc((size_t)request->u.exec.n_secrets + 1, sizeof *secrets);
@@ -138,7 +138,7 @@ char **secrets_read(
     for (int i = 0; i < request->u.exec.n_secrets; i++) {
         secrets[i] = calloc(1, SECRET_MAX + 2);
         if (!secret_read(config, request->u.exec.secret[i].value, secrets[i], why, why_size)) {
-            secrets_free(secrets);
+            secrets_wipe_and_free(secrets);
             return NULL;
         }
     }
@@ -152,7 +152,7 @@ void secrets_redact(char *const *secrets, char *text, size_t len)
     }
 }
 
-void secrets_free(char **secrets)
+void secrets_wipe_and_free(char **secrets)
 {
     for (int i = 0; secrets != NULL && secrets[i] != NULL; i++) {
         explicit_bzero(secrets[i], strlen(secrets[i]));

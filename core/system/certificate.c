@@ -71,7 +71,7 @@ struct ssh_blob {
     size_t len, at;
 };
 
-static uint64_t ssh_read_number(struct ssh_blob *blob, int bytes)
+static uint64_t read_ssh_blob_integer(struct ssh_blob *blob, int bytes)
 {
     uint64_t number = 0;
 
@@ -81,17 +81,17 @@ static uint64_t ssh_read_number(struct ssh_blob *blob, int bytes)
     return number;
 }
 
-static void ssh_skip_strings(struct ssh_blob *blob, int count)
+static void skip_ssh_blob_strings(struct ssh_blob *blob, int count)
 {
     while (count-- > 0) {
-        uint64_t len = ssh_read_number(blob, 4);
+        uint64_t len = read_ssh_blob_integer(blob, 4);
 
         blob->at = len < blob->len - blob->at ? blob->at + (size_t)len : blob->len;
     }
 }
 
 /* Returns the number of string fields in an ssh public key of `type`; 0 for an unknown type. */
-static int ssh_count_key_fields(const char *type)
+static int get_field_count_for_ssh_key_type(const char *type)
 {
     static const struct {
         const char *prefix;
@@ -119,7 +119,8 @@ int64_t certificate_read_ssh_expiry(const char *file)
     if (from == NULL) {
         return 0;
     }
-    if (fscanf(from, "%63s %16383s", type, text) == 2 && ssh_count_key_fields(type) > 0) {
+    if (fscanf(from, "%63s %16383s", type, text) == 2 &&
+        get_field_count_for_ssh_key_type(type) > 0) {
         data = base64_decode(text, &blob.len);
     }
     fclose(from);
@@ -127,12 +128,12 @@ int64_t certificate_read_ssh_expiry(const char *file)
         return 0;
     }
     blob.data = (const unsigned char *)data;
-    ssh_skip_strings(&blob, 2 + ssh_count_key_fields(type)); /* type, nonce, key */
-    ssh_read_number(&blob, 8);                               /* serial number */
-    ssh_read_number(&blob, 4);                               /* certificate type: user or host */
-    ssh_skip_strings(&blob, 2);                              /* identifier, principals */
-    ssh_read_number(&blob, 8);                               /* start of validity */
-    before = ssh_read_number(&blob, 8);
+    skip_ssh_blob_strings(&blob, 2 + get_field_count_for_ssh_key_type(type)); /* type, nonce, key */
+    read_ssh_blob_integer(&blob, 8);                                          /* serial number */
+    read_ssh_blob_integer(&blob, 4); /* certificate type: user or host */
+    skip_ssh_blob_strings(&blob, 2); /* identifier, principals */
+    read_ssh_blob_integer(&blob, 8); /* start of validity */
+    before = read_ssh_blob_integer(&blob, 8);
     free(data);
     return before <= SSH_LAST_SECOND ? (int64_t)before * 1000 : 0;
 }

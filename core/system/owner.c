@@ -15,12 +15,12 @@
 /* Raw system calls change only the calling thread; libc's wrappers would also change the
  * journal's thread. The real and saved IDs stay root, so the file's owner can't signal or trace
  * the process. */
-static bool set_groups(gid_t gid, int n_groups, const gid_t *group)
+static bool set_thread_effective_groups(gid_t gid, int n_groups, const gid_t *group)
 {
     return syscall(SYS_setgroups, n_groups, group) == 0 && syscall(SYS_setresgid, -1, gid, -1) == 0;
 }
 
-static bool set_user(uid_t uid)
+static bool set_thread_effective_uid(uid_t uid)
 {
     return syscall(SYS_setresuid, -1, uid, -1) == 0;
 }
@@ -47,8 +47,8 @@ bool owner_impersonate_path_owner(
     saved->n_groups = getgroups(0, NULL);
     saved->group = calloc((size_t)saved->n_groups + 1, sizeof *saved->group);
     saved->n_groups = getgroups(saved->n_groups, saved->group);
-    saved->entered = set_groups(gid, n_groups, group);
-    return saved->entered && set_user(uid);
+    saved->entered = set_thread_effective_groups(gid, n_groups, group);
+    return saved->entered && set_thread_effective_uid(uid);
 }
 
 void owner_end_impersonation(struct owner_saved *saved)
@@ -56,7 +56,8 @@ void owner_end_impersonation(struct owner_saved *saved)
     int saved_errno = errno;
 
     if (saved->entered) {
-        bool restored = set_user(0) && set_groups(saved->gid, saved->n_groups, saved->group);
+        bool restored = set_thread_effective_uid(0) &&
+                        set_thread_effective_groups(saved->gid, saved->n_groups, saved->group);
 
         assert(restored);
     }

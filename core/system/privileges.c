@@ -37,7 +37,7 @@ static bool set_capabilities(const struct __user_cap_data_struct data[2])
     return syscall(SYS_capset, &head, data) == 0;
 }
 
-void privileges_set_ambient_caps(bool lend)
+void privileges_raise_or_clear_ambient_caps(bool lend)
 {
     struct __user_cap_data_struct data[2];
 
@@ -101,7 +101,8 @@ static void set_oom_score_adj(const char *value)
     }
 }
 
-static enum baton_err switch_user(const struct passwd *user, struct baton_error *error)
+static enum baton_err switch_user_keeping_net_caps(
+    const struct passwd *user, struct baton_error *error)
 {
     int failed;
 
@@ -157,7 +158,7 @@ enum baton_err privileges_switch_user(const char *user, bool guarded, struct bat
         raise_guardian_rlimits();
         set_oom_score_adj("-1000");
     }
-    err = switch_user(found, error);
+    err = switch_user_keeping_net_caps(found, error);
     if (guarded) {
         set_oom_score_adj("0");
     }
@@ -177,11 +178,11 @@ void privileges_forbid_dumps_and_ambient(void)
         core.rlim_cur = 0; /* only the soft limit, so that a started service can raise it again */
         setrlimit(RLIMIT_CORE, &core);
     }
-    privileges_set_ambient_caps(false);
+    privileges_raise_or_clear_ambient_caps(false);
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* last, because a change of credentials resets this flag */
 }
 
-void privileges_format(char *text, size_t size)
+void privileges_describe_process(char *text, size_t size)
 {
     struct __user_cap_data_struct data[2] = {{0}};
     char buffer[4096], rights[64] = "";

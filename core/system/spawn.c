@@ -49,7 +49,7 @@ const char *const *spawn_build_default_environment(void)
 
 /* Moves `fd` above 2, so that dup2 to 0, 1 and 2 in the child can't overwrite a descriptor that is
  * still needed. The daemon may have been started with those three closed. */
-static int move_above_stdio(int fd)
+static int move_fd_above_stdio(int fd)
 {
     int moved;
 
@@ -68,8 +68,8 @@ static bool create_pipe(int pair[2], int ours)
         pair[0] = pair[1] = -1;
         return false;
     }
-    pair[0] = move_above_stdio(pair[0]);
-    pair[1] = move_above_stdio(pair[1]);
+    pair[0] = move_fd_above_stdio(pair[0]);
+    pair[1] = move_fd_above_stdio(pair[1]);
     return pair[0] >= 0 && pair[1] >= 0 && fcntl(pair[ours], F_SETFL, O_NONBLOCK) == 0;
 }
 
@@ -94,7 +94,7 @@ bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file)
 {
     *pipes = (struct spawn_pipes){{-1, -1}, {-1, -1}, {-1, -1}};
     if (file == NULL ? !create_pipe(pipes->in, 1)
-                     : (pipes->in[0] = move_above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
+                     : (pipes->in[0] = move_fd_above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
         return false;
     }
     return create_pipe(pipes->out, 0) && create_pipe(pipes->err, 0);
@@ -102,7 +102,8 @@ bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file)
 
 /* Wraps a program outside the system directories in `sh -c exec`, because it may be on a network
  * share: posix_spawn blocks until the file is opened, so a dead NFS server would stall the loop. */
-static const char *const *wrap_in_shell(const char *const *argv, const char **shell_argv)
+static const char *const *wrap_non_system_program_in_shell(
+    const char *const *argv, const char **shell_argv)
 {
     static const char *const system_prefixes[] = {"/usr/", "/bin/", "/sbin/", "/lib"};
     size_t i;
@@ -147,7 +148,7 @@ void spawn_find_helper_program(
     snprintf(path, size, "%s", installed);
 }
 
-const char *spawn_detect_package_manager(void)
+const char *spawn_get_distro_package_manager_name(void)
 {
     if (access("/usr/bin/apt", X_OK) == 0) {
         return "apt";
@@ -180,7 +181,7 @@ void spawn_kill_process_group(pid_t pid)
 int spawn_program(const struct program *program, const struct spawn_pipes *pipes, pid_t *pid)
 {
     const char *shell_argv[SPAWN_ARGS_MAX + 4];
-    const char *const *argv = wrap_in_shell(program->argv, shell_argv);
+    const char *const *argv = wrap_non_system_program_in_shell(program->argv, shell_argv);
     const char *const *env =
         program->env != NULL ? program->env : spawn_build_default_environment();
     posix_spawn_file_actions_t actions;
@@ -189,7 +190,7 @@ int spawn_program(const struct program *program, const struct spawn_pipes *pipes
     int failed;
 
     if (program->reaped || program->bound) {
-        return reaper_start(argv, env, pipes, program, pid);
+        return reaper_spawn_program(argv, env, pipes, program, pid);
     }
     sigemptyset(&none);
     sigfillset(&all);
@@ -205,12 +206,12 @@ int spawn_program(const struct program *program, const struct spawn_pipes *pipes
         posix_spawn_file_actions_addclosefrom_np(&actions, 3);
         posix_spawn_file_actions_addchdir_np(&actions, "/");
         if (program->inherits_capabilities) {
-            privileges_set_ambient_caps(true);
+            privileges_raise_or_clear_ambient_caps(true);
         }
         failed = posix_spawnp(
             pid, argv[0], &actions, &attributes, (char *const *)argv, (char *const *)env);
         if (program->inherits_capabilities) {
-            privileges_set_ambient_caps(false);
+            privileges_raise_or_clear_ambient_caps(false);
         }
     }
     posix_spawnattr_destroy(&attributes);

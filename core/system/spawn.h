@@ -17,7 +17,7 @@
 #define SPAWN_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct program {
-    const char *const *argv; /* argv[0] is a path, or a name to search for in SPAWN_PATH */
+    const char *const *argv; /* argv[0] is a path, or a name to search for in the caller's PATH */
     const char *const
         *env;   /* NULL-terminated environment; NULL: use spawn_build_default_environment() */
     bool sweep; /* when the program exits, kill the rest of its process group */
@@ -45,14 +45,15 @@ void spawn_find_helper_program(
     const char *name, const char *variable, const char *installed, char *path, size_t size);
 
 /* Returns the name of this machine's package manager, for advice: "apt", "zypper" or "dnf". */
-const char *spawn_detect_package_manager(void);
+const char *spawn_get_distro_package_manager_name(void);
 
 /* Reaps `pid` and returns true if it has exited. With `sweep`, kills its process group first, while
  * the zombie still reserves the ID. `info` is zeroed if the process was already reaped. */
 bool spawn_try_reap(pid_t pid, bool sweep, siginfo_t *info);
 
-/* Kills the process group of `pid`, or only `pid` if the group does not exist yet. A child forked
- * at that moment is killed by the `sweep` of spawn_try_reap. Not for a `reaped` program. */
+/* Kills the process group of `pid`, or only `pid` if that group does not exist yet. A child forked
+ * meanwhile is killed later by spawn_try_reap. For a `reaped` program, use
+ * reaper_kill_program_tree. */
 void spawn_kill_process_group(pid_t pid);
 
 /* Returns the default environment of child processes: PATH, HOME, LANG and, if they are set, TZ,

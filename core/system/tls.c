@@ -12,7 +12,7 @@ void tls_format_error(unsigned long error, char *text, size_t size)
     snprintf(text, size, "%s", reason != NULL ? reason : "unknown TLS error");
 }
 
-static bool report_unusable_file(const char *what, const char *file, char *why, size_t size)
+static bool report_unusable_tls_file(const char *what, const char *file, char *why, size_t size)
 {
     char reason[128];
 
@@ -31,7 +31,7 @@ static int refuse_passphrase_prompt(char *text, int size, int writes, void *lock
     return -1;
 }
 
-static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
+static bool load_tls_private_key(SSL_CTX *tls, const char *file, char *why, size_t size)
 {
     bool locked = false, good;
 
@@ -49,22 +49,22 @@ static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
             file, file);
         return false;
     }
-    return good || report_unusable_file("key", file, why, size);
+    return good || report_unusable_tls_file("key", file, why, size);
 }
 
 static bool load_tls_files(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
 {
     if (SSL_CTX_use_certificate_chain_file(tls, files->certificate) != 1) {
-        return report_unusable_file("certificate", files->certificate, why, size);
+        return report_unusable_tls_file("certificate", files->certificate, why, size);
     }
-    if (!load_key(tls, files->key, why, size)) {
+    if (!load_tls_private_key(tls, files->key, why, size)) {
         return false;
     }
     if (files->ca == NULL) {
         return true;
     }
     if (SSL_CTX_load_verify_file(tls, files->ca) != 1) {
-        return report_unusable_file("CA", files->ca, why, size);
+        return report_unusable_tls_file("CA", files->ca, why, size);
     }
     SSL_CTX_set_client_CA_list(tls, SSL_load_client_CA_file(files->ca));
     return true;

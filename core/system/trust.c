@@ -121,13 +121,13 @@ static bool is_safe_parent_directory(
 #define LINKS_MAX 40
 
 struct path_walk {
-    /* the resolved prefix of the path, and the unresolved rest */
+    /* While resolving a path: `done` is the part already resolved, `left` the remainder. */
     char done[PATH_MAX], left[PATH_MAX];
     int links;
 };
 
 /* Moves the next path component from `left` to `done`. Returns false at the end or on overflow. */
-static bool walk_next_component(struct path_walk *walk)
+static bool advance_to_next_path_component(struct path_walk *walk)
 {
     char *name = walk->left + strspn(walk->left, "/");
     size_t len = strcspn(name, "/"), used = strlen(walk->done);
@@ -135,7 +135,7 @@ static bool walk_next_component(struct path_walk *walk)
     if (len == 0 || used + 1 + len >= sizeof walk->done) {
         return false;
     }
-    /* `done` contains no symlink, so ".." just removes its last component */
+    /* The resolved part has no symlinks, so ".." just removes its last component. */
     if (len == 2 && strncmp(name, "..", 2) == 0) {
         char *slash = strrchr(walk->done, '/');
 
@@ -197,7 +197,7 @@ bool trust_check_file_and_parent_dirs(
     if (good && !is_safe_parent_directory("/", &st, why, size)) {
         return false;
     }
-    while (good && walk_next_component(&walk)) {
+    while (good && advance_to_next_path_component(&walk)) {
         const char *at = walk.done[0] != '\0' ? walk.done : "/";
         bool last = walk.left[strspn(walk.left, "/")] == '\0';
 
@@ -243,7 +243,7 @@ uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope)
     if (geteuid() != 0 || !path_walk_init(path, &walk) || lstat("/", &st) != 0 || st.st_uid != 0) {
         return 0;
     }
-    while (walk_next_component(&walk)) {
+    while (advance_to_next_path_component(&walk)) {
         bool last = walk.left[strspn(walk.left, "/")] == '\0';
         bool in_public_folder = S_ISDIR(st.st_mode) && (st.st_mode & S_IWOTH) != 0;
 

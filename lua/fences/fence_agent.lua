@@ -15,29 +15,29 @@ local REFUSED = {
 }
 REFUSED.passwd = REFUSED.password
 
-local function check_parameter(element, name, value)
+local function validate_agent_parameter(element, name, value)
     local reason = REFUSED[name:gsub("%-", "_")]
     if reason then
-        fence_levels.raise_error(element, "remove the <set> %s: %s", name, reason)
+        fence_levels.raise_xml_error(element, "remove the <set> %s: %s", name, reason)
     elseif not name:find "^[%w_-]+$" or tostring(value):find "%c" then
-        fence_levels.raise_error(element, "the <set> %q needs a valid parameter name and a value of one line", name)
+        fence_levels.raise_xml_error(element, "the <set> %q needs a valid parameter name and a value of one line", name)
     end
 end
 
 -- Returns the fence agent, its parameters and its secret for one node.
 local function read_node_agent_settings(element, options, node)
-    local settings, own = fence_levels.read_settings(element, node)
+    local settings, own = fence_levels.read_node_settings(element, node)
     local agent, password = settings.agent or options.agent, settings.secret or options.secret
     settings.agent, settings.secret, own.agent, own.secret = nil, nil, nil, nil
     if not agent then
-        fence_levels.raise_error(element, 'the attribute agent is missing; for example: agent="fence_virsh"')
+        fence_levels.raise_xml_error(element, 'the attribute agent is missing; for example: agent="fence_virsh"')
     elseif not next(own) then -- Without per-node parameters, the agent would fence one machine for all nodes.
-        fence_levels.raise_error(element, 'no parameter tells the agent which machine %s is; for example: '
+        fence_levels.raise_xml_error(element, 'no parameter tells the agent which machine %s is; for example: '
             .. '<set node="%s" name="plug" value="…"/>', node.name, node.name)
     end
     local lines = {}
     for name, value in pairs(settings) do
-        check_parameter(element, name, value)
+        validate_agent_parameter(element, name, value)
         lines[#lines + 1] = ("%s=%s\n"):format(name, value)
     end
     return { agent = agent, input = table.concat(lines),
@@ -52,12 +52,13 @@ function fence_agent.from_xml(element, list)
         local target = read_node_agent_settings(element, options, node)
         local key = target.agent .. "\n" .. target.input
         if owners[key] then
-            fence_levels.raise_error(element, "%s and %s have the same parameters: correct one", owners[key], node.name)
+            fence_levels.raise_xml_error(element, "%s and %s have the same parameters: correct one",
+                owners[key], node.name)
         end
         targets[node], owners[key] = target, node.name
     end
     local name = options.agent and options.agent:match "[^/]*$" or "fence agent"
-    return power_switch.new(element, list, power_switch.from_program(name, options.timeout or TIMEOUT,
+    return power_switch.make_fence(element, list, power_switch.from_program(name, options.timeout or TIMEOUT,
         function(node, verb)
             local target = targets[node]
             local parameter = target.secrets and (options.secret_parameter or "password") or ""

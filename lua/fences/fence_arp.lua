@@ -17,13 +17,13 @@ function fence_arp.from_xml(element, list)
     local other = find_non_address_resource(list)
     fence_levels.read_attributes(element, {})
     if other then
-        fence_levels.raise_error(element,
+        fence_levels.raise_xml_error(element,
             "this fence is only for a group of addresses, and would not stop %s: use another "
             .. "fence; see baton-fencing(7)", other.name)
     elseif remote.is_windows(group.nodes[1]) then
-        fence_levels.raise_error(element, "only Linux nodes can send the ARP and NDP requests: use another fence")
+        fence_levels.raise_xml_error(element, "only Linux nodes can send the ARP and NDP requests: use another fence")
     elseif next(element.settings) then
-        fence_levels.raise_error(element, "this fence takes no <set>")
+        fence_levels.raise_xml_error(element, "this fence takes no <set>")
     end
     local function await_arp_silence(node)
         local left = find_non_address_resource(list:resources_maybe_started_on(node, true))

@@ -7,12 +7,12 @@ local fence_hook = {}
 
 -- The programs in fence-status.d exit with 0 if the node is off. Any other result may mean on or an error, and the
 -- fence works without them, so the check fails only if they report a running node as off.
-local function make_preflight_check(element, level)
+local function make_fence_status_hook_check(element, level)
     return check { name = "fence-" .. element.number, title = "the fence hook does not report a running server as off",
         advice = "correct the programs in fence-status.d; see baton-hooks(7)",
         run = function(node)
             local result = level.is_off(node)
-            if result.ok and power_switch.is_reachable(node) then
+            if result.ok and power_switch.is_node_reachable(node) then
                 return false, "fence-status reports the server off, but it answers"
             end
             return true, result.ok and "the server is off" or result.detail
@@ -22,10 +22,10 @@ end
 function fence_hook.from_xml(element)
     fence_levels.read_attributes(element, {})
     if next(element.settings) then
-        fence_levels.raise_error(element, "this fence takes no <set>")
+        fence_levels.raise_xml_error(element, "this fence takes no <set>")
     end
     local level = hook "fence"
-    return { level, checks = { make_preflight_check(element, level) } }
+    return { level, checks = { make_fence_status_hook_check(element, level) } }
 end
 
 return fence_hook

@@ -10,33 +10,33 @@ local POWER   = script_file "hyper_v/power.ps1"
 local TIMEOUT = 60 -- seconds; the first request must log in and load the Hyper-V module in a third of this time
 
 -- Returns the host and the name of the node's virtual machine.
-local function locate_vm(element, node)
-    local settings, first = fence_levels.read_settings(element, node), next(element.hosts)
+local function read_vm_host_and_name(element, node)
+    local settings, first = fence_levels.read_node_settings(element, node), next(element.hosts)
     for name in pairs(settings) do
         if name ~= "host" and name ~= "vm" then
-            fence_levels.raise_error(element, '<set name=%q>: the name must be "host" or "vm"', name)
+            fence_levels.raise_xml_error(element, '<set name=%q>: the name must be "host" or "vm"', name)
         end
     end
     local host = settings.host or not next(element.hosts, first) and first
     if not first then
-        fence_levels.raise_error(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
+        fence_levels.raise_xml_error(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
     elseif not host then
-        fence_levels.raise_error(element, 'there are several hosts: add <set node=%q name="host" value="…"/>',
+        fence_levels.raise_xml_error(element, 'there are several hosts: add <set node=%q name="host" value="…"/>',
             node.name)
     elseif not element.hosts[host] then
-        fence_levels.raise_error(element, "there is no <host> %q for %s in this fence", host, node.name)
+        fence_levels.raise_xml_error(element, "there is no <host> %q for %s in this fence", host, node.name)
     end
     return host, settings.vm or node.name
 end
 
 -- Returns each node's virtual machine, by node name. Rejects duplicates: fencing one node would turn off the other.
-local function locate_vms(element)
+local function read_vm_of_each_node(element)
     local vms, owners = {}, {}
     for _, node in ipairs(group.nodes) do
-        local host, name = locate_vm(element, node)
+        local host, name = read_vm_host_and_name(element, node)
         local key = host .. "/" .. name:lower()
         if owners[key] then
-            fence_levels.raise_error(element, "%s and %s are both the virtual machine %q on %s: correct one",
+            fence_levels.raise_xml_error(element, "%s and %s are both the virtual machine %q on %s: correct one",
                 owners[key], node.name, name, host)
         end
         vms[node.name], owners[key] = { host = host, name = name }, node.name
@@ -46,12 +46,12 @@ end
 
 function fence_hyper_v.from_xml(element, list)
     local options = fence_levels.read_attributes(element, { power_on = "boolean", timeout = "integer" })
-    local vms = locate_vms(element)
+    local vms = read_vm_of_each_node(element)
     local function make_vm_power_request(node, verb)
         local vm = vms[node.name]
         return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
     end
-    return power_switch.new(element, list,
+    return power_switch.make_fence(element, list,
         power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_vm_power_request))
 end
 

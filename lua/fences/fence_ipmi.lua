@@ -11,19 +11,19 @@ local TIMEOUT = 20 -- seconds
 local function read_node_bmc_settings(element, options, node)
     local target = { address = false, port = options.port or 623, user = options.user or false,
         secret = options.secret or false, interface = options.interface or "lanplus" }
-    for name, value in pairs((fence_levels.read_settings(element, node))) do
+    for name, value in pairs((fence_levels.read_node_settings(element, node))) do
         if target[name] == nil then
-            fence_levels.raise_error(element, "there is no <set> %s; there are: address, interface, port, secret, user",
-                name)
+            fence_levels.raise_xml_error(element,
+                "there is no <set> %s; there are: address, interface, port, secret, user", name)
         end
         target[name] = value
     end
     if not target.address then
-        fence_levels.raise_error(element,
+        fence_levels.raise_xml_error(element,
             'the management controller of %s is missing: add <set node="%s" name="address" '
             .. 'value="…"/>', node.name, node.name)
     elseif not (target.user and target.secret) then
-        fence_levels.raise_error(element, "the attribute %s is missing", target.user and "secret" or "user")
+        fence_levels.raise_xml_error(element, "the attribute %s is missing", target.user and "secret" or "user")
     end
     fence_levels.check_secret_exists(element, target.secret)
     return target
@@ -37,12 +37,12 @@ function fence_ipmi.from_xml(element, list)
         local target = read_node_bmc_settings(element, options, node)
         local key = ("%s port %s"):format(target.address, target.port)
         if owners[key] then
-            fence_levels.raise_error(element, "%s and %s have the same management controller, %s: correct one",
+            fence_levels.raise_xml_error(element, "%s and %s have the same management controller, %s: correct one",
                 owners[key], node.name, key)
         end
         targets[node], owners[key] = target, node.name
     end
-    return power_switch.new(element, list, power_switch.from_program("IPMI", options.timeout or TIMEOUT,
+    return power_switch.make_fence(element, list, power_switch.from_program("IPMI", options.timeout or TIMEOUT,
         function(node, verb)
             local target = targets[node]
             return { secrets = { IPMITOOL_PASSWORD = target.secret }, command = { "sh", "-c", SCRIPT, "sh", verb,

@@ -48,7 +48,7 @@ end
 ---@param element FenceElement
 ---@param text string  a format for string.format
 ---@param ... any
-function fence_levels.raise_error(element, text, ...)
+function fence_levels.raise_xml_error(element, text, ...)
     error(("%s: <fence kind=%q>: %s"):format(element.where, element.attributes.kind, text:format(...)), 0)
 end
 
@@ -65,7 +65,7 @@ end
 ---@param node Node
 ---@return table<string, string> all  the common values, overridden by the node's own
 ---@return table<string, string> own  only the node's own values
-function fence_levels.read_settings(element, node)
+function fence_levels.read_node_settings(element, node)
     local all, own, is_node = {}, {}, tables.to_set(tables.list_field(group.nodes, "name"))
     for key, value in pairs(element.settings) do
         local node_name, name = key:match "^([^/]*)/(.*)$"
@@ -74,7 +74,7 @@ function fence_levels.read_settings(element, node)
         elseif node_name == node.name then
             all[name], own[name] = value, value
         elseif not is_node[node_name] then
-            fence_levels.raise_error(element, "<set node=%q>: the group has no such node", node_name)
+            fence_levels.raise_xml_error(element, "<set node=%q>: the group has no such node", node_name)
         end
     end
     return all, own
@@ -86,28 +86,29 @@ end
 ---@return string name
 function fence_levels.check_secret_exists(element, name)
     if not pcall(secret, name) then
-        fence_levels.raise_error(element, 'there is no such secret: add <secret name=%q file="…"/> to <baton>', name)
+        fence_levels.raise_xml_error(element,
+            'there is no such secret: add <secret name=%q file="…"/> to <baton>', name)
     end
     return name
 end
 
-local function read_fence_element(element, list)
+local function build_fence_from_element(element, list)
     local found, kind = pcall(require, "fence_" .. element.attributes.kind:gsub("%-", "_"))
     if not found or type(kind) ~= "table" or not kind.from_xml then
-        fence_levels.raise_error(element, "there is no such kind of fence; see baton-fencing(7)%s",
+        fence_levels.raise_xml_error(element, "there is no such kind of fence; see baton-fencing(7)%s",
             found and "" or ": " .. kind)
     elseif group.peers then
-        fence_levels.raise_error(element,
+        fence_levels.raise_xml_error(element,
             "peers fence themselves by their lease: remove the element; see baton-peers(7)")
     elseif next(element.hosts) and not kind.takes_hosts then
-        fence_levels.raise_error(element, "this fence takes no <host>")
+        fence_levels.raise_xml_error(element, "this fence takes no <host>")
     end
     return kind.from_xml(element, list)
 end
 
 -- Returns why a resource on the node may still write data, or nil. The cached status is checked first, because a
 -- request to an unreachable node would delay the next fencing method.
-local function find_resource_still_writing(list, node)
+local function explain_possible_writer(list, node)
     for i, r in ipairs(list) do
         if r.exclusive and not r.address and (node.running == nil or (list.seen[node][i] or {}).state ~= "stopped") then
             return r.name .. " is not seen stopped, and may still write"
@@ -127,11 +128,11 @@ end
 --- are seen stopped.
 ---@param level Action  modified in place
 ---@param list ResourceList
-function fence_levels.add_stopped_precondition(level, list)
+function fence_levels.require_writers_stopped(level, list)
     for _, key in ipairs { "run", "status" } do
         local call = level[key]
         level[key] = call and function(node)
-            local why = find_resource_still_writing(list, node)
+            local why = explain_possible_writer(list, node)
             if why then
                 return false, why
             end
@@ -141,12 +142,12 @@ function fence_levels.add_stopped_precondition(level, list)
 end
 
 --- Creates the fences of all <fence> elements, merged into one Fence. Raises an error if an element is invalid.
----@param list ResourceList  the group's resources; its `settings` must be set, and its probes not yet
+---@param list ResourceList  the group's resources; `list.settings` must be set, and no probes may be added yet
 ---@return Fence
 function fence_levels.build_from_config(list)
     local all = { probes = {}, warn_only = {}, remediation = {}, checks = {} }
     for i, element in ipairs(fence_levels.list_elements()) do
-        local fence = read_fence_element(setmetatable({ number = i }, { __index = element }), list)
+        local fence = build_fence_from_element(setmetatable({ number = i }, { __index = element }), list)
         table.move(fence, 1, #fence, #all + 1, all)
         all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
         tables.merge(all.probes, fence.probes or {})

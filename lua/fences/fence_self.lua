@@ -47,8 +47,8 @@ local function test_self_fencing_protocol(lease, node, other)
     return true
 end
 
--- Returns the preflight result for the controller's own machine. It never fences itself, because after its reset no
--- node could take over.
+-- Returns the self-fencing preflight result for the node that runs the controller. That node never resets itself,
+-- because no controller would be left to start the service elsewhere.
 local function check_controller_is_not_preferred(node)
     for _, other in ipairs(group.nodes) do
         if other.priority < node.priority then
@@ -59,7 +59,7 @@ local function check_controller_is_not_preferred(node)
         'run batond on the standby, or swap the priorities; see "Two machines" in baton-fencing(7)'
 end
 
-local function make_preflight_check(fence)
+local function make_self_fencing_check(fence)
     return check { name = "self-fencing", title = "the server can fence itself", timeout = 6 * TIMEOUT,
         advice = 'see "Self-fencing" in baton-fencing(7)',
         run = function(node)
@@ -74,7 +74,7 @@ local function make_preflight_check(fence)
                     end
                 end
             end
-            local problem, advice = watcher.check_can_stop_unaided(fence.list)
+            local problem, advice = watcher.explain_why_stop_needs_batond(fence.list)
             if problem then
                 return false, problem, advice
             end
@@ -86,29 +86,29 @@ end
 local function read_lease_seconds(element, list)
     local seconds = fence_levels.read_attributes(element, { lease = "integer" }).lease or LEASE
     if not group.share then
-        fence_levels.raise_error(element, 'the lease is kept on a share: add <share path="…"/> to the group')
+        fence_levels.raise_xml_error(element, 'the lease is kept on a share: add <share path="…"/> to the group')
     elseif list.self_fence then
-        fence_levels.raise_error(element, "the group has this fence twice: keep one")
+        fence_levels.raise_xml_error(element, "the group has this fence twice: keep one")
     elseif next(element.settings) then
-        fence_levels.raise_error(element, "this fence takes no <set>")
+        fence_levels.raise_xml_error(element, "this fence takes no <set>")
     elseif seconds < LEASE_MIN or seconds > LEASE_MAX then
-        fence_levels.raise_error(element, "lease must be %d to %d seconds", LEASE_MIN, LEASE_MAX)
+        fence_levels.raise_xml_error(element, "lease must be %d to %d seconds", LEASE_MIN, LEASE_MAX)
     end
     return seconds
 end
 
 function fence_self.from_xml(element, list)
     local fence = self_fence.new(list, read_lease_seconds(element, list))
-    local function make_lease_probe(method, timeout)
+    local function make_periodic_lease_task(method, timeout)
         return probe.custom { every = math.min(fence.seconds / 10, 1), timeout = timeout, fall = 1, rise = 1,
             pure = true, run = function(node) return method(fence, node) end }
     end
     list.self_fence = fence
     fence.level = action { name = "self-fencing", deadline = 2 * self_fence.lease_expiry_wait_seconds(fence) + 60,
         run = function(node) return fence:fence_node(node) end }
-    return { fence.level, checks = { make_preflight_check(fence) }, warn_only = { "watcher", "watcher_lease" },
-        probes = { watcher = make_lease_probe(fence.arm_or_disarm_node, 40),
-            watcher_lease = make_lease_probe(fence.renew_lease_if_due, fence.seconds) } }
+    return { fence.level, checks = { make_self_fencing_check(fence) }, warn_only = { "watcher", "watcher_lease" },
+        probes = { watcher = make_periodic_lease_task(fence.arm_or_disarm_node, 40),
+            watcher_lease = make_periodic_lease_task(fence.renew_lease_if_due, fence.seconds) } }
 end
 
 return fence_self

@@ -56,7 +56,7 @@ local function stop_nlb_node(level, node)
 end
 
 -- Returns a function that ensures that no client can still reach a node, and that function's timeout.
-local function make_client_cutoff_function(list)
+local function make_check_that_node_has_no_clients(list)
     local nlb_level, has_address
     for _, r in ipairs(list) do
         nlb_level = r.kind == "nlb" and fence.nlb { interface = r.interface, deadline = NLB_TIMEOUT } or nlb_level
@@ -79,14 +79,14 @@ end
 
 -- Restoring access --------------------------------------------------------------------------------------------
 
-local function record_boot_id(list, node)
-    list:start_record():set_share_access_boot_id(node, list.seen[node].boot)
+local function save_share_access_boot_id(list, node)
+    list:get_start_record():set_share_access_boot_id(node, list.seen[node].boot)
 end
 
--- Returns true if the node has rebooted since it last had share access. Linux keeps cached writes even after a stop,
--- and would flush them over the next node's files. SMB on Windows writes through, so needs no reboot.
-local function has_rebooted(list, node)
-    local boot, last = list.seen[node].boot, list:start_record().share_boots[node.name]
+-- Returns true if the node has rebooted since it last had share access, or runs Windows. Linux keeps cached writes even
+-- after a stop, and would flush them over the new active node's files. SMB on Windows writes through.
+local function has_rebooted_since_share_access(list, node)
+    local boot, last = list.seen[node].boot, list:get_start_record().share_boots[node.name]
     return remote.is_windows(node) or boot ~= nil and last ~= nil and boot ~= last
 end
 
@@ -95,11 +95,11 @@ local function make_share_access_probe(list, server)
     return probe.custom { every = 6 * list.settings.every, timeout = server.timeout + 1, fall = 1, rise = 1,
         run = function(node)
             local result = file_server.run_fence_script(server, node, "ask")
-            if result.ok or not list:start_record().share_boots[node.name] then
-                record_boot_id(list, node)
+            if result.ok or not list:get_start_record().share_boots[node.name] then
+                save_share_access_boot_id(list, node)
             end
             return remote.to_yes_no(result, NO, { yes = "the node has access", no = "the node is cut off the share"
-                .. (has_rebooted(list, node) and "" or " until it has rebooted: reset it") })
+                .. (has_rebooted_since_share_access(list, node) and "" or " until it has rebooted: reset it") })
         end }
 end
 
@@ -124,7 +124,7 @@ end
 local function make_unfence_remediation(list, server)
     return { on = "any", attempts = 2, within = 60, requirement = true,
         when = function(node)
-            return node.share_access.failed and node.running == false and has_rebooted(list, node),
+            return node.share_access.failed and node.running == false and has_rebooted_since_share_access(list, node),
                 "the node is stopped, and cut off the share"
         end,
         run = action { name = "restore share access", deadline = 2 * server.timeout,
@@ -133,24 +133,24 @@ end
 
 -- Reading the <fence> element ---------------------------------------------------------------------------------
 
-local function read_node_addresses(element, node)
-    local settings, own = fence_levels.read_settings(element, node)
+local function read_node_ips_to_block(element, node)
+    local settings, own = fence_levels.read_node_settings(element, node)
     local addresses = {}
     for name in pairs(settings) do
         if name ~= "addresses" or not own[name] then
-            fence_levels.raise_error(element, 'this fence takes only <set node="NAME" name="addresses" value="…"/>')
+            fence_levels.raise_xml_error(element, 'this fence takes only <set node="NAME" name="addresses" value="…"/>')
         end
     end
     for ip in (own.addresses or node.address):gmatch "[^%s,]+" do
         if not (ip:find "^%d+%.%d+%.%d+%.%d+$" or ip:find "^%x*:[%x:.]+$") then
-            fence_levels.raise_error(element,
+            fence_levels.raise_xml_error(element,
                 'the file server can block only IP addresses, not %s: list those of %s in '
                 .. '<set node="%s" name="addresses" value="…"/>', ip, node.name, node.name)
         end
         addresses[#addresses + 1] = ip:lower()
     end
     if not addresses[1] then
-        fence_levels.raise_error(element, "the list of addresses for %s is empty", node.name)
+        fence_levels.raise_xml_error(element, "the list of addresses for %s is empty", node.name)
     end
     return table.concat(addresses, " ")
 end
@@ -159,27 +159,28 @@ local function read_file_server_settings(element, list)
     local server = fence_levels.read_attributes(element,
         { server = "string!", system = "string", ssh_config = "string", timeout = "number" })
     if server.system and server.system ~= "linux" and server.system ~= "windows" then
-        fence_levels.raise_error(element, 'system must be "linux" or "windows"')
+        fence_levels.raise_xml_error(element, 'system must be "linux" or "windows"')
     elseif not group.share and not remote.is_windows(group.nodes[1]) then
-        fence_levels.raise_error(element, 'the group has no share: add <share path="…"/>')
+        fence_levels.raise_xml_error(element, 'the group has no share: add <share path="…"/>')
     elseif list.has_share_fence then
-        fence_levels.raise_error(element, "the group has this fence twice: keep one")
+        fence_levels.raise_xml_error(element, "the group has this fence twice: keep one")
     end
     for _, r in ipairs(list) do
         if r.disk then
-            fence_levels.raise_error(element, "this fence would not end the writes to %s: use a power fence", r.name)
+            fence_levels.raise_xml_error(element,
+                "this fence would not end the writes to %s: use a power fence", r.name)
         end
     end
     server.timeout, server.addresses = math.max(server.timeout or TIMEOUT, 1), {}
     for _, node in ipairs(group.nodes) do
-        server.addresses[node] = read_node_addresses(element, node)
+        server.addresses[node] = read_node_ips_to_block(element, node)
     end
     return server
 end
 
 function fence_share.from_xml(element, list)
     local server = read_file_server_settings(element, list)
-    local has_no_clients, client_timeout = make_client_cutoff_function(list)
+    local has_no_clients, client_timeout = make_check_that_node_has_no_clients(list)
     list.has_share_fence = true
     for _, r in ipairs(list) do -- Stop addresses first: the stop of a service that has lost its share may hang.
         r.stops_first = r.stops_first or r.address
@@ -192,7 +193,7 @@ function fence_share.from_xml(element, list)
         if not is_alone then
             return false, "the node may still have clients: " .. why
         end
-        record_boot_id(list, node)
+        save_share_access_boot_id(list, node)
         local result = file_server.run_fence_script(server, node, "cut")
         return result.ok, result.ok and "the node is cut off the share" or remote.format_error(result)
     end

@@ -8,9 +8,9 @@ local remote     = require "remote"
 
 local file_server = {}
 
--- Both scripts take a verb, the rule's name and the node's addresses. "ask" exits with 3 if the node is blocked.
--- "check" and "cut" fail if a rule would have no effect. "cut" also closes the node's connections, because its file
--- locks would block the next server. On Linux, "check" prints the file server's addresses.
+-- The Linux and Windows scripts for the file server take a verb, the firewall rule's name and the node's addresses.
+-- "ask" exits with 3 if the node is blocked. "check" and "cut" fail if a rule would have no effect. "cut" also closes
+-- the node's connections, to release its file locks. On Linux, "check" prints the file server's addresses.
 
 local LINUX = script_file "file_server/fence.sh"
 local WINDOWS = script_file "file_server/fence.ps1"
@@ -59,7 +59,7 @@ function file_server.run_fence_script(spec, node, verb)
 end
 
 -- Checks that the fence covers all of the node's addresses: SMB would keep working over any other.
-local function check_fence_covers_windows(spec, node)
+local function check_all_windows_ips_blockable(spec, node)
     local result = powershell.run(node, { timeout = NODE_TIMEOUT }, ADDRESSES)
     if not result.ok then
         return nil, remote.format_error(result)
@@ -78,7 +78,7 @@ end
 
 -- Checks that the file server's firewall rule would cover the node's mount of the share. `listing` has the file
 -- server's addresses.
-local function check_fence_covers_linux(spec, node, listing)
+local function check_linux_mount_ip_blockable(spec, node, listing)
     local result = node:exec { command = remote.shell(ROUTE, group.share), timeout = NODE_TIMEOUT }
     local server, source = result.out:match "^(%S+) (%S+)"
     if result.unknown then
@@ -104,9 +104,9 @@ function file_server.make_fence_preflight_check(spec)
             if not result.ok then
                 return false, remote.format_error(result)
             elseif remote.is_windows(node) then
-                return check_fence_covers_windows(spec, node)
+                return check_all_windows_ips_blockable(spec, node)
             end
-            return check_fence_covers_linux(spec, node, result.out)
+            return check_linux_mount_ip_blockable(spec, node, result.out)
         end }
 end
 

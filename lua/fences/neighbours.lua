@@ -6,12 +6,12 @@ local ROUNDS     = 3    -- ARP or NDP requests for each address; each listens fo
 local LISTEN_MIN = 0.9  -- seconds; an ARP request that ends sooner has not listened for replies
 local TIMEOUT    = 4    -- seconds for one ARP or NDP request
 local AT_ONCE    = 4    -- maximum number of concurrent ARP probes on one node
-local START_TIME = 10   -- seconds for which a node may still run a start that an earlier batond or policy sent
+local START_TIME = 10   -- seconds in which a start sent by an earlier batond or policy may still add an address
 
--- Returns the addresses to probe. Probing 64 would take a minute, but addresses are added in order and removed in
--- reverse, so a node that has any has the first. So of many addresses, this returns the first of each interface and
--- family, and the first in the last status, which an operator may have added. Without `seen` it returns all.
-local function select_addresses_to_probe(resources, seen)
+-- Returns the floating addresses to probe by ARP: all if they are few, or if `seen` (the node's last status) is nil.
+-- Otherwise, to save time, only the first of each interface and IP family, and the first one seen on the node. That is
+-- enough, because addresses are added in order and removed in reverse.
+local function select_floating_ips_to_probe(resources, seen)
     local all, firsts, is_covered = {}, {}, {}
     for i, r in ipairs(resources) do
         if r.kind == "address" then
@@ -70,11 +70,11 @@ function neighbours.max_silence_wait_seconds(list)
     return START_TIME + 2 * TIMEOUT * ROUNDS * (#list // AT_ONCE + 2)
 end
 
---- Succeeds if, for 3 s, another node gets no reply for any address that the node may have, and no node gets one.
---- Waits.
+--- Succeeds if the node's floating addresses are gone: another node gets no ARP or NDP reply for them for 3 s, and no
+--- node gets one. Waits.
 function neighbours.confirm_no_arp_replies(list, node)
     local resources, jobs = list:resources_maybe_started_on(node, true), {}
-    local targets = select_addresses_to_probe(resources, resources == list and list.seen[node])
+    local targets = select_floating_ips_to_probe(resources, resources == list and list.seen[node])
     local observer, replies, failure = nil, nil, "no other node answers"
     -- A start request that is still in flight could add a floating address after the ARP check.
     sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
@@ -94,7 +94,7 @@ function neighbours.confirm_no_arp_replies(list, node)
     return true, ("%s got no ARP or NDP reply for the addresses for %d s"):format(observer.name, ROUNDS)
 end
 
-local function find_address_owner(target, node)
+local function find_other_node_with_address(target, node)
     for _, other in ipairs(group.nodes) do
         if other ~= node and send_arp_or_ndp_request(other, "present", target).ok then
             return other
@@ -102,16 +102,16 @@ local function find_address_owner(target, node)
     end
 end
 
---- Returns the preflight check that each node gets the active node's ARP replies; otherwise it would report that node
---- dead.
+--- Returns the preflight check that each node gets the active node's ARP replies. Otherwise the ARP fence would take a
+--- live node for dead.
 function neighbours.make_arp_preflight_check(list)
     return check { name = "fence-arp", title = "the server gets ARP or NDP replies for the floating addresses",
         timeout = 30 + 4 * TIMEOUT * #list,
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
             local replies = 0
-            for _, target in ipairs(select_addresses_to_probe(list, {})) do
-                local owner = find_address_owner(target, node)
+            for _, target in ipairs(select_floating_ips_to_probe(list, {})) do
+                local owner = find_other_node_with_address(target, node)
                 local is_silent, why = is_address_silent_on_arp(node, target)
                 if is_silent == nil then
                     return false, why

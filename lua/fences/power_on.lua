@@ -28,19 +28,19 @@ local PowerOn = {}
 PowerOn.__index = PowerOn
 
 function PowerOn:get_saved_state(node)
-    return self.list:start_record().power[node.name] or {}
+    return self.list:get_start_record().power[node.name] or {}
 end
 
 --- Schedules a power-on for a running node that the switch is about to power off.
-function PowerOn:schedule(node, switch)
+function PowerOn:schedule_power_on(node, switch)
     self.nodes[node] = { attempts = 0 }
-    self.list:start_record():set_power_on_state(node,
+    self.list:get_start_record():set_power_on_state(node,
         { autostart = self:get_saved_state(node).autostart, switch = self.keys[switch], at = math.floor(wall()) })
 end
 
 --- Cancels the scheduled power-on of a node.
-function PowerOn:cancel(node)
-    self.list:start_record():set_power_on_state(node, { autostart = self:get_saved_state(node).autostart })
+function PowerOn:cancel_power_on(node)
+    self.list:get_start_record():set_power_on_state(node, { autostart = self:get_saved_state(node).autostart })
 end
 
 -- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown.
@@ -56,14 +56,14 @@ function PowerOn:find_resource_started_at_boot(node)
 end
 
 -- Records periodically whether a resource starts at boot, because a node can't be queried once it is off.
-function PowerOn:recheck_start_at_boot(node)
+function PowerOn:save_which_resource_starts_at_boot(node)
     local state = self.nodes[node]
     if now() >= (state.check_at or 0) then
         state.check_at = now() + BOOT_EVERY
         local autostart, record = deadline(BOOT_TIMEOUT, self.find_resource_started_at_boot, self, node),
             self:get_saved_state(node)
         if autostart ~= nil and autostart ~= record.autostart then
-            self.list:start_record():set_power_on_state(node,
+            self.list:get_start_record():set_power_on_state(node,
                 { autostart = autostart, switch = record.switch, at = record.at })
         end
     end
@@ -82,7 +82,7 @@ function PowerOn:find_reason_to_stay_off(record)
 end
 
 function PowerOn:abandon_power_on(node, why)
-    self:cancel(node)
+    self:cancel_power_on(node)
     self.nodes[node].failure = "the fence has switched the node off, and it stays off: " .. why
     log("warning", ("%s: %s"):format(node.name, self.nodes[node].failure))
 end
@@ -93,9 +93,9 @@ function PowerOn:try_power_on(node, switch)
     local is_done, why = deadline(switch.timeout + 0.1, switch.switch_on, node, switch.timeout)
     state.due = now() + RETRY_AFTER
     if state ~= self.nodes[node] then
-        return -- Another fence has begun meanwhile.
+        return -- A new power fence of this node has begun during the power-on request.
     elseif is_done then
-        self:cancel(node)
+        self:cancel_power_on(node)
         log(("%s is switched on again by %s"):format(node.name, switch.name))
     elseif state.attempts >= ATTEMPTS then
         self:abandon_power_on(node, ("%d attempts to switch the node on have failed: %s"):format(ATTEMPTS, why))
@@ -104,13 +104,13 @@ end
 
 function PowerOn:power_on_if_due(node)
     local record, state = self:get_saved_state(node), self.nodes[node]
-    local operation = self.list:start_record().host.operation_on(node)
+    local operation = self.list:get_start_record().host.operation_on(node)
     if node.running ~= nil and not operation then
         state.failure = nil
         if record.switch then
-            self:cancel(node)
+            self:cancel_power_on(node)
         end
-        self:recheck_start_at_boot(node)
+        self:save_which_resource_starts_at_boot(node)
     elseif record.switch and node.clear and not operation and not group.paused then
         local obstacle = self:find_reason_to_stay_off(record)
         state.due = state.due or now() + OFF_TIME

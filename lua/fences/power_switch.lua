@@ -19,8 +19,8 @@ local TIMEOUT_MIN, TIMEOUT_MAX = 2, 600
 ---@field switch_off fun(node: Node, seconds: number): boolean?, string?
 ---@field switch_on fun(node: Node, seconds: number): boolean?, string?
 
---- Returns a PowerSwitch that runs a program on the controller. For the verb "status" the program must exit with 0 if
---- the power is on, and with 3 if it is proven off.
+--- Returns a PowerSwitch that runs a program on the controller or on a <host> of the fence. For the verb "status" the
+--- program must exit with 0 if the power is on, and with 3 if it is proven off.
 ---@param name string
 ---@param timeout number  seconds
 ---@param make_request fun(node: Node, verb: "status"|"off"|"on"): ExecRequest
@@ -42,7 +42,7 @@ function power_switch.from_program(name, timeout, make_request)
         switch_on = function(node, seconds) return run_power_program(node, seconds, "on") end }
 end
 
-local function call_switch_with_timeout(switch, verb, node, seconds)
+local function call_power_switch(switch, verb, node, seconds)
     local answer, detail = deadline(seconds + 0.1, switch[verb], node, seconds)
     return answer, detail or verb == "is_on" and answer ~= nil and (answer and "the power is on" or "the power is off")
         or "no detail"
@@ -50,13 +50,13 @@ end
 
 -- Powers the node off, and polls until that is confirmed. A command that has timed out may have worked, so a third of
 -- the time is reserved for the status. After a failed command there is no polling, so that the next level runs sooner.
-local function switch_off(switch, node, ends)
-    local is_sent, why = call_switch_with_timeout(switch, "switch_off", node, (ends - now()) * 2 / 3)
-    local is_on, detail = call_switch_with_timeout(switch, "is_on", node, math.max(ends - now(), 0.1))
+local function power_off_and_confirm(switch, node, ends)
+    local is_sent, why = call_power_switch(switch, "switch_off", node, (ends - now()) * 2 / 3)
+    local is_on, detail = call_power_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
     while is_on ~= false and is_sent and ends - now() > 2 * POLL_EVERY do
         resource.set_wait_reason(detail)
         sleep(POLL_EVERY)
-        local answer, text = call_switch_with_timeout(switch, "is_on", node, math.max(ends - now(), 0.1))
+        local answer, text = call_power_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
         if answer ~= nil then -- Ignore a failed power query: the deadline may have cut it short.
             is_on, detail = answer, text
         end
@@ -73,44 +73,44 @@ local function make_power_off_action(switch, restorer)
             return false, "the controller would switch its own machine off, and nobody would start the service"
         end
         local ends = now() + switch.timeout
-        local was_on = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
+        local was_on = call_power_switch(switch, "is_on", node, switch.timeout / 3)
         if was_on == false then
             return true, "the power is already off"
         elseif restorer and was_on then -- Power on later only if it was on: an administrator may have turned it off.
-            restorer:schedule(node, switch)
+            restorer:schedule_power_on(node, switch)
         end
-        local is_off, why = switch_off(switch, node, ends)
+        local is_off, why = power_off_and_confirm(switch, node, ends)
         if restorer and not is_off then
-            restorer:cancel(node)
+            restorer:cancel_power_on(node)
         end
         return is_off, why
     end
-    local function is_off(node)
-        local is_on, detail = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
+    local function is_node_powered_off(node)
+        local is_on, detail = call_power_switch(switch, "is_on", node, switch.timeout / 3)
         if is_on == nil then
             return nil, detail
         end
         return not is_on, detail
     end
     return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = power_off_node,
-        is_off = is_off }
+        is_off = is_node_powered_off }
 end
 
 --- Returns true if the machine answers a ping or a login, which proves that it is on. Waits.
-function power_switch.is_reachable(node)
+function power_switch.is_node_reachable(node)
     return ping { host = node.address }.ok or not cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0").unknown
 end
 
-local function make_preflight_check(element, switch)
+local function make_power_status_check(element, switch)
     return check { name = "fence-" .. element.number, title = ("the fence %s reports "
         .. "the server's power status"):format(switch.name),
         timeout = switch.timeout + 2 * LOGIN_TIMEOUT,
         advice = ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
         run = function(node)
-            local is_on, detail = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
+            local is_on, detail = call_power_switch(switch, "is_on", node, switch.timeout / 3)
             if is_on == nil then
                 return false, "can't get the power status: " .. detail
-            elseif not is_on and power_switch.is_reachable(node) then
+            elseif not is_on and power_switch.is_node_reachable(node) then
                 return false, "the fence reports the power off, but the server answers: the fence controls another "
                     .. "machine"
             end
@@ -123,12 +123,12 @@ end
 ---@param list ResourceList
 ---@param switch PowerSwitch
 ---@return Fence
-function power_switch.new(element, list, switch)
+function power_switch.make_fence(element, list, switch)
     if switch.timeout < TIMEOUT_MIN or switch.timeout > TIMEOUT_MAX then
-        fence_levels.raise_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
+        fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
     local restorer = element.attributes["power-on"] ~= "false" and power_on.enable_after_fence(list, switch) or nil
-    return { make_power_off_action(switch, restorer), checks = { make_preflight_check(element, switch) },
+    return { make_power_off_action(switch, restorer), checks = { make_power_status_check(element, switch) },
         probes = restorer and { power_on = restorer.probe }, warn_only = restorer and { "power_on" } }
 end
 

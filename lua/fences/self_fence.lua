@@ -25,7 +25,8 @@ local UNKILLABLE = "a resource has survived a kill, and self-fencing on Windows 
 ---@field watchdog integer    seconds within which the watchdog resets the node if the self-fencing process dies
 ---@field grants integer[]    the lease numbers that the node may hold, ascending; at least one exists on the share
 ---@field is_armed boolean    every resource started or seen on the node is sure to end when this lease expires
----@field is_revoked boolean  the newest lease number is never sent again, nor renewed while a fence may rely on it
+---@field is_revoked boolean  the newest lease number is withdrawn: it is not sent to the node again, and not renewed
+---   while a fence may rely on its expiry
 
 ---@class SelfFence
 ---@field level Action
@@ -64,7 +65,7 @@ local function newest_lease_number(lease)
 end
 
 function SelfFence:get_lease(node)
-    return self.list:start_record().leases[node.name]
+    return self.list:get_start_record().leases[node.name]
 end
 
 -- Returns a number for a new lease or a revocation attempt. It is based on the wall time, so it rises even after a lost
@@ -77,14 +78,14 @@ end
 
 -- Reports from the nodes --------------------------------------------------------------------------------------
 
---- Updates a node's lease from the state that its self-fencing watcher has reported. A watcher that is gone after a
---- revocation has stopped the resources, even if a newer lease number is in flight.
+--- Updates the controller's record of a node's self-fencing lease from what the node has reported. If the node's
+--- watcher process is gone, the lease counts as disarmed, unless a revocation ended the watcher and nothing runs.
 ---@param node Node
 ---@param began number    the time at which the request was sent
 ---@param grant? integer  the lease number that the node's self-fencing watcher holds; nil: no watcher runs
 ---@param runs? boolean  the node has reported a resource that may be running
 function SelfFence:update_lease_from_node(node, began, grant, runs)
-    local record, lease, state = self.list:start_record(), self:get_lease(node), self.nodes[node]
+    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     if runs ~= nil then
         state.was_regranted = nil
         state.killed_at = (runs or began < (state.killed_at or 0)) and state.killed_at or nil
@@ -108,7 +109,7 @@ end
 ---@param kill fun(): boolean?, string?
 ---@return boolean? done  the result of `kill`
 ---@return string? why
-function SelfFence:kill_and_note_survivors(node, kill)
+function SelfFence:run_kill_and_record_survival(node, kill)
     local state = self.nodes[node]
     state.killed_at = remote.is_windows(node) and now() or nil
     local done, why = kill()
@@ -124,9 +125,9 @@ local function is_lease_renewable(node, lease)
     return not lease.is_revoked or not (lease.is_armed or node.clear)
 end
 
--- Renews a self-fencing lease by echoing the node's last timestamp, and fetches the next. Returns the same as
+-- Renews a self-fencing lease: sends the node its own last timestamp, and fetches a new one. Returns the results of
 -- watcher.send_lease_command.
-function SelfFence:renew(node, lease)
+function SelfFence:renew_lease(node, lease)
     local state, began = self.nodes[node], now()
     local stamp = is_lease_renewable(node, lease) and state.report and state.report.stamp or watcher.NO_NUMBER
     local report, why = watcher.send_lease_command(node, self.seconds / 2, "renew", lease, newest_lease_number(lease),
@@ -137,8 +138,8 @@ function SelfFence:renew(node, lease)
         state.report, state.renew_at = report, was_old and began or began + 0.9 * lease.seconds / RENEWALS
         self:update_lease_from_node(node, began, report.grant)
         if lease.grants[2] and self:is_fully_armed(node) and report.age + 2 < began - state.armed_at then
-            -- The newest lease number has been renewed through the share, so the older ones can be dropped.
-            self.list:start_record():change_lease(lease, { grants = { report.grant } })
+            -- The node has renewed the newest lease number through the share, so forget its older lease numbers.
+            self.list:get_start_record():change_lease(lease, { grants = { report.grant } })
         end
     end
     return report, why
@@ -159,13 +160,13 @@ function SelfFence:is_fully_armed(node)
 end
 
 --- Returns true if self-fencing is about to be armed on the active node, which also installs its stop script.
-function SelfFence:is_arming(node)
+function SelfFence:is_about_to_arm(node)
     return not (node.is_controller or group.paused or self:is_fully_armed(node))
 end
 
 -- Returns the node's lease with an unrevoked lease number, once that number is durable in the journal.
-function SelfFence:issue_lease_number(node)
-    local record, lease = self.list:start_record(), self:get_lease(node) or self:new_lease(node)
+function SelfFence:ensure_durable_lease_number(node)
+    local record, lease = self.list:get_start_record(), self:get_lease(node) or self:new_lease(node)
     if lease.is_revoked then
         local grant = self:next_lease_number(lease)
         lease.grants[#lease.grants + 1], lease.is_revoked, self.nodes[node].attempt = grant, false, nil
@@ -176,13 +177,13 @@ function SelfFence:issue_lease_number(node)
 end
 
 -- Arms self-fencing on the node. Returns true on success, false if the node has refused, or nil if unknown; and why.
-function SelfFence:arm(node)
-    local record, state, old = self.list:start_record(), self.nodes[node], self:get_lease(node)
+function SelfFence:arm_node(node)
+    local record, state, old = self.list:get_start_record(), self.nodes[node], self:get_lease(node)
     if old and not self:is_lease_config_current(old)
-        and not (self:renew(node, old) and watcher.disarm(record, node, TIMEOUT)) then
+        and not (self:renew_lease(node, old) and watcher.disarm(record, node, TIMEOUT)) then
         return nil, "the self-fencing watcher of an earlier configuration could not be disarmed"
     end
-    local lease = self:issue_lease_number(node)
+    local lease = self:ensure_durable_lease_number(node)
     local grant, began = newest_lease_number(lease), now()
     local is_prepared, report, why, result = watcher.arm(self.list, node, TIMEOUT, lease, grant)
     if lease ~= self:get_lease(node) or lease.is_revoked or grant ~= newest_lease_number(lease) then
@@ -211,22 +212,22 @@ function SelfFence:arm_before_start(node)
     if node.is_controller then
         return true, "self-fencing is not needed on the controller's own machine"
     end
-    local is_armed, why = self:is_fully_armed(node) and self:renew(node, self:get_lease(node))
+    local is_armed, why = self:is_fully_armed(node) and self:renew_lease(node, self:get_lease(node))
         and self:is_fully_armed(node), nil
     if not is_armed then
-        is_armed, why = self:arm(node)
+        is_armed, why = self:arm_node(node)
     end
     while is_armed == nil and node.running ~= nil do
         resource.set_wait_reason(why)
         sleep(0.5)
-        is_armed, why = self:arm(node)
+        is_armed, why = self:arm_node(node)
     end
     if is_armed == nil then
         return nil, why
     elseif not is_armed then
-        self.list:start_record():change_lease(self:get_lease(node), { is_armed = false })
+        self.list:get_start_record():change_lease(self:get_lease(node), { is_armed = false })
     end
-    self.list:start_record():await_durable()
+    self.list:get_start_record():await_durable()
     return true, is_armed and ("the lease lasts %d s"):format(self.seconds) or "NOT armed: " .. why
 end
 
@@ -236,23 +237,23 @@ function SelfFence:disarm_after_stop(node)
     local lease, state = self:get_lease(node), self.nodes[node]
     if lease and not state.runs then
         state.arm_at = now() + resource.status_timeout
-        self.list:start_record():change_lease(lease, { is_revoked = true })
+        self.list:get_start_record():change_lease(lease, { is_revoked = true })
         watcher.send_lease_command(node, resource.status_timeout, "disarm", lease, newest_lease_number(lease))
     end
 end
 
 -- The probe ---------------------------------------------------------------------------------------------------
 
--- Returns true while a fence waits for the node's lease to expire. After that time the lease must stay revoked.
+-- Returns true while a fence is waiting for the node's revoked self-fencing lease to expire.
 function SelfFence:is_awaiting_lease_expiry(node)
     local lease, attempt = self:get_lease(node), self.nodes[node].attempt
-    return lease and lease.is_armed and lease.is_revoked and self.list:start_record().host.operation_on(node) == "fence"
-        and (not attempt or now() < attempt.ends)
+    return lease and lease.is_armed and lease.is_revoked
+        and self.list:get_start_record().host.operation_on(node) == "fence" and (not attempt or now() < attempt.ends)
 end
 
--- Issues a new lease at once to a node that answers again during a fence, and so restarts the fence: otherwise the
--- lease could expire before a status check cancels the takeover. This happens only once between two status checks, or a
--- node that answers intermittently would never be fenced.
+-- Issues a new self-fencing lease to a node that answers again while it is being fenced. Otherwise the node could reset
+-- itself before a status check cancels the takeover. The fence then starts over, so this is done only once between two
+-- status checks, or a node that answers intermittently would never be fenced.
 function SelfFence:reissue_lease_if_reachable(node, lease, report)
     local state = self.nodes[node]
     local was_silent = now() - state.answered_at > 2 * lease.seconds / RENEWALS
@@ -260,7 +261,7 @@ function SelfFence:reissue_lease_if_reachable(node, lease, report)
     if was_silent and report.grant and not state.was_regranted and self:is_awaiting_lease_expiry(node) then
         log(("%s answers before its self-fencing lease has ended, and gets a new lease"):format(node.name))
         state.was_regranted, state.renew_at = true, now()
-        self:issue_lease_number(node)
+        self:ensure_durable_lease_number(node)
     end
 end
 
@@ -272,7 +273,7 @@ function SelfFence:renew_lease_if_due(node)
     end
     for _ = 1, 2 do -- After a gap, renewing the lease takes two requests: one just fetches a timestamp.
         if now() >= state.renew_at then
-            local report, why = self:renew(node, lease)
+            local report, why = self:renew_lease(node, lease)
             if not report then
                 return nil, why
             end
@@ -306,21 +307,21 @@ end
 -- Returns true while a fence has yet to revoke a lease. Other requests to the standby would delay the revocation.
 function SelfFence:is_revoking_lease()
     for _, node in ipairs(group.nodes) do
-        if self.list:start_record().host.operation_on(node) == "fence" and not self.nodes[node].attempt then
+        if self.list:get_start_record().host.operation_on(node) == "fence" and not self.nodes[node].attempt then
             return true
         end
     end
     return false
 end
 
---- Arms self-fencing on the active node, also after an adoption or an abandoned takeover, and disarms the others. The
---- target of a move is armed while the old node stops or is fenced, so that the start is not delayed. Waits.
+--- Arms self-fencing if the node is the active one, and disarms it on a standby. The target of a move is armed early,
+--- while the old node stops or is fenced, so that its start is not delayed. Waits.
 ---@param node Node
 ---@return boolean? armed  also true if the node needs no self-fencing
 ---@return string detail
 ---@return integer? seconds  the lease period, if the active node is armed
 function SelfFence:arm_or_disarm_node(node)
-    local record, lease, state = self.list:start_record(), self:get_lease(node), self.nodes[node]
+    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     local operation = record.host.operation_on(node)
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
@@ -334,7 +335,7 @@ function SelfFence:arm_or_disarm_node(node)
         watcher.disarm(record, node, TIMEOUT)
     elseif (node.owns_group or lease or is_target and not self:is_revoking_lease()) and now() >= state.arm_at
         and not self:is_fully_armed(node) then
-        self:arm(node)
+        self:arm_node(node)
     end
     return self:describe_arming_state(node)
 end
@@ -358,7 +359,7 @@ end
 --- Revokes the node's self-fencing lease, and waits until it has expired. A call after a cancelled one continues the
 --- wait, unless there was a new lease, a reload or a restart.
 function SelfFence:fence_node(node)
-    local record, lease, state = self.list:start_record(), self:get_lease(node), self.nodes[node]
+    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     if state.survives then
         return false, UNKILLABLE
     end

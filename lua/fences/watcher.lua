@@ -1,6 +1,7 @@
 --- Sends the requests that control a node's self-fencing watcher, on any operating system.
 ---
---- Each system has a module with one function for each verb, which returns the fields of `node:exec`:
+--- The watcher is a process that resets its node when the lease expires; a grant is a lease number. Each operating
+--- system has a module with a function for each verb, which returns the fields of `node:exec`:
 ---
 ---   arm(lease, grant)                 starts the watcher, or gives it a newer grant. May return a second request,
 ---                                     which is sent if the first exits with 4
@@ -8,10 +9,10 @@
 ---   disarm(lease, grant)              stops the watcher, unless it has a newer grant
 ---   revoke(lease, attempt, grants)    runs on a standby; `grants` are numbers of equal length, without separators
 ---   drill(lease, attempt, grants)     like revoke, but the watcher skips its orderly stop; only for Linux
----   confirm(lease, attempt, grants)   runs on a standby; exits with 3 if the marker of the attempt is missing
+---   confirm(lease, attempt, grants)   runs on a standby; exits with 3 if the share has no file of that revocation
 ---
---- The first three print "none", or "armed|stopping GRANT STAMP AGE". The others print "done ATTEMPT". For a trial
---- grant, arm checks the node and prints "trial SERVER", and disarm prints "revoked" or "renewed".
+--- The first three print "none", or "armed|stopping GRANT STAMP AGE". The others print "done ATTEMPT". For the test
+--- grant of a preflight, arm checks the node and prints "trial SERVER", and disarm prints "revoked" or "renewed".
 
 local remote   = require "remote"
 local shutdown = require "shutdown"
@@ -20,7 +21,11 @@ local system = require(group.nodes[1] and remote.is_windows(group.nodes[1]) and 
 
 local watcher = {}
 
---- A placeholder below all lease numbers (17 digits), and all test lease numbers and valid timestamps (16 digits).
+local BUILDERS = { arm = system.make_arm_request, renew = system.make_renew_request,
+    disarm = system.make_disarm_request, revoke = system.make_revoke_request,
+    drill = system.make_drill_revoke_request, confirm = system.make_revocation_check_request }
+
+--- A placeholder for "no lease number or timestamp". Real ones are larger, and have 16 or 17 digits.
 watcher.NO_NUMBER = 1000000000000000
 
 ---@class WatcherReport
@@ -29,14 +34,14 @@ watcher.NO_NUMBER = 1000000000000000
 ---@field stamp? integer  a timestamp from the node's clock
 ---@field age? integer    seconds since the lease was last renewed through the share
 
-local function run_lease_request(node, timeout, verb, lease, numbers, fields, second)
+local function exec_watcher_request(node, timeout, verb, lease, numbers, fields, second)
     fields.timeout, fields.housekeeping = timeout, verb ~= "revoke" and verb ~= "drill"
     fields.effect = verb ~= "renew" and verb ~= "confirm" and "watcher." .. verb or nil
     fields.query = ("watcher:%s %s %d %d %s")
         :format(verb, lease.node, lease.seconds, lease.watchdog, table.concat(numbers, " "))
     local result = node:exec(fields)
     if second and result.code == 4 then
-        return run_lease_request(node, timeout, verb, lease, numbers, second)
+        return exec_watcher_request(node, timeout, verb, lease, numbers, second)
     end
     local state, grant, stamp, age = result.out:match "^(%l+) ?(%d*) ?(%d*) ?(%d*)"
     if not (result.ok and state) then
@@ -55,14 +60,14 @@ end
 ---@return string? why
 ---@return Result
 function watcher.send_lease_command(node, timeout, verb, lease, ...)
-    return run_lease_request(node, timeout, verb, lease, { ... }, system[verb](lease, ...))
+    return exec_watcher_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
 end
 
 --- Checks whether a self-fencing node can stop all resources without the controller.
 ---@param list ResourceList
 ---@return string? why  nil if the nodes can stop the resources by themselves
 ---@return string? advice
-function watcher.check_can_stop_unaided(list)
+function watcher.explain_why_stop_needs_batond(list)
     if system.format_stop_list then
         return select(2, system.format_stop_list(list))
     elseif not shutdown.can_stop_without_controller(list) then
@@ -77,8 +82,7 @@ end
 ---@param timeout number  seconds
 ---@param lease Lease
 ---@param grant integer
----@return boolean? has_stop_list  the stop script is installed; nil: no answer. Then the results of
----   watcher.send_lease_command
+---@return boolean? has_stop_list  the stop script is installed; nil: the node does not answer
 ---@return WatcherReport? report
 ---@return string? why
 ---@return Result
@@ -88,9 +92,9 @@ function watcher.arm(list, node, timeout, lease, grant)
         if not stop_list then
             return false, nil, refusal, {}
         end
-        return true, run_lease_request(node, timeout, "arm", lease, { grant }, system.arm(lease, grant, stop_list))
+        return true, exec_watcher_request(node, timeout, "arm", lease, { grant }, BUILDERS.arm(lease, grant, stop_list))
     end
-    -- Send the lease before the stop script: the old lease may be about to expire. Both at once need two sessions.
+    -- Send the lease first, because the old one may be about to expire. The stop script follows in its own request.
     local report, why, result = watcher.send_lease_command(node, timeout, "arm", lease, grant)
     if result.unknown then
         return nil, report, why, result

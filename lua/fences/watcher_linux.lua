@@ -19,28 +19,28 @@ local function lease_directory(lease)
     return ("%s/.baton-fence/%s/%s"):format(lease.share, group.name, lease.node)
 end
 
-function watcher_linux.arm(lease, grant)
+function watcher_linux.make_arm_request(lease, grant)
     return { command = remote.shell(ARM, group.name, lease_directory(lease), grant, lease.seconds,
         lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH, TIMER) }
 end
 
-function watcher_linux.renew(_, grant, stamp)
+function watcher_linux.make_renew_request(_, grant, stamp)
     return { command = remote.as_root { "baton:renew", tostring(grant), tostring(stamp) }, urgent = true }
 end
 
-function watcher_linux.disarm(lease, grant)
+function watcher_linux.make_disarm_request(lease, grant)
     return { command = remote.shell(DISARM, group.name, lease_directory(lease), grant) }
 end
 
-function watcher_linux.revoke(lease, attempt, grants)
+function watcher_linux.make_revoke_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "revoke", lease_directory(lease), attempt, grants) }
 end
 
-function watcher_linux.drill(lease, attempt, grants)
+function watcher_linux.make_drill_revoke_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "drill", lease_directory(lease), attempt, grants) }
 end
 
-function watcher_linux.confirm(lease, attempt, grants)
+function watcher_linux.make_revocation_check_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "confirm", lease_directory(lease), attempt, grants) }
 end
 

@@ -29,7 +29,7 @@ local function is_preflight_test_lease(grant)
     return #tostring(grant) == 16
 end
 
-local function get_powershell_script(command)
+local function extract_script_from_command(command)
     local args = type(command) == "table" and not (command.secrets or command.env or command.input) and command.command
     return args and args[2] == "-Command" and args[3] or nil
 end
@@ -43,8 +43,8 @@ function watcher_windows.format_stop_list(resources)
     for _, early in ipairs { true, false } do
         for i = #resources, 1, -1 do
             local r = resources[i]
-            local stop, kill = get_powershell_script(r.stop), get_powershell_script(r.kill)
-            local status = r.exclusive == false and NOT_AWAITED or not r.parse and get_powershell_script(r.status)
+            local stop, kill = extract_script_from_command(r.stop), extract_script_from_command(r.kill)
+            local status = r.exclusive == false and NOT_AWAITED or not r.parse and extract_script_from_command(r.status)
             if not (stop and kill and status) then
                 return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
                     :format(r.name)
@@ -57,9 +57,9 @@ function watcher_windows.format_stop_list(resources)
     return ('{"resources":[%s]}'):format(table.concat(items, ","))
 end
 
--- Only a starting watcher logs in to the share, so a running one can get a new lease while the file server is down.
--- `stop_list` is a result of watcher_windows.format_stop_list.
-function watcher_windows.arm(lease, grant, stop_list)
+-- Returns a request that gives a running self-fencing watcher a new lease, even while the file server is down, and one
+-- that starts the watcher if none runs. `stop_list` is a result of watcher_windows.format_stop_list.
+function watcher_windows.make_arm_request(lease, grant, stop_list)
     local name = is_preflight_test_lease(grant) and group.name .. "+trial" or group.name
     local start = powershell.request(ARM, name, grant, lease.share, lease_directory(lease), lease.seconds,
         lease.watchdog, is_preflight_test_lease(grant) and TRIAL_TIMEOUT or START_TIMEOUT,
@@ -73,22 +73,22 @@ function watcher_windows.arm(lease, grant, stop_list)
     return update, start
 end
 
-function watcher_windows.renew(_, grant, stamp)
+function watcher_windows.make_renew_request(_, grant, stamp)
     return powershell.request(RENEW, group.name, grant, stamp)
 end
 
-function watcher_windows.disarm(lease, grant)
+function watcher_windows.make_disarm_request(lease, grant)
     if is_preflight_test_lease(grant) then
         return powershell.request(END_TRIAL, lease_directory(lease), grant)
     end
     return powershell.request(DISARM, group.name, grant)
 end
 
-function watcher_windows.revoke(lease, attempt, grants)
+function watcher_windows.make_revoke_request(lease, attempt, grants)
     return powershell.request(REVOKE, "revoke", lease_directory(lease), attempt, grants)
 end
 
-function watcher_windows.confirm(lease, attempt, grants)
+function watcher_windows.make_revocation_check_request(lease, attempt, grants)
     return powershell.request(REVOKE, "confirm", lease_directory(lease), attempt, grants)
 end
 

@@ -1,8 +1,8 @@
 --- Changes files on nodes. Small files are written whole, and large ones are rewritten in pieces.
 --
 -- The new content is written to a temporary file, synced, verified, and renamed over the file. Before the first change
--- the file is saved as FILE.before-baton, which `restore` puts back; a different later version is saved as
--- FILE.before-baton-2. If the file did not exist, the marker FILE.not-before-baton is created.
+-- the file is saved as FILE.before-baton, for `restore_backup`; a different later version is saved as
+-- FILE.before-baton-2. If the file did not exist, an empty FILE.not-before-baton records that.
 
 local files              = require "files"
 local linux_file_edits   = require "linux_file_edits"
@@ -15,37 +15,37 @@ local function get_backend(node)
     return remote.is_windows(node) and windows_file_edits or linux_file_edits
 end
 
--- Replaces a file by the pieces that `read_chunk` returns. `get_hashes` then returns the required hashes of the new and
--- the old file. An error leaves the file unchanged. If `copied` is true, no backup is kept.
-local function write_file_in_chunks(node, path, read_chunk, get_hashes, copied)
+-- Replaces a file by the chunks that `next_output_chunk` returns. `get_hashes` then returns the required hashes of the
+-- new and the old file. An error leaves the file unchanged. If `copied` is true, no backup is kept.
+local function write_file_in_chunks(node, path, next_output_chunk, get_hashes, copied)
     local backend = get_backend(node)
     local result, new = backend.create_temp_file(node, path)
     if not result.ok then
         return false, files.format_error(node, path, result)
     end
-    local function abort_write(reason)
+    local function remove_temp_file_and_fail(reason)
         backend.remove_file(node, new)
         return false, reason
     end
     while true do
-        local piece, failed = read_chunk()
+        local piece, failed = next_output_chunk()
         if failed then
-            return abort_write(failed)
+            return remove_temp_file_and_fail(failed)
         elseif not piece then
             break
         end
         result = #piece > 0 and backend.append(node, new, piece) or result
         if not result.ok then
-            return abort_write(files.format_error(node, path, result))
+            return remove_temp_file_and_fail(files.format_error(node, path, result))
         end
     end
     local sums, failed = get_hashes()
     if not sums then
-        return abort_write(failed)
+        return remove_temp_file_and_fail(failed)
     end
     result = backend.replace_file(node, path, new, sums.new, sums.old, copied)
     if not result.ok then
-        return abort_write(files.format_error(node, path, result))
+        return remove_temp_file_and_fail(files.format_error(node, path, result))
     end
     return true
 end
@@ -96,7 +96,7 @@ local function open_path_rewriter(node, path, rules)
     local at, size, counts = 0, nil, nil
 
     local function rewrite_next_file_chunk()
-        local piece, value = files.read_piece(node, path, at)
+        local piece, value = files.read_chunk(node, path, at)
         if not piece then
             return nil, value
         end
@@ -114,14 +114,14 @@ local function open_path_rewriter(node, path, rules)
         return rest
     end
 
-    local function read_chunk()
+    local function next_output_chunk()
         if not size or at < size then
             return rewrite_next_file_chunk()
         elseif not counts then
             return flush_rewriter()
         end
     end
-    return read_chunk, function() return counts end
+    return next_output_chunk, function() return counts end
 end
 
 --- Counts the path prefixes that `rewrite_paths` would replace, without changing the file. Waits for the node.
@@ -131,9 +131,9 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.preview_rewrite(node, path, rules)
-    local read_chunk, counts = open_path_rewriter(node, path, rules)
+    local next_output_chunk, counts = open_path_rewriter(node, path, rules)
     while true do
-        local piece, failed = read_chunk()
+        local piece, failed = next_output_chunk()
         if failed then
             return nil, failed
         elseif not piece then
@@ -151,8 +151,8 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.rewrite_paths(node, path, rules, copied)
-    local read_chunk, counts = open_path_rewriter(node, path, rules)
-    local done, failed = write_file_in_chunks(node, path, read_chunk, function()
+    local next_output_chunk, counts = open_path_rewriter(node, path, rules)
+    local done, failed = write_file_in_chunks(node, path, next_output_chunk, function()
         local value = counts()
         if value.replaced == 0 then
             return nil, "nothing to rewrite"
@@ -166,22 +166,22 @@ function file_edits.rewrite_paths(node, path, rules, copied)
     return nil, failed
 end
 
---- Renames the backup to FILE.before-baton-N, so that the current file becomes the version that `restore` puts back
---- after the next change. Waits for the node.
+--- Renames the backup FILE.before-baton to FILE.before-baton-N, so that the next change backs up the current content.
+--- Waits for the node.
 function file_edits.archive_backup(node, path)
     local result = get_backend(node).archive_backup(node, path)
     return result.ok, not result.ok and files.format_error(node, path, result) or nil
 end
 
---- Removes FILE.before-baton, which a copy of its folder has brought along. Waits for the node.
+--- Removes the backup FILE.before-baton, which was copied here with its folder. Waits for the node.
 function file_edits.remove_backup(node, path)
     local result = get_backend(node).remove_file(node, path .. ".before-baton")
     return result.ok, not result.ok and files.format_error(node, path, result) or nil
 end
 
 --- Restores the backup of a file, or removes a file that did not exist before. Succeeds if the file was never changed.
-function file_edits.restore(node, path)
-    local result = get_backend(node).restore(node, path)
+function file_edits.restore_backup(node, path)
+    local result = get_backend(node).restore_backup(node, path)
     if result.ok then
         return true, "the original file is restored"
     elseif result.failed and result.code == 3 then

@@ -22,7 +22,7 @@ local function escape_find_pattern(name)
 end
 
 -- Returns the arguments of `find` that exclude the files that are not copied.
-local function make_find_filters(copy)
+local function make_find_exclusion_args(copy)
     local words = {}
     for _, name in ipairs(copy.skip or {}) do
         table.move({ "-path", escape_find_pattern(name), "-prune", "-o" }, 1, 4, #words + 1, words)
@@ -38,7 +38,7 @@ local function make_find_filters(copy)
 end
 
 -- Returns rsync's first error. Its last line is only a summary.
-local function find_first_error(result)
+local function extract_first_rsync_error(result)
     local line = ("\n" .. (result.err or "")):match "\nrsync: ([^\r\n]+)"
     if line and line:find "Permission denied" then
         line = line .. "; if a folder is read-only for its owner, run on both sides: chmod u+w FOLDER"
@@ -65,7 +65,7 @@ local function failed_only_by_source_change(result)
     return shorter
 end
 
-function linux_copies.describe(node, copy)
+function linux_copies.describe_copy(node, copy)
     return ("%s: rsync %s/ %s/"):format(node.name, copy.from:gsub("/+$", ""), copy.to:gsub("/+$", ""))
 end
 
@@ -74,11 +74,11 @@ function linux_copies.run(node, copy)
     local result = node:exec {
         command = remote.shell(AS_OWNER, COPY, from, to, copy.back and from or to,
             from .. (copy.back and "/.baton-proof" or "/.baton-pair"), copy.last and "last" or "live",
-            table.unpack(make_find_filters(copy))),
+            table.unpack(make_find_exclusion_args(copy))),
         progress = "rsync", timeout = copy.timeout, output_max = OUTPUT_MAX,
     }
     if not result.ok and (copy.last or not failed_only_by_source_change(result)) then
-        return remote.to_outcome(result, ""), find_first_error(result)
+        return remote.to_outcome(result, ""), extract_first_rsync_error(result)
     end
     local copied = { changed = not result.ok }
     copied.aside, copied.folder = result.err:match "@aside (%d+) ([^\n]+)"
@@ -88,30 +88,30 @@ end
 
 local CHANGED = script_file "linux_copies/changed.sh"
 
-function linux_copies.is_unchanged(node, copy)
+function linux_copies.is_source_unchanged(node, copy)
     local command = remote.shell_as_owner(CHANGED, copy.from, copy.back and copy.from or copy.to,
-        table.unpack(make_find_filters(copy)))
+        table.unpack(make_find_exclusion_args(copy)))
     local result = node:exec { command = command, timeout = 600 }
     return remote.to_yes_no(result, { [3] = true },
         { yes = "nothing has changed", no = result.out:match "[^\n]+" or "all" })
 end
 
--- Removes a folder's copy state files. The cd comes first, so that this works even if the share is then unmounted.
+-- A script that removes a folder's copy state files. It enters the folder before it checks that the share is mounted.
 local RESET_STATE = [[
 cd -- "$1" 2>/dev/null; gone=$?
 [ -e "$2" ] || { echo "$2 is gone. Is the share mounted?" >&2; exit 1; }
 [ $gone != 0 ] || exec rm -f .baton-pair .baton-count .baton-proof .baton-copied .baton-disks]]
 
 function linux_copies.remove_state_files(node, folder, share)
-    local claim_file = share .. "/" .. shared_folder.CLAIM_FILE
-    return node:exec { command = remote.shell_as_owner(RESET_STATE, folder, claim_file), timeout = 60 }
+    local lock_file = share .. "/" .. shared_folder.LOCK_FILE
+    return node:exec { command = remote.shell_as_owner(RESET_STATE, folder, lock_file), timeout = 60 }
 end
 
 local REPLACED = [[
 cd -- "$1/.baton-replaced" 2>/dev/null || exit 3
 echo "$(find . ! -type d -print0 | tr -dc '\0' | wc -c) files, $(du -sh . | cut -f1)"]]
 
-function linux_copies.measure_replaced_files(node, folder)
+function linux_copies.measure_backups_of_replaced_files(node, folder)
     local result = node:exec { command = remote.shell(REPLACED, folder), timeout = 600 }
     if result.failed and result.code == 3 then
         return ""

@@ -105,7 +105,7 @@ local function describe_planned_starts_or_stops(resources, verb, node)
 end
 
 -- Returns true if another node runs all resources. Stops the resources on each other node that runs only some.
-local function find_serving_or_stop_other_nodes(spec, node)
+local function stop_others_unless_one_serves(spec, node)
     for _, other in ipairs(group.nodes) do
         if other.name ~= node.name then
             local left, why = list_resources_to_start_or_stop(spec.start, "start", other)
@@ -138,7 +138,7 @@ end
 ---@field undo_until? string  a later step: if the set-up ends before it is done, the stopped service is restarted
 ---@field start_veto? fun(): string?  returns a reason if the service must not be started now
 ---@field uninterruptible? boolean  as in StepSpec
----@field back? Node        start step: the node on which the service is restarted if a second attempt fails
+---@field back? Node  for a start step: the node on which the service is started instead if a retry fails too
 
 --- Returns a step that stops all resources on a node. `--undo` restarts those that were running.
 ---@param spec ServiceStepSpec
@@ -181,7 +181,7 @@ function setup.make_stop_step(spec)
                 stopped[resources[tonumber(i)]] = true
             end
             if (memo or ""):find "%d" then
-                local served, by = find_serving_or_stop_other_nodes(spec, node)
+                local served, by = stop_others_unless_one_serves(spec, node)
                 if served ~= false then
                     return served, by
                 end
@@ -240,7 +240,7 @@ function setup.start_all(resources, node)
     return start_or_stop_all(resources, "start", node)
 end
 
--- A start step's saved state after a failure. The service then runs on its old node, where a retry must stop it.
+-- The value that a failed start step saves. Its retry must first stop the service, which then runs on the old node.
 local TRIED = "tried"
 
 --- Returns a step that starts all resources on one node, if none runs on any other node.
@@ -248,7 +248,7 @@ local TRIED = "tried"
 ---@return Step
 function setup.make_start_step(spec)
     local node = spec.node
-    local function start_service(again)
+    local function start_service_on_one_node(again)
         local start_veto = spec.start_veto and spec.start_veto()
         if start_veto then
             return false, start_veto
@@ -293,7 +293,7 @@ function setup.make_start_step(spec)
             return describe_planned_starts_or_stops(spec.start, "start", node)
         end,
         run = function(_, memo)
-            local done, why = start_service(spec.back and memo == TRIED)
+            local done, why = start_service_on_one_node(spec.back and memo == TRIED)
             return done, why, not done and spec.back and TRIED or nil
         end,
     }

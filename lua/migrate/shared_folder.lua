@@ -1,6 +1,6 @@
---- Creates, inspects and claims the folders on the share during `baton init` and `baton migrate`.
+--- Creates, inspects and locks the folders on the share during `baton init` and `baton migrate`.
 --
--- The claim file .baton-share, which no copy touches, records who is migrating data to the share, and since when. It
+-- The lock file .baton-share, which no copy touches, records who is migrating data to the share, and since when. It
 -- keeps another controller from doing so at the same time, and its absence reveals an empty mount point.
 
 local cross_platform = require "cross_platform"
@@ -10,22 +10,22 @@ local tables         = require "tables"
 
 local shared_folder = {}
 
-local CLAIM_FILE = ".baton-share"
+local LOCK_FILE = ".baton-share"
 local IN_USE = ".baton-in-use"
-shared_folder.CLAIM_FILE, shared_folder.IN_USE = CLAIM_FILE, IN_USE
--- Prints the content of the claim file; $0 is the group. The ID includes the group and $BATON_RECORD: two groups of one
--- controller may name the same share by mistake, and two administrators may each have their own record.
-local PRINT_CLAIM = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
+shared_folder.LOCK_FILE, shared_folder.IN_USE = LOCK_FILE, IN_USE
+-- A script that prints the text of the share's lock file; $0 is the group. The owner's ID includes the group and
+-- $BATON_RECORD, so that two groups or administrators on one machine count as different owners.
+local PRINT_LOCK = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
 echo "$id/$0 $(id -un) on $(uname -n) for $0, $(date +'%F %R, run %s%N')"]]
 
--- Writes the text $3 to the share's claim (lock) file $1/$2; if $3 is empty, only tests that $1 is writable. The test
--- file has content, because an empty file can be created even on a full disk.
-local WRITE_CLAIM = [[
+-- A script that writes the text $3 to the share's lock file $1/$2; if $3 is empty, it only tests that $1 is writable.
+-- The test file has content, because an empty file can be created even on a full disk.
+local WRITE_LOCK = [[
 f=$(mktemp -- "$1/.baton-XXXXXX") || exit 1
 echo "${3:-somebody}" >"$f" && chmod 644 -- "$f" || { rm -f -- "$f" && exit 1; }
 [ -z "$3" ] || mv -nT -- "$f" "$1/$2"
 rm -f -- "$f"]]
-local WIN_WRITE_CLAIM = script_file "shared_folder/sign_it.ps1"
+local WIN_WRITE_LOCK = script_file "shared_folder/sign_it.ps1"
 
 local READ_MARKER = '[ -e "$1/$2" ] || exit 3; exec head -n 1 -- "$1/$2"'
 -- File.Exists is not used: it also returns false for an unreachable share, which must be an error.
@@ -67,41 +67,41 @@ local LACKS = script_file "shared_folder/lacks.sh"
 local WIN_LACKS = script_file "shared_folder/lacks.ps1"
 
 -- Like cross_platform.run, but on Linux the script runs as the owner of the folder.
-local function run_as_owner(node, timeout, linux, windows, folder, ...)
+local function run_as_folder_owner(node, timeout, linux, windows, folder, ...)
     if remote.is_windows(node) then
         return powershell.run(node, { timeout = timeout }, windows, folder, ...)
     end
     return node:exec { command = remote.shell_as_owner(linux, folder, ...), timeout = timeout }
 end
 
--- The cached text that this process writes to the share's claim (lock) file: machine, user and start time.
-local own_claim
-local function get_own_claim_file_text()
-    if not own_claim then
-        local result = exec { command = { "sh", "-c", PRINT_CLAIM, group.name }, timeout = 10 }
+-- The cached text that this process writes to the share's lock file: machine, user and start time.
+local own_lock
+local function get_own_lock_file_text()
+    if not own_lock then
+        local result = exec { command = { "sh", "-c", PRINT_LOCK, group.name }, timeout = 10 }
         if not result.ok then
             return nil, remote.format_error(result)
         end
-        own_claim = result.out:match "[^\n]+"
+        own_lock = result.out:match "[^\n]+"
     end
-    return own_claim
+    return own_lock
 end
 
---- Checks that the share has this machine's claim (lock) file, and so is not an empty mount point. Waits for the node.
+--- Checks that the share has this migration's lock file, and so is not an empty mount point. Waits for the node.
 ---@param node Node
 ---@param share string
----@return boolean? is_claimed  this migration has locked the share; nil if unknown, or if another migration has
+---@return boolean? is_locked  this migration has locked the share; nil if unknown, or if another migration has
 ---@return string detail
 ---@return boolean? is_foreign  true if another migration has locked the share
-function shared_folder.is_claimed(node, share)
-    local mine, why = get_own_claim_file_text()
+function shared_folder.is_locked_by_us(node, share)
+    local mine, why = get_own_lock_file_text()
     if not mine then
         return nil, why
     end
-    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
+    local result = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
     if cross_platform.exit_code_means_no(result) then
         return false, ("%s on %s is no longer the same share: %s is missing from it. Is it mounted?"):format(share,
-            node.name, CLAIM_FILE)
+            node.name, LOCK_FILE)
     elseif not result.ok then
         return nil, "can't say: " .. remote.format_error(result)
     end
@@ -109,18 +109,18 @@ function shared_folder.is_claimed(node, share)
     if whose ~= mine:match "^%S*" then
         return nil, ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over"):format(
             result.out:match "^%S* ([^,\r\n]*)" or "somebody else", share,
-            result.out:match ", ([^,\r\n]*)" or "some time", CLAIM_FILE), true
+            result.out:match ", ([^,\r\n]*)" or "some time", LOCK_FILE), true
     end
     return true, "the share is locked by this migration"
 end
 
---- Checks that no other server sees a different claim file. An earlier run may have left one on the share, or in its
---- mount point, so that each server finds a claim. Servers that don't answer are ignored.
-function shared_folder.all_nodes_see_same_claim(node, share)
-    local here = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
+--- Checks that no other server sees a different migration lock file, as it would in an unmounted mount point where an
+--- earlier run has left one. Servers that don't answer are ignored.
+function shared_folder.all_nodes_see_same_lock(node, share)
+    local here = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
     for _, other in ipairs(here.ok and group.nodes or {}) do
         local there = other.name ~= node.name
-            and run_as_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
+            and run_as_folder_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
         if there and there.ok and there.out ~= here.out then
             return false, ("%s is not the same folder on %s and on %s: is the share mounted on both?"):format(share,
                 node.name, other.name)
@@ -129,42 +129,42 @@ function shared_folder.all_nodes_see_same_claim(node, share)
     return true
 end
 
---- On the first node, writes the share's claim (lock) file. On the others, checks that they see it and can write.
-function shared_folder.claim(node, share, first)
+--- On the first node, writes the share's migration lock file. On the others, checks that they see it and can write.
+function shared_folder.lock_share(node, share, first)
     local is_first = node.name == first.name
-    local is_claimed, why = shared_folder.is_claimed(node, share)
-    if is_claimed == nil then
-        return is_claimed, why
-    elseif not is_claimed and not is_first then
+    local is_locked, why = shared_folder.is_locked_by_us(node, share)
+    if is_locked == nil then
+        return is_locked, why
+    elseif not is_locked and not is_first then
         return false, ("%s does not see what %s wrote to %s: is it the same share, and mounted?"):format(node.name,
             first.name, share)
     end
-    local done, failed = remote.to_outcome(run_as_owner(node, 50, WRITE_CLAIM, WIN_WRITE_CLAIM, share, CLAIM_FILE,
-        is_first and get_own_claim_file_text() or ""), ("%s: write to %s"):format(node.name, share))
+    local done, failed = remote.to_outcome(run_as_folder_owner(node, 50, WRITE_LOCK, WIN_WRITE_LOCK, share, LOCK_FILE,
+        is_first and get_own_lock_file_text() or ""), ("%s: write to %s"):format(node.name, share))
     if not done then
         return done, failed
-    elseif is_claimed then
-        return shared_folder.all_nodes_see_same_claim(node, share)
+    elseif is_locked then
+        return shared_folder.all_nodes_see_same_lock(node, share)
     end
-    return shared_folder.is_claimed(node, share) -- another migration may have locked the share concurrently
+    return shared_folder.is_locked_by_us(node, share) -- another migration may have locked the share concurrently
 end
 
 --- Checks that an earlier copy has left its file list in the folder. An empty mount point has none.
 function shared_folder.has_earlier_copy_manifest(node, folder)
-    return remote.to_yes_no(run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
+    return remote.to_yes_no(run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
         { [3] = true },
         { yes = "the folder has an earlier copy's .baton-files list", no = "no copy was made to the folder" })
 end
 
---- Removes this machine's claim (lock) file from the share. Waits for the node.
-function shared_folder.release_claim(node, share)
-    local is_claimed, why, is_foreign = shared_folder.is_claimed(node, share)
-    if is_claimed == false or is_foreign then
+--- Removes this migration's lock file from the share. Waits for the node.
+function shared_folder.unlock_share(node, share)
+    local is_locked, why, is_foreign = shared_folder.is_locked_by_us(node, share)
+    if is_locked == false or is_foreign then
         return true, is_foreign and "another migration's lock on the share is kept" or "the lock file is already gone"
-    elseif not is_claimed then
-        return is_claimed, why
+    elseif not is_locked then
+        return is_locked, why
     end
-    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, CLAIM_FILE),
+    return remote.to_outcome(run_as_folder_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, LOCK_FILE),
         "write to " .. share)
 end
 
@@ -181,7 +181,7 @@ end
 ---@param rights { like: string, grant?: string }
 ---@return boolean? done
 ---@return string? why
-function shared_folder.create(node, folder, rights)
+function shared_folder.create_directory(node, folder, rights)
     local result = cross_platform.run(node, 100, MAKE, WIN_MAKE, folder,
         remote.is_windows(node) and (rights.grant or "") or rights.like)
     return remote.to_outcome(result, "create " .. folder)
@@ -189,7 +189,7 @@ end
 
 --- Removes the folder if it is empty. Waits for the node.
 function shared_folder.remove_if_empty(node, folder)
-    local result = run_as_owner(node, 60, DROP, WIN_DROP, folder)
+    local result = run_as_folder_owner(node, 60, DROP, WIN_DROP, folder)
     if cross_platform.exit_code_means_no(result) then
         return true, "the folder is not empty, and is kept"
     end
@@ -206,30 +206,30 @@ local WIN_WAITS = script_file "shared_folder/waits.ps1"
 ---@return boolean? is_free
 ---@return string detail  the first queued mail file from before the migration
 function shared_folder.has_no_old_queued_mail(node, share, queue)
-    local result = run_as_owner(node, 120, WAITS, WIN_WAITS, share, queue)
+    local result = run_as_folder_owner(node, 120, WAITS, WIN_WAITS, share, queue)
     return remote.to_yes_no(result, { [3] = true }, { yes = "no mail was queued before the migration",
         no = result.out:match "[^\r\n]+" or "something" })
 end
 
---- Creates the marker .baton-in-use with the date, unless it exists. It records that the service uses the share.
+--- Creates the file .baton-in-use with the date, unless it exists. It records that the service uses the share.
 function shared_folder.mark_in_use(node, folder)
-    return remote.to_outcome(run_as_owner(node, 60, MARK_IN_USE, WIN_MARK_IN_USE, folder, IN_USE),
+    return remote.to_outcome(run_as_folder_owner(node, 60, MARK_IN_USE, WIN_MARK_IN_USE, folder, IN_USE),
         "write to " .. folder)
 end
 
---- Removes the marker .baton-in-use. Waits for the node.
+--- Removes the file .baton-in-use, which records that the service uses the share. Waits for the node.
 function shared_folder.unmark_in_use(node, folder)
-    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, folder, IN_USE),
+    return remote.to_outcome(run_as_folder_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, folder, IN_USE),
         "write to " .. folder)
 end
 
---- Checks for the marker .baton-in-use. Waits for the node.
+--- Checks for the file .baton-in-use, which records that the service uses the share. Waits for the node.
 ---@param node Node
 ---@param folder string
 ---@return boolean? was_used
 ---@return string detail  the date since which the service has used the share
 function shared_folder.has_in_use_marker(node, folder)
-    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, IN_USE)
+    local result = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, IN_USE)
     if cross_platform.exit_code_means_no(result) then
         return false, "the service has not used the share yet"
     elseif not result.ok then
@@ -271,7 +271,7 @@ end
 ---@return boolean?
 ---@return string detail
 function shared_folder.has_files(node, folder, words)
-    return remote.to_yes_no(run_as_owner(node, 60, HAS_FILES, WIN_HAS_FILES, folder), { [3] = true }, words)
+    return remote.to_yes_no(run_as_folder_owner(node, 60, HAS_FILES, WIN_HAS_FILES, folder), { [3] = true }, words)
 end
 
 return shared_folder

@@ -39,7 +39,7 @@ local smartermail_setup = {}
 
 local SYSTEM_FILES = { "dat", "xml", "json" }
 local QUEUE = "Spool"
-local KEPT_PATHS_MAX = 12 -- limit on the path rewrite rules that exempt paths which were on the share before
+local KEPT_PATHS_MAX = 12 -- most paths that an undo leaves unchanged because they pointed to the share before
 local SHORT_COPY_SECONDS = 60 -- seconds; if the first copy is faster, a second one would not shorten the downtime
 
 ---@class SetupContext  the state that all steps share
@@ -51,24 +51,25 @@ local SHORT_COPY_SECONDS = 60 -- seconds; if the first copy is faster, a second 
 ---@field standby Node     the first standby
 ---@field address? string  the floating addresses, formatted for a message
 ---@field mail boolean     true for `migrate`, which also copies the mail data
----@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found the share not in use yet
+---@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found that it does not use the share
+---   yet
 
 local function share_has_system_files(ctx, node)
     return shared_folder.has_files(node, ctx.service, { yes = ctx.service .. " has the system files",
         no = ctx.service .. " has no SmarterMail system files yet" })
 end
 
--- Checks that the share is still mounted and has this migration's claim (lock) file. If that is missing but the file
--- list of an earlier copy is there, writes it again.
+-- Checks that the share is still mounted and has this migration's lock file. If the lock file is missing but an earlier
+-- copy has left its file list there, locks the share again.
 local function verify_share_mounted(ctx, node)
-    local ok, why = shared_folder.is_claimed(node, ctx.share)
+    local ok, why = shared_folder.is_locked_by_us(node, ctx.share)
     if ok == false then
         local known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.share)
         if not known then
             known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.service)
         end
         if known then
-            return shared_folder.claim(node, ctx.share, node)
+            return shared_folder.lock_share(node, ctx.share, node)
         elseif known == nil then
             return known, read_error
         end
@@ -81,17 +82,17 @@ end
 local function run_on_verified_share(ctx, node, copy)
     local ok, why = verify_share_mounted(ctx, node)
     if ok then
-        ok, why = shared_folder.all_nodes_see_same_claim(node, ctx.share)
+        ok, why = shared_folder.all_nodes_see_same_lock(node, ctx.share)
     end
     if not ok then
         return ok, why
     end
     local done, detail = copy()
     if done then
-        ok, why = shared_folder.is_claimed(node, ctx.share)
+        ok, why = shared_folder.is_locked_by_us(node, ctx.share)
     end
     if done and ok then
-        ok, why = shared_folder.all_nodes_see_same_claim(node, ctx.share)
+        ok, why = shared_folder.all_nodes_see_same_lock(node, ctx.share)
     end
     if not ok then
         return ok, why
@@ -142,7 +143,7 @@ end
 -- ---- The switch to the share -----------------------------------------------------------------------
 
 -- Reads a node's failoverConfig.xml. Returns its text, lines that describe the required changes, and those settings.
-local function diff_failover_file(ctx, node)
+local function read_and_diff_failover_xml(ctx, node)
     local path = ctx.failover_file
     local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
@@ -156,7 +157,7 @@ local function diff_failover_file(ctx, node)
 end
 
 -- Returns the JsonFailover of `node`, by default the primary; false if the settings are XML; nil on an error.
-local function read_json_settings(ctx, node)
+local function read_json_failover_settings(ctx, node)
     if ctx.is_xml then
         return false
     end
@@ -167,7 +168,7 @@ end
 
 -- Returns true if the primary is configured to use the share, even if the share is unreachable now.
 local function is_switched_to_share(ctx)
-    local found, why = read_json_settings(ctx)
+    local found, why = read_json_failover_settings(ctx)
     if found and not found.uses_share then
         local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
         ctx.is_unswitched = used == false or used == nil and ctx.is_unswitched
@@ -175,7 +176,7 @@ local function is_switched_to_share(ctx)
     elseif found ~= false then
         return found and true, why
     end
-    local text, lines, changes = diff_failover_file(ctx, ctx.primary)
+    local text, lines, changes = read_and_diff_failover_xml(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
@@ -194,7 +195,7 @@ end
 
 -- Returns nil and an error if the share was in use, but the primary's settings have been switched back by hand. Both
 -- disks may then have new mail. Otherwise returns false.
-local function check_not_reverted_by_hand(ctx)
+local function check_share_switch_not_reverted(ctx)
     local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
     if not used then
         return used, since
@@ -210,7 +211,7 @@ local function uses_share(ctx)
     if not ctx.in_use then
         local ok, why = is_switched_to_share(ctx)
         if ok == false then
-            local left, detail = check_not_reverted_by_hand(ctx)
+            local left, detail = check_share_switch_not_reverted(ctx)
             return left, left == false and why or detail
         elseif not ok then
             return ok, why
@@ -259,7 +260,7 @@ end
 
 -- Returns the new text of failoverConfig.xml for all servers, based on the primary's file; nil on an error.
 local function build_failover_config_xml(ctx)
-    local text, lines, changes = diff_failover_file(ctx, ctx.primary)
+    local text, lines, changes = read_and_diff_failover_xml(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
@@ -270,14 +271,14 @@ end
 -- Restores failoverConfig.xml. If it was edited after Baton wrote it, only Baton's three settings are restored.
 local function restore_failover_file(ctx, node, sum)
     local path = ctx.failover_file
-    if read_json_settings(ctx) then
+    if read_json_failover_settings(ctx) then
         return true, "the file was not changed"
     end
     local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
         return nil, why
     elseif text == "" or not sum or edits.hash_text(text) == sum then
-        return edits.restore(node, path)
+        return edits.restore_backup(node, path)
     end
     local before, failed, missing = files.read(node, path .. ".before-baton")
     if missing then
@@ -307,7 +308,7 @@ end
 local function make_failover_config_step(ctx, fields, write, by_hand)
     local path = ctx.failover_file
     fields.status = function(node)
-        local found, unread = read_json_settings(ctx)
+        local found, unread = read_json_failover_settings(ctx)
         if found and by_hand then
             return is_switched_to_share(ctx)
         elseif found ~= false then
@@ -322,10 +323,10 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
             edits.hash_text(wanted)
     end
     fields.plan = function(node)
-        if read_json_settings(ctx) then
+        if read_json_failover_settings(ctx) then
             return { "from now on, no data is copied to the share" }
         end
-        local text, lines = diff_failover_file(ctx, node)
+        local text, lines = read_and_diff_failover_xml(ctx, node)
         if not text then
             error(lines, 0)
         end
@@ -335,7 +336,7 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
         return lines
     end
     fields.run = function(node)
-        if read_json_settings(ctx) then
+        if read_json_failover_settings(ctx) then
             return by_hand(node)
         end
         local text, why = build_failover_config_xml(ctx)
@@ -352,12 +353,12 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
 end
 
 -- Returns the step that writes failoverConfig.xml on the standbys. They come first, because their service is stopped.
-local function make_standby_config_step(ctx)
+local function make_standby_failover_xml_step(ctx)
     return make_failover_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
         title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name })
 end
 
-local function make_system_copy_spec(ctx, back)
+local function make_system_files_copy_spec(ctx, back)
     local own, shared = ctx.spec.service_folder, ctx.service
     return { from = back and shared or own, to = back and own or shared, back = back, only = SYSTEM_FILES,
         skip = { "failoverConfig.xml" }, last = true, timeout = ctx.spec.copy_deadline }
@@ -384,7 +385,7 @@ end
 
 -- Rewrites the paths in the system files that were copied back to the local disk; a small unchanged file is restored
 -- byte for byte. The files on the share are not changed, because the service may have to continue from there.
-local function restore_local_paths(ctx, node)
+local function rewrite_paths_back_to_local_disk(ctx, node)
     local own, shared = ctx.spec.service_folder, ctx.service
     return for_each_system_file(node, own, function(path)
         local on_share = files.join(node, shared, path:sub(#files.join(node, own, "") + 1))
@@ -410,14 +411,14 @@ end
 
 -- Restores the system files on the share once it is unused: from their backups, or, if they have changed since the
 -- migration, by rewriting their paths back.
-local function restore_share_paths(ctx, node)
+local function undo_path_rewrites_on_share(ctx, node)
     return for_each_system_file(node, ctx.service, function(path)
         local original = path .. ".before-baton"
         local rules, was = make_reverse_path_rules(ctx, node, original)
         local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
         local is, why = edits.preview_rewrite(node, path, rules)
         if is and then_was and then_was.sha256_out == is.sha256_in then
-            return edits.restore(node, path)
+            return edits.restore_backup(node, path)
         elseif is then
             is, why = edits.rewrite_paths(node, path, rules)
         end
@@ -429,28 +430,28 @@ end
 -- false and the reason on an error.
 local function copy_back_to_disk(ctx, node)
     local words, made = {}, {}
-    local function run_copy(what)
+    local function copy_back_and_record(what)
         local done, detail = run_on_verified_share(ctx, node, function() return copies.run(node, what) end)
         words[#words + 1], made[#made + 1] = detail, what
         return done, detail
     end
     if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
-        local done, why = run_copy(make_mail_copy_spec(ctx, { back = true, last = true }))
+        local done, why = copy_back_and_record(make_mail_copy_spec(ctx, { back = true, last = true }))
         if not done then
             return done, why
         end
     end
-    local found = read_json_settings(ctx) -- The copy would bring back an older version of the JSON failover settings.
+    local found = read_json_failover_settings(ctx) -- Keep the local JSON failover settings: the copy overwrites them.
     local text, why = "", nil
     if found then
         text, why = smartermail_files.read_failover_file(node, found.path)
     end
     local done = text
     if done then
-        done, why = run_copy(make_system_copy_spec(ctx, true))
+        done, why = copy_back_and_record(make_system_files_copy_spec(ctx, true))
     end
     if done and ctx.mail then
-        done, why = restore_local_paths(ctx, node)
+        done, why = rewrite_paths_back_to_local_disk(ctx, node)
     end
     if done and found then
         done, why = edits.write(node, found.path, text, true)
@@ -461,7 +462,7 @@ end
 -- Checks that the sources of the copies are unchanged. A service started by hand since may have written new mail.
 local function check_sources_unchanged(node, made)
     for _, copy in ipairs(made) do
-        local same, new = copies.get_backend(node).is_unchanged(node, copy)
+        local same, new = copies.get_backend(node).is_source_unchanged(node, copy)
         if not same then
             return same, ("%s has changed since it was copied (%s): run the command again to copy it once more")
                 :format(copy.from, new)
@@ -470,18 +471,18 @@ local function check_sources_unchanged(node, made)
     return true
 end
 
--- Checks that the local disk has no mail that is newer than the share's. With JSON settings, the in-use marker does not
--- prove that failover was ever turned on.
-local function check_old_disk_is_unused(ctx, node)
+-- Checks that the local disk has no mail that is newer than the share's. With JSON settings, SmarterMail may have
+-- stayed on the local disk although the share is marked as in use.
+local function check_no_new_mail_on_local_disk(ctx, node)
     local own = ctx.spec.mail_folder
     local newer, why = shared_folder.list_newer_files(node, own, ctx.share, "Service")
     if not newer then
         return nil, why
     end
-    -- An undo has begun to copy data back.
+    -- A copy's file list in the local folder means that an earlier undo has begun, and made the local changes itself.
     local unused = not newer[1] and shared_folder.has_earlier_copy_manifest(node, own)
     if not newer[1] and not unused then
-        unused, why = copies.get_backend(node).is_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
+        unused, why = copies.get_backend(node).is_source_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
     end
     return unused, unused == nil and why or ("SmarterMail has written to %s since the last copy (%s), so nothing is "
         .. "copied back. If it never used the share, delete %s and run this again")
@@ -503,7 +504,7 @@ local function undo_switch_to_share(ctx, node, sum)
         end
         return restore_failover_file(ctx, node, sum)
     end
-    local found = read_json_settings(ctx)
+    local found = read_json_failover_settings(ctx)
     if found and found.uses_share then
         return false, ("turn failover off in %s on each server, without restarting SmarterMail; then run this again")
             :format(found.path)
@@ -521,7 +522,7 @@ local function undo_switch_to_share(ctx, node, sum)
             .. "run this again"):format(ctx.share)
     end
     if found and ctx.mail and is_copied then
-        ok, why = check_old_disk_is_unused(ctx, node)
+        ok, why = check_no_new_mail_on_local_disk(ctx, node)
         if not ok then
             return ok, why
         end
@@ -552,12 +553,12 @@ local function undo_switch_to_share(ctx, node, sum)
     if done then
         done, why = setup.start_all(ctx.spec.start, node)
         if done and ctx.mail then
-            restore_share_paths(ctx, node) -- prepares the next migration; a failure is harmless
+            undo_path_rewrites_on_share(ctx, node) -- prepares the next migration; a failure is harmless
         end
         return done, done and words or why
     end
     if found then
-        return done, why .. "; SmarterMail stays STOPPED until this has succeeded, or failover is on again"
+        return done, why .. "; SmarterMail stays STOPPED until this succeeds, or its own failover setting is on"
     end
     local is = smartermail_files.read_failover_file(node, path)
     ok, failed = is == text, nil
@@ -576,8 +577,8 @@ end
 -- while the file is written may have read either version, so it is stopped, and the switch is reverted if the local
 -- disk has changed.
 local function make_switch_to_share_step(ctx)
-    local function check_disk_unchanged(node)
-        local copied = { make_system_copy_spec(ctx) }
+    local function check_no_writes_since_copy(node)
+        local copied = { make_system_files_copy_spec(ctx) }
         if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
             copied[2] = make_mail_copy_spec(ctx, { last = true })
         end
@@ -594,17 +595,17 @@ local function make_switch_to_share_step(ctx)
         if not done then
             return done, why
         end
-        done, why = check_disk_unchanged(node)
+        done, why = check_no_writes_since_copy(node)
         local back, failed = true, nil
         if not done then
-            back, failed = edits.restore(node, path)
+            back, failed = edits.restore_backup(node, path)
         end
         return done, back and why or ("%s; and %s can't be restored: %s"):format(why, path, failed)
     end
     local function mark_switched_to_share(node)
         local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
         if done then
-            done, why = check_disk_unchanged(node)
+            done, why = check_no_writes_since_copy(node)
         end
         if done then
             ctx.is_unswitched = nil
@@ -619,8 +620,8 @@ local function make_switch_to_share_step(ctx)
         end }, write_config_to_use_share, mark_switched_to_share)
 end
 
--- Returns the step that marks the share as in use. If the failover settings are later switched back by hand, the marker
--- keeps the old mail on the local disk from being copied over newer mail. Undoing the switch removes it.
+-- Returns the step that creates .baton-in-use on the share. If the failover settings are later switched back by hand,
+-- that file keeps the old local mail from being copied over newer mail. Undoing the switch removes it.
 local function make_mark_share_in_use_step(ctx)
     return step {
         name = "in-use", title = "record that SmarterMail now uses the share", on = "primary", deadline = 120,
@@ -653,11 +654,11 @@ local function find_other_node_with_data(ctx)
         if there == nil then
             return nil, ("%s: %s"):format(node.name, detail or "can't say")
         elseif there then
-            local text, lines, changes = diff_failover_file(ctx, node)
+            local text, lines, changes = read_and_diff_failover_xml(ctx, node)
             if not text then
                 return nil, lines
             elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath
-                or (read_json_settings(ctx, node) or {}).uses_share then
+                or (read_json_failover_settings(ctx, node) or {}).uses_share then
                 return node.name
             end
         end
@@ -665,7 +666,7 @@ local function find_other_node_with_data(ctx)
     return here ~= nil and "" or nil, read_error
 end
 
-local function make_copy_source_check_step(ctx)
+local function make_primary_has_data_check_step(ctx)
     local primary = ctx.primary
     return step {
         name = "who-serves", title = primary.name .. " has the data to be copied to the share", on = "primary",
@@ -687,7 +688,7 @@ local function make_copy_source_check_step(ctx)
 end
 
 -- Returns true if the file on the share is exactly its backup with the paths rewritten.
-local function has_only_paths_rewritten(ctx, node, path)
+local function is_backup_with_rewritten_paths(ctx, node, path)
     local was = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
     local is = was and edits.preview_rewrite(node, path, {})
     return is and was.sha256_out == is.sha256_in
@@ -699,7 +700,7 @@ local function find_newer_file_on_share(ctx, node)
     local names, why = shared_folder.list_newer_files(node, ctx.service, spec.service_folder, "failoverConfig.xml")
     for _, name in ipairs(names or {}) do
         local path = files.join(node, ctx.service, name)
-        if not has_only_paths_rewritten(ctx, node, path) then
+        if not is_backup_with_rewritten_paths(ctx, node, path) then
             return path
         end
     end
@@ -749,7 +750,7 @@ end
 
 -- ---- The share -----------------------------------------------------------------------------------
 
-local function make_share_write_test_step(ctx)
+local function make_share_lock_and_write_test_step(ctx)
     return step {
         name = "share", title = ctx.share .. " can be written", on = "each", deadline = 60,
         plan = function(node)
@@ -757,33 +758,33 @@ local function make_share_write_test_step(ctx)
         end,
         status = function(node, claimed)
             if not claimed then
-                local _, who, others = shared_folder.is_claimed(node, ctx.share)
+                local _, who, others = shared_folder.is_locked_by_us(node, ctx.share)
                 if others then
                     return false, who
                 end
                 local used, why = uses_share(ctx)
                 return used, used == false and "not checked yet" or why
             end
-            return shared_folder.is_claimed(node, ctx.share)
+            return shared_folder.is_locked_by_us(node, ctx.share)
         end,
         run = function(node, claimed)
-            if claimed then -- an earlier run locked the share, and the claim file is missing now
+            if claimed then -- an earlier run locked the share, and the lock file is missing now
                 local ok, why = verify_share_mounted(ctx, node)
                 return ok, ok == false and why .. " If it is mounted, run with --undo and start again" or why
             end
-            local done, why = shared_folder.claim(node, ctx.share, ctx.primary)
+            local done, why = shared_folder.lock_share(node, ctx.share, ctx.primary)
             return done, done and "the test file was written" or why, done and "signed" or nil
         end,
         undo = function(node)
             if node.name ~= ctx.primary.name then
                 return true, "nothing to undo on this server"
             end
-            return shared_folder.release_claim(node, ctx.share)
+            return shared_folder.unlock_share(node, ctx.share)
         end,
     }
 end
 
-local function make_service_folder_step(ctx)
+local function make_create_shared_folder_step(ctx)
     local spec, service = ctx.spec, ctx.service
     return step {
         name = "service-folder", title = "the shared Service folder", on = "primary", deadline = 120,
@@ -803,7 +804,7 @@ local function make_service_folder_step(ctx)
         end,
         run = function(node)
             local done, why = run_on_verified_share(ctx, node, function()
-                return shared_folder.create(node, service, { like = spec.service_folder, grant = spec.grant })
+                return shared_folder.create_directory(node, service, { like = spec.service_folder, grant = spec.grant })
             end)
             return done, why or "made"
         end,
@@ -815,8 +816,8 @@ end
 
 -- ---- Copies --------------------------------------------------------------------------------------
 
-local function make_system_copy_step(ctx)
-    local copy = make_system_copy_spec(ctx)
+local function make_system_files_copy_step(ctx)
+    local copy = make_system_files_copy_spec(ctx)
     return step {
         name = "system-files", title = "copy the system files to the share", on = "primary",
         deadline = ctx.spec.copy_deadline + 60,
@@ -824,7 +825,7 @@ local function make_system_copy_step(ctx)
             return uses_share(ctx)
         end,
         plan = function(node)
-            return { copies.get_backend(node).describe(node, copy) }
+            return { copies.get_backend(node).describe_copy(node, copy) }
         end,
         run = function(node)
             return copy_to_share_unless_in_use(ctx, node, copy)
@@ -835,8 +836,8 @@ local function make_system_copy_step(ctx)
     }
 end
 
--- Returns a step that copies the mail data. The final pass is repeated in each run until the switch, because the
--- service may have run in between. The earlier passes shorten it, and reveal errors before the downtime.
+-- Returns a step that copies the mail data to the share. The last copy is repeated in every run until SmarterMail is
+-- switched to the share, as mail may have arrived. Earlier copies shorten the downtime, and reveal errors before it.
 local function make_mail_copy_step(ctx, name, title)
     local spec, share, first, last = ctx.spec, ctx.share, name == "mail-first", name == "mail-final"
     local copy = make_mail_copy_spec(ctx, { last = last })
@@ -866,7 +867,7 @@ local function make_mail_copy_step(ctx, name, title)
             if how then
                 error(why, 0)
             end
-            local lines = { copies.get_backend(node).describe(node, copy) }
+            local lines = { copies.get_backend(node).describe_copy(node, copy) }
             if last then
                 lines[2] = ("%s: files deleted from %s are moved to .baton-replaced on %s"):format(node.name,
                     spec.mail_folder, share)
@@ -902,9 +903,10 @@ local function find_uncopied_paths(ctx, node)
         local counts, wrong = edits.preview_rewrite(node, path, rules)
         local own, read_error = nil, nil
         if counts then
-            own, read_error = smartermail_files.find_local_folders(node, counts.drives, ctx.spec.service_folder)
+            own, read_error = smartermail_files.filter_local_disk_paths(node, counts.drives, ctx.spec.service_folder)
         end
-        local left_out = files.join(node, ctx.spec.mail_folder, "Service") -- skipped: the share has its own Service
+        -- not copied: the share has its own Service folder
+        local left_out = files.join(node, ctx.spec.mail_folder, "Service")
         local inside = own and not shared and edits.preview_rewrite(node, path,
             { { from = left_out, to = ctx.share } })
         if inside and inside.replaced > 0 then
@@ -1008,14 +1010,14 @@ local function make_backup_cleanup_step(name, folder)
     return step {
         name = name, title = "replaced files in " .. folder, on = "primary", deadline = 86400,
         status = function(node)
-            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
+            local words, why = copies.get_backend(node).measure_backups_of_replaced_files(node, folder)
             if not words then
                 return nil, why
             end
             return words == "", words == "" and "no replaced files" or words
         end,
         plan = function(node)
-            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
+            local words, why = copies.get_backend(node).measure_backups_of_replaced_files(node, folder)
             return { ("%s: %s: removed: %s"):format(node.name, folder, words or why) }
         end,
         run = function(node)
@@ -1030,7 +1032,7 @@ end
 -- `trust_unreadable` is true, settings that Baton can't interpret count as correct.
 local function check_json_enables_failover(ctx, trust_unreadable)
     for _, node in ipairs(group.nodes) do
-        local found, why = read_json_settings(ctx, node ~= ctx.primary and node or nil)
+        local found, why = read_json_failover_settings(ctx, node ~= ctx.primary and node or nil)
         if not found then
             return found == false or nil, why or "Baton writes failoverConfig.xml"
         elseif found.lines and found.lines[1] then
@@ -1068,7 +1070,7 @@ end
 -- Returns a reason not to start the service while the JSON failover settings are unchanged: it would write new mail to
 -- the local disk, which is no longer copied.
 local function veto_start_until_share_used(ctx)
-    local found = not ctx.is_switch_checked and read_json_settings(ctx)
+    local found = not ctx.is_switch_checked and read_json_failover_settings(ctx)
     if found ~= false and not (found or {}).uses_share and is_switched_to_share(ctx) ~= false
         and not ctx.is_unswitched then
         return "SmarterMail stays STOPPED until you have turned failover on, and run this again"
@@ -1077,14 +1079,14 @@ end
 
 -- Returns a reason not to start the service after a failed undo: the local disk may have only part of the share's data.
 local function veto_start_after_failed_undo(ctx)
-    local found = read_json_settings(ctx)
+    local found = read_json_failover_settings(ctx)
     if found and found.lines and not found.uses_share and is_switched_to_share(ctx) ~= false then
         return "SmarterMail is not started: failover is off, and the share may have newer data"
     end
 end
 
 -- Checks that the service is stopped: a process started before the settings were changed would use the local disk.
-local function check_stopped_since_copy(ctx, node)
+local function check_service_stopped_after_copy(ctx, node)
     local copied, why = shared_folder.has_earlier_copy_manifest(node, ctx.service)
     if not copied then
         return copied == false or nil, why
@@ -1097,24 +1099,25 @@ local function check_stopped_since_copy(ctx, node)
     return runs == false or nil, read_error or "SmarterMail is stopped"
 end
 
-local function make_old_disk_check_step(ctx)
+local function make_no_late_writes_check_step(ctx)
     return step {
         name = "failover-checked", title = "all data of the old disk is on the share", on = "primary", deadline = 900,
         status = function(_, checked)
-            ctx.is_switch_checked = checked == "checked" or read_json_settings(ctx) == false
+            ctx.is_switch_checked = checked == "checked" or read_json_failover_settings(ctx) == false
             return ctx.is_switch_checked, "the old disk needs no further check"
         end,
         plan = function() return { "this step changes nothing" } end,
         run = function(node)
             local done, why = check_json_enables_failover(ctx, true)
             if done then
-                done, why = check_stopped_since_copy(ctx, node)
+                done, why = check_service_stopped_after_copy(ctx, node)
             end
             if done and ctx.mail and was_mail_copied(ctx) then
-                done, why = copies.get_backend(node).is_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
+                done, why = copies.get_backend(node).is_source_unchanged(node,
+                    make_mail_copy_spec(ctx, { last = true }))
                 why = done ~= false and why or ("SmarterMail has written to %s since the last copy (%s). To copy that "
                     .. "too, %sdelete %s and run this again"):format(ctx.spec.mail_folder, why,
-                    (read_json_settings(ctx) or {}).lines and "turn failover off, " or "",
+                    (read_json_failover_settings(ctx) or {}).lines and "turn failover off, " or "",
                     files.join(node, ctx.service, shared_folder.IN_USE))
             end
             ctx.is_switch_checked = done
@@ -1141,7 +1144,7 @@ local function make_licence_activation_step(ctx, node, verb, after)
     }
 end
 
-local function make_path_review_step(ctx)
+local function make_manual_path_review_step(ctx)
     local standby = ctx.standby
     return setup.make_manual_step {
         name = "paths-seen", title = "the paths on " .. standby.name,
@@ -1161,7 +1164,7 @@ local function make_path_review_step(ctx)
     }
 end
 
-local function make_queue_review_step(ctx)
+local function make_mail_queue_review_step(ctx)
     local share, primary = ctx.share, ctx.primary
     return setup.make_manual_step {
         name = "queue-seen", title = "review old queued mail on the share", after = "mail-first",
@@ -1174,7 +1177,7 @@ local function make_queue_review_step(ctx)
     }
 end
 
-local function make_port_binding_step(ctx)
+local function make_manual_port_binding_step(ctx)
     local address, primary = ctx.address, ctx.primary
     return setup.make_manual_step {
         name = "bindings", title = "the ports on " .. primary.name,
@@ -1186,7 +1189,7 @@ local function make_port_binding_step(ctx)
     }
 end
 
-local function make_iis_binding_step(ctx)
+local function make_manual_iis_binding_step(ctx)
     local address = ctx.address
     return setup.make_manual_step {
         name = "iis", title = "the IIS bindings",
@@ -1207,13 +1210,13 @@ end
 -- ---- The lists of steps --------------------------------------------------------------------------
 
 -- Appends the final steps: the service is started on the standby, to activate its licence, and then on the primary.
-local function append_final_steps(ctx, add_start_and_stop_lists, list)
+local function append_start_and_licence_steps(ctx, add_start_and_stop_lists, list)
     local primary, standby = ctx.primary, ctx.standby
     local more = {
         setup.make_start_step(add_start_and_stop_lists { name = "start-standby",
             title = "SmarterMail on " .. standby.name,
             node = standby, unless = function() return is_running_from_share(ctx) end, back = primary }),
-        make_path_review_step(ctx),
+        make_manual_path_review_step(ctx),
         make_licence_activation_step(ctx, standby, "activate", "paths-seen"),
         setup.make_stop_step(add_start_and_stop_lists { name = "stop-standby", title = "SmarterMail stopped again",
             on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true }),
@@ -1222,8 +1225,8 @@ local function append_final_steps(ctx, add_start_and_stop_lists, list)
             node = primary, after = "start-standby", uninterruptible = true,
             start_veto = function() return veto_start_after_failed_undo(ctx) end }),
         make_licence_activation_step(ctx, primary, "re-activate", "start-primary"),
-        make_port_binding_step(ctx),
-        ctx.spec.web and make_iis_binding_step(ctx) or nil,
+        make_manual_port_binding_step(ctx),
+        ctx.spec.web and make_manual_iis_binding_step(ctx) or nil,
     }
     return table.move(more, 1, #more, #list + 1, list)
 end
@@ -1241,7 +1244,7 @@ function smartermail_setup.steps(spec)
         spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
             r.stop_timeout or resource.DEFAULT_TIMEOUT)
     end
-    local function new_context(mail)
+    local function new_state_shared_by_setup_steps(mail)
         return {
             failover_file = smartermail_files.failover_xml_path(primary, spec),
             spec = spec, share = group.share, service = smartermail_files.shared_service_path(primary), mail = mail,
@@ -1259,44 +1262,44 @@ function smartermail_setup.steps(spec)
             unless = function() return uses_share(ctx) end,
             start_veto = function() return veto_start_until_share_used(ctx) end })
     end
-    local all, settings = new_context(true), new_context(false)
+    local all, settings = new_state_shared_by_setup_steps(true), new_state_shared_by_setup_steps(false)
     return {
-        init = append_final_steps(settings, add_start_and_stop_lists, {
-            make_copy_source_check_step(settings),
+        init = append_start_and_licence_steps(settings, add_start_and_stop_lists, {
+            make_primary_has_data_check_step(settings),
             make_newer_data_check_step(settings),
             make_json_config_warning_step(settings),
-            make_share_write_test_step(settings),
-            make_service_folder_step(settings),
+            make_share_lock_and_write_test_step(settings),
+            make_create_shared_folder_step(settings),
             make_stop_step(settings, "stop", "each"),
-            make_system_copy_step(settings),
-            make_standby_config_step(settings),
+            make_system_files_copy_step(settings),
+            make_standby_failover_xml_step(settings),
             make_switch_to_share_step(settings),
             make_mark_share_in_use_step(settings),
             make_enable_failover_prompt(settings),
-            make_old_disk_check_step(settings),
+            make_no_late_writes_check_step(settings),
         }),
-        migrate = append_final_steps(all, add_start_and_stop_lists, {
-            make_copy_source_check_step(all),
+        migrate = append_start_and_licence_steps(all, add_start_and_stop_lists, {
+            make_primary_has_data_check_step(all),
             make_newer_data_check_step(all),
             make_json_config_warning_step(all),
             make_uncopied_paths_check_step(all, "other-disks", "all mail is in the copied folders"),
-            make_share_write_test_step(all),
-            make_service_folder_step(all),
+            make_share_lock_and_write_test_step(all),
+            make_create_shared_folder_step(all),
             make_stop_step(all, "stop-standbys", "standbys"),
             make_mail_copy_step(all, "mail-first", "copy the mail to the share while the service runs"),
-            make_queue_review_step(all),
+            make_mail_queue_review_step(all),
             make_mail_copy_step(all, "mail-second", "copy the mail that arrived meanwhile"),
             make_downtime_prompt_step(all),
             make_stop_step(all, "stop-primary", "primary"),
             make_mail_copy_step(all, "mail-final", "copy the rest of the mail, and check all files"),
-            make_system_copy_step(all),
+            make_system_files_copy_step(all),
             make_path_rewrite_step(all),
             make_uncopied_paths_check_step(all, "own-disks", "all SmarterMail data paths are on the share"),
-            make_standby_config_step(all),
+            make_standby_failover_xml_step(all),
             make_switch_to_share_step(all),
             make_mark_share_in_use_step(all),
             make_enable_failover_prompt(all),
-            make_old_disk_check_step(all),
+            make_no_late_writes_check_step(all),
         }),
         clean = {
             make_backup_cleanup_step("share", all.share),

@@ -29,7 +29,7 @@ local function normalize_path(path)
     return (path:gsub("/", "\\"):gsub("\\+$", ""))
 end
 
--- Formats a path for robocopy. Only a drive's root gets a trailing backslash, which would escape a closing quote.
+-- Formats a path for robocopy. Only a drive's root ends with a backslash: in quotes it would escape the closing one.
 local function to_robocopy_path(path)
     return path:find "^%a:$" and path .. "\\" or path
 end
@@ -50,7 +50,7 @@ local function format_each_item(list, format)
     return words
 end
 
-local function make_copy_arguments(copy)
+local function make_copy_script_and_args(copy)
     local from, to, skip = normalize_path(copy.from), normalize_path(copy.to), { table.unpack(SYSTEM) }
     table.move(copy.skip or {}, 1, #(copy.skip or {}), #skip + 1, skip)
     local at_top = { to_robocopy_path(from), to_robocopy_path(to),
@@ -60,14 +60,14 @@ local function make_copy_arguments(copy)
         SWITCHES
 end
 
-function windows_copies.describe(node, copy)
+function windows_copies.describe_copy(node, copy)
     return ("%s: robocopy %s %s"):format(node.name, to_robocopy_path(normalize_path(copy.from)),
         to_robocopy_path(normalize_path(copy.to)))
 end
 
 function windows_copies.run(node, copy)
     local result = powershell.run(node, { timeout = copy.timeout, progress = "robocopy", output_max = OUTPUT_MAX },
-        make_copy_arguments(copy))
+        make_copy_script_and_args(copy))
     if not result.ok then
         return remote.to_outcome(result, ""), remote.format_error(result)
     end
@@ -79,8 +79,8 @@ end
 
 local CHANGED = script_file "windows_copies/changed.ps1"
 
-function windows_copies.is_unchanged(node, copy)
-    local _, from, long_from, to, _, _, _, skip, endings = make_copy_arguments(copy)
+function windows_copies.is_source_unchanged(node, copy)
+    local _, from, long_from, to, _, _, _, skip, endings = make_copy_script_and_args(copy)
     local result = powershell.run(node, { timeout = 600 }, CHANGED, from, long_from, copy.back and from or to, skip,
         endings)
     return remote.to_yes_no(result, { [3] = true },
@@ -94,7 +94,7 @@ foreach ($name in @('.baton-pair', '.baton-count', '.baton-proof', '.baton-copie
 }]]
 
 function windows_copies.remove_state_files(node, folder, share)
-    return powershell.run(node, { timeout = 60 }, RESET_STATE, share, shared_folder.CLAIM_FILE, folder)
+    return powershell.run(node, { timeout = 60 }, RESET_STATE, share, shared_folder.LOCK_FILE, folder)
 end
 
 local REPLACED = script_file "windows_copies/replaced.ps1"
@@ -104,7 +104,7 @@ local function measure_or_remove_backups(node, folder, is_removed, timeout)
     return powershell.run(node, { timeout = timeout }, REPLACED, path, to_long_path(path), format_yes_no(is_removed))
 end
 
-function windows_copies.measure_replaced_files(node, folder)
+function windows_copies.measure_backups_of_replaced_files(node, folder)
     local result = measure_or_remove_backups(node, folder, false, 600)
     if result.failed and result.code == 3 then
         return ""

@@ -42,7 +42,7 @@ function windows_file_edits.remove_file(node, new)
     return run_powershell(node, 60, DROP, new)
 end
 
-function windows_file_edits.restore(node, path)
+function windows_file_edits.restore_backup(node, path)
     return run_powershell(node, 60, RESTORE, path, path .. BACKUP, path .. NONE)
 end
 

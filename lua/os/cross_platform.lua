@@ -19,7 +19,7 @@ function cross_platform.run(node, timeout, linux, windows, ...)
     return node:exec { command = remote.shell(linux, ...), timeout = timeout }
 end
 
---- Returns true if a script has exited with 3, which means no.
+--- Returns true if a script has exited with 3, the code with which Baton's scripts answer "no".
 function cross_platform.exit_code_means_no(result)
     return result.failed and result.code == 3
 end

@@ -27,8 +27,8 @@ foreach ($file in $list) { Write-Output ([IO.Path]::GetFileName($file)) }]]
 
 local is_windows = remote.is_windows
 
---- Returns the number of bytes that are read or written at once. On Windows their base64 must fit into the output of
---- one request (1 MiB). About five copies of a piece are in memory at once, and a policy has 4 MiB in all.
+--- Returns the number of bytes of a file that one request reads or writes. On Windows their base64 must fit into the
+--- request's output (1 MiB). About five copies of a chunk are in memory at once, and a policy may use only 4 MiB.
 function files.get_transfer_chunk_size(node)
     return (is_windows(node) and 192 or 256) * 1024
 end
@@ -57,7 +57,7 @@ function files.normalize_path(node, path)
     return (path:gsub("/+", "/"):gsub("/$", ""))
 end
 
-local function request_piece(node, path, at)
+local function request_file_chunk(node, path, at)
     local fields = { timeout = 120, output_max = OUT_MAX }
     if is_windows(node) then
         fields.confidential = true
@@ -71,15 +71,15 @@ local function request_piece(node, path, at)
     return result, size and result.out:sub(first), tonumber(size)
 end
 
---- Reads the next piece of a file, up to 256 KiB. Waits for the node.
+--- Reads the next chunk of a file, up to 256 KiB. Waits for the node.
 ---@param node Node
 ---@param path string
----@param at integer  offset in bytes: 0, or the end of the previous piece
+---@param at integer  offset in bytes: 0, or the end of the previous chunk
 ---@return string? piece  the bytes that were read; nil on an error
 ---@return integer|string size  the size of the whole file, or the error message
 ---@return boolean? missing  true if the file does not exist
-function files.read_piece(node, path, at)
-    local result, piece, size = request_piece(node, path, at)
+function files.read_chunk(node, path, at)
+    local result, piece, size = request_file_chunk(node, path, at)
     if cross_platform.exit_code_means_no(result) then
         return nil, ("%s: %s does not exist"):format(node.name, path), true
     elseif not result.ok or not size then
@@ -99,7 +99,7 @@ end
 function files.read(node, path)
     local read, at = {}, 0
     while true do
-        local piece, size, missing = files.read_piece(node, path, at)
+        local piece, size, missing = files.read_chunk(node, path, at)
         if not piece then
             return nil, size, missing
         elseif size > WHOLE_MAX then

@@ -13,7 +13,7 @@ local SIZE_MAX = 96 * 1024  -- STOP_LIST_MAX
 local STOP_TIMEOUT = 60     -- seconds for a resource's stop, as in a failover
 local SHARED_ARGUMENT_MIN = 200 -- bytes; a longer argument is a script, and is stored once in a shell variable
 
-local function check_commands_need_no_lua(r)
+local function require_commands_without_lua(r)
     local problem = r.parse and "its status command needs the Lua function `parse`"
     for _, verb in ipairs { "stop", "kill", "status" } do
         local command = r[verb]
@@ -48,7 +48,7 @@ local function append_shell_function(lines, variables, name, command)
     lines[#lines + 1] = ("%s() (%s)"):format(name, table.concat(words, " "))
 end
 
-local function format_script(list, order, shares, listeners, as_root)
+local function format_stop_script(list, order, shares, listeners, as_root)
     local lines, variables, disks, others, proofs = { as_root = as_root }, {}, {}, {}, {}
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
@@ -72,7 +72,8 @@ local function format_script(list, order, shares, listeners, as_root)
     return table.concat(lines, "\n")
 end
 
---- Formats the stop list. Raises an error if the commands of an exclusive resource are not plain data, or too long.
+--- Formats the script with which the guardian stops the resources if batond fails. Raises an error if the commands of a
+--- single-node resource need Lua or a secret, or are too long.
 ---@param list Resource[]  in start order
 ---@param shares string[]
 ---@param listeners string[][]  for each port of the resources, the command that checks for a listener
@@ -83,7 +84,7 @@ function stop_list.format_guardian_script(list, shares, listeners)
         for i = #list, 1, -1 do
             local r = list[i]
             if r.exclusive and rank == (r.address and 1 or r.stops_first and 2 or 3) then
-                check_commands_need_no_lua(r)
+                require_commands_without_lua(r)
                 header[#header + 1] = ("#%s %s\n"):format(r.disk and "disk" or "resource", (r.sim_name:gsub("%c", " ")))
                 if r.stop.op then
                     header[#header + 1] = ("#address %s %s\n"):format(r.stop.address, r.stop.interface)
@@ -97,7 +98,7 @@ function stop_list.format_guardian_script(list, shares, listeners)
         header[#header + 1] = ("#share %s\n"):format((share:gsub("%c", " ")))
     end
     header[#header + 1] = listeners[1] and ("#ports %d\n"):format(#listeners)
-    local text = table.concat(header) .. (#order > 0 and format_script(list, order, shares, listeners) or "")
+    local text = table.concat(header) .. (#order > 0 and format_stop_script(list, order, shares, listeners) or "")
     if #text >= SIZE_MAX then
         error(("the commands of the resources are too long for the guardian (%d bytes, at most %d): put them into "
             .. "scripts on the nodes"):format(#text, SIZE_MAX - 1), 0)
@@ -115,7 +116,7 @@ function stop_list.format_shutdown_script(list, shares, listeners)
     for i, r in ipairs(list) do
         order[#list + 1 - i], timeouts[i] = i, ("timeout_%d=%d"):format(i, math.ceil(r.stop_timeout or STOP_TIMEOUT))
     end
-    local script = format_script(list, order, shares, listeners, true)
+    local script = format_stop_script(list, order, shares, listeners, true)
     return #script < SIZE_MAX and table.concat({ script, table.concat(timeouts, " "), SHUTDOWN }, "\n") or nil
 end
 

@@ -309,7 +309,7 @@ function windows.login_probe(spec)
         return probe.ssh(spec)
     end
     spec.pure, spec.timeout = true, 2 * timeout + 0.1
-    function spec.run(node)
+    spec.run = function(node)
         if node.transport == "ssh-powershell" then
             return ssh { node = node, timeout = timeout, response_timeout = 2 * timeout }
         end

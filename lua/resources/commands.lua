@@ -18,9 +18,6 @@ local INIT = script_file "commands/init.sh" .. "\n"
 
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
---- Quotes a text as one argument for /bin/sh.
-commands.quote = remote.quote
-
 --- Returns the name of a resource's transient unit, without ".service".
 ---@param name string  the name of the resource
 ---@return string
@@ -37,7 +34,7 @@ function commands.new(options)
     resource.check_keys("commands.new", options, "name, start, stop, status, kill, init, …")
     local lines = { start = options.start, stop = options.stop, status = options.status }
     if options.init then
-        local init = "service " .. commands.quote(options.init)
+        local init = "service " .. remote.quote(options.init)
         -- LSB status codes 1 and 2 mean that the service is dead and has left a pid or lock file.
         lines = { start = init .. " start", stop = init .. " stop",
             kill = "[ -d /run/systemd/system ] || " .. init .. " stop", -- init.sh has stopped the unit already
@@ -50,7 +47,7 @@ function commands.new(options)
         end
     end
     local unit = commands.unit_name(name)
-    local function make_command(verb, script, ...)
+    local function make_kill_or_status_command(verb, script, ...)
         if options.init then
             return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)
         end
@@ -60,8 +57,8 @@ function commands.new(options)
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
-        kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
-        status = make_command("status", STATUS, unit, lines.status),
+        kill = make_kill_or_status_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
+        status = make_kill_or_status_command("status", STATUS, unit, lines.status),
     }, options)
 end
 

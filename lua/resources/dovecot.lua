@@ -1,6 +1,7 @@
 --- The resource for Dovecot, either as the distribution's systemd unit or as an instance with its own configuration.
 
 local commands = require "commands"
+local remote   = require "remote"
 local resource = require "resource"
 local systemd  = require "systemd"
 
@@ -20,7 +21,7 @@ function dovecot.instance(options)
     if not config then
         return resource.new(systemd.unit { "dovecot.service", name = "dovecot" }, options)
     end
-    local argument = "set -- " .. commands.quote(config) .. "\n"
+    local argument = "set -- " .. remote.quote(config) .. "\n"
     return resource.new(commands.new { name = "dovecot", start = argument .. START, stop = argument .. STOP,
         kill = argument .. KILL, status = argument .. STATUS }, options)
 end

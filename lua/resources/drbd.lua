@@ -34,7 +34,7 @@ local function run_drbd_script(name, node, verb, waiter)
             remote.encode_number(waiter or 0)) }
 end
 
-local function parse_state(text)
+local function parse_drbd_state(text)
     local state = {}
     for key, value in text:gmatch "(%l+)=(%S+)" do
         state[key] = value
@@ -44,7 +44,7 @@ local function parse_state(text)
 end
 
 -- Checks the DRBD settings of the node. The result has the exit code 3 if they are unsafe.
-local function check_settings(name, node)
+local function check_drbd_settings_safe(name, node)
     return node:exec { command = remote.shell(CHECK, name, ""), timeout = 20, query = "validation" }
 end
 
@@ -59,11 +59,11 @@ end
 local Copy = {}
 Copy.__index = Copy
 
-function Copy:check_primary_settings(node, state)
+function Copy:recheck_settings_if_primary(node, state)
     if state.role ~= "Primary" then
         self.unsafe[node], self.checked_at[node] = nil, nil
     elseif now() - (self.checked_at[node] or -math.huge) >= SETTINGS_EVERY then
-        local result = check_settings(self.name, node)
+        local result = check_drbd_settings_safe(self.name, node)
         if not result.unknown then
             self.unsafe[node], self.checked_at[node] = result.code == 3 or nil, now()
         end
@@ -73,13 +73,13 @@ end
 -- Updates the record of which node has the only up-to-date DRBD replica, from a state that was requested at the time
 -- `began`. Returns true if this node's replica may be used.
 function Copy:record_node_with_current_replica(node, state, began)
-    local record = self.list:start_record()
+    local record = self.list:get_start_record()
     local only, is_primary = record.only_copy[self.name], state.role == "Primary"
     local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
     -- If the active node writes although its replica is recorded as stale, an operator has promoted it by force.
     local is_current = state.disk == "UpToDate"
         and ((only or node.name) == node.name or is_primary and node.owns_group and state.suspended == "no")
-    -- A stale node may not have noticed the disconnection yet, so its "UpToDate" is trusted only after it has.
+    -- Trust a stale node's "UpToDate" only after it has noticed the disconnection, since it reports that before too.
     if is_mirrored and (is_current or self.has_lagged) then
         record:set_only_current_replica(self.name, nil)
         return true
@@ -93,7 +93,7 @@ function Copy:record_node_with_current_replica(node, state, began)
 end
 
 function Copy:resume_or_outdate_replica(node, state, is_current)
-    local record = self.list:start_record()
+    local record = self.list:get_start_record()
     local only = record.only_copy[self.name]
     if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
         local is_allowed = is_current and only == node.name and (node.owns_group or state.role == "Primary")
@@ -105,7 +105,7 @@ function Copy:resume_or_outdate_replica(node, state, is_current)
         run_drbd_script(self.name, node, is_allowed and "release" or "refuse", state.waiter)
     elseif only == group.nodes[3 - node.index].name and state.disk == "UpToDate" and state.role == "Secondary"
         and state.peer == "none" then
-        run_drbd_script(self.name, node, "outdate") -- DRBD remembers this even if the journal is lost.
+        run_drbd_script(self.name, node, "outdate") -- DRBD keeps the outdated mark even if Baton's journal is lost.
     end
 end
 
@@ -113,13 +113,13 @@ end
 function Copy:probe_replica_is_current(node)
     local began = now()
     local result = run_drbd_script(self.name, node, "state")
-    local state = result.ok and parse_state(result.out)
+    local state = result.ok and parse_drbd_state(result.out)
     if not state then
         return nil, remote.format_error(result)
     elseif state.handler == "no" then
         run_drbd_script(self.name, node, "install")
     end
-    self:check_primary_settings(node, state)
+    self:recheck_settings_if_primary(node, state)
     local is_current = self:record_node_with_current_replica(node, state, began)
     self:resume_or_outdate_replica(node, state, is_current)
     if state.role == "none" then
@@ -129,7 +129,7 @@ function Copy:probe_replica_is_current(node)
     elseif not is_current then
         return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; see baton preflight"
             or "the DRBD copy is stale: %s has written data that it lacks")
-            :format(self.list:start_record().only_copy[self.name])
+            :format(self.list:get_start_record().only_copy[self.name])
     end
     return true, state.peer == "none" and "the DRBD copy is current; the peer is not connected" or "the copy is current"
 end
@@ -143,7 +143,7 @@ local function make_replica_up_to_date_probe(list, name)
         run = function(node) return copy:probe_replica_is_current(node) end } }
 end
 
-local function make_preflight_check(name)
+local function make_drbd_settings_check(name)
     return { name = "drbd-" .. name, title = ("DRBD keeps a stale copy of %s from being promoted"):format(name),
         advice = ("set DRBD up as described in baton-drbd(7), then run: drbdadm adjust %s"):format(name),
         run = function(node)
@@ -151,7 +151,7 @@ local function make_preflight_check(name)
                 return false, "batond runs on this node: if it dies, the writes of the other node stay suspended",
                     "run batond on a third machine"
             end
-            local result = check_settings(name, node)
+            local result = check_drbd_settings_safe(name, node)
             return remote.to_yes_no(result, { [3] = true, [4] = true },
                 { yes = "protocol C, and fencing by Baton", no = result.out:match "[^\n]+" or result.detail })
         end }
@@ -174,7 +174,7 @@ function drbd.primary(options)
         status_is_proof = true, start_timeout = TIMEOUT, stop_timeout = TIMEOUT,
         start = remote.shell(START, name, HANDLER), stop = remote.shell(STOP, name, ""),
         kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
-        checks = { make_preflight_check(name) },
+        checks = { make_drbd_settings_check(name) },
         requires = function(list) return make_replica_up_to_date_probe(list, name) end,
     }, options)
 end

@@ -7,7 +7,7 @@ local tables = require "tables"
 
 local floating_ip = {}
 
-local EXTRA_PROBES_MAX = 4 -- most probes for additional addresses; each keeps a session busy for a second
+local EXTRA_PROBES_MAX = 4 -- most probes for the addresses after the first; each holds an ssh session for a second
 
 local own = group.addresses
 
@@ -59,7 +59,7 @@ local function announce_all_addresses(node)
 end
 
 -- Returns the MAC address of another machine that answers for the address; nil if there is none or the check failed.
-local function find_conflict(node, entry)
+local function find_conflicting_mac(node, entry)
     local result = send_address_request(node, "unique", entry, 4)
     return result.failed and (result.out:match "[%x:]+" or "another machine") or nil
 end
@@ -77,7 +77,7 @@ function floating_ip.announce_probe(spec)
     return probe.custom {
         every = spec.every, timeout = 3 + math.max(#own, 1), fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
-            local mac = find_conflict(node, own[1])
+            local mac = find_conflicting_mac(node, own[1])
             local done, why = announce_all_addresses(node)
             if mac then
                 return make_conflict_failure_result(mac, own[1])
@@ -94,7 +94,7 @@ end
 ---@field find_conflict? fun(node: Node, entry: Address): string?  replaces the conflict check from a Linux node
 
 local function check_ip_conflict_and_port(node, entry, spec)
-    local mac = (spec.find_conflict or find_conflict)(node, entry)
+    local mac = (spec.find_conflict or find_conflicting_mac)(node, entry)
     if mac then
         return make_conflict_failure_result(mac, entry)
     elseif not spec.port then

@@ -56,7 +56,7 @@ end
 
 -- Drains the NLB node for at most `seconds`. The time is measured here, because Microsoft documents -Timeout in minutes
 -- for some versions of Windows and in seconds for others. The following stop ends the remaining connections.
-local function drain(r, node, interface, seconds)
+local function drain_nlb_connections(r, node, interface, seconds)
     local ends = now() + seconds
     local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface,
         THIS_COMPUTER)
@@ -91,7 +91,7 @@ function nlb.node(options)
         status = make_nlb_request(STATUS), autostart = make_nlb_request(AUTOSTART), interface = interface,
         before_stop = drain_s > 0 and function(node)
             if node.state == "Active" then -- A failover from an unhealthy node does not drain.
-                drain(r, node, interface, drain_s)
+                drain_nlb_connections(r, node, interface, drain_s)
             end
         end or nil,
         checks = { { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
@@ -112,8 +112,8 @@ end
 
 local NEIGHBOUR = script_file "nlb/neighbour.sh"
 
--- The addresses for which the cluster's own MAC address has been seen. For any other address, a foreign MAC address may
--- be that of a router with proxy ARP.
+-- The floating addresses for which the NLB cluster's MAC address has been seen. Only for those does another MAC address
+-- mean a conflict; otherwise it may be that of a router with proxy ARP.
 local has_seen_cluster = {}
 
 --- Looks in the controller's neighbour table for another machine that answers for an address of the cluster. Meant for

@@ -29,7 +29,7 @@ local READ_FILE = [[while IFS='=' read -r name value || [ -n "$name" ]; do
     case $name in [!#]*) export "OCF_RESKEY_$name=$value" ;; esac
 done <%s || exit 5]]
 
-local function invert_word_lists(lists)
+local function invert_table_of_word_lists(lists)
     local index = {}
     for value, words in pairs(lists) do
         for word in words:gmatch "%S+" do
@@ -43,7 +43,7 @@ local REPLICATED = "it chooses the primary of a replicated database through Pace
     .. "roles. Keep Pacemaker, or use the database's own tool, such as Patroni for PostgreSQL"
 
 -- The agents of resource-agents 4.12 that need Pacemaker, with the reason. meta_data.awk checks all other agents.
-local NEEDS_PACEMAKER = invert_word_lists {
+local NEEDS_PACEMAKER = invert_table_of_word_lists {
     [REPLICATED] = "galera mariadb redis pgsqlms",
     ["this agent runs on several nodes at once, with roles that Pacemaker assigns"] =
         "Stateful conntrackd mpathpersist sg_persist rabbitmq-cluster rabbitmq-server-ha",
@@ -56,10 +56,10 @@ local NEEDS_PACEMAKER = invert_word_lists {
 }
 
 -- These OCF agents mention Pacemaker's programs or roles, but need them only for replication.
-local WORKS_ALONE = invert_word_lists { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
+local WORKS_ALONE = invert_table_of_word_lists { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
 
-local DISKS = invert_word_lists { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi mdraid "
-    .. "scsi2reservation sfex vdo-vol" }
+local DISKS = invert_table_of_word_lists { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi "
+    .. "mdraid scsi2reservation sfex vdo-vol" }
 
 local function explain_why_agent_needs_pacemaker(provider, name, parameters)
     local is_replicated = name == "pgsql" and (parameters.rep_mode or "none") ~= "none"
@@ -69,7 +69,7 @@ local function explain_why_agent_needs_pacemaker(provider, name, parameters)
         or provider == "pacemaker" and name ~= "Dummy" and "this OCF agent is a part of Pacemaker"
 end
 
-local function encode_environment(options, provider, agent)
+local function encode_ocf_environment(options, provider, agent)
     local variables = { OCF_ROOT = ROOT, OCF_RA_VERSION_MAJOR = 1, OCF_RA_VERSION_MINOR = 1,
         OCF_RESOURCE_INSTANCE = options.name, OCF_RESOURCE_PROVIDER = provider, OCF_RESOURCE_TYPE = agent,
         OCF_EXIT_REASON_PREFIX = "ocf-exit-reason:", BATON_WITHOUT_PACEMAKER = WORKS_ALONE[agent],
@@ -82,9 +82,9 @@ local function encode_environment(options, provider, agent)
     end
     local lines = {}
     for name, value in pairs(variables) do
-        lines[#lines + 1] = ("export %s=%s"):format(name, commands.quote(tostring(value)))
+        lines[#lines + 1] = ("export %s=%s"):format(name, remote.quote(tostring(value)))
     end
-    lines[#lines + 1] = options.parameter_file and READ_FILE:format(commands.quote(options.parameter_file))
+    lines[#lines + 1] = options.parameter_file and READ_FILE:format(remote.quote(options.parameter_file))
     return to_base64(table.concat(lines, "\n"))
 end
 
@@ -100,21 +100,21 @@ end
 
 -- Preflight -----------------------------------------------------------------------------------------------------
 
-local function contains(text, word)
+local function has_substring(text, word)
     return word ~= nil and text:find(word, 1, true) ~= nil
 end
 
 -- Returns true if the agent's error in `output` may be caused by the resource `earlier` not running.
 local function may_error_be_due_to_dependency(earlier, r, parameters, output)
-    if contains(output, earlier.directory) then
+    if has_substring(output, earlier.directory) then
         return true
     elseif output:find "couldn't find command" or output:find "binary not" or output:find "program not found" then
         return false
     elseif earlier.address then
-        return contains(output, earlier.name) or output:find "address" ~= nil
+        return has_substring(output, earlier.name) or output:find "address" ~= nil
     end
     for _, value in pairs(parameters) do
-        if contains(tostring(value), earlier.directory) then
+        if has_substring(tostring(value), earlier.directory) then
             return true
         end
     end
@@ -145,7 +145,7 @@ local function make_validate_all_check(r, list, command, parameters)
         end }
 end
 
-local function make_fstab_check(r)
+local function make_not_mounted_at_boot_check(r)
     return { name = "fstab-" .. r.name, title = r.directory .. " is not mounted at boot",
         advice = "add noauto to its line in /etc/fstab, or remove that line",
         run = function(node)
@@ -183,7 +183,7 @@ function ocf.agent(options)
         error(("ocf %s: the agent %s needs Pacemaker: %s"):format(name, agent, reason), 0)
     end
     local path = ("%s/resource.d/%s/%s"):format(ROOT, provider, agent)
-    local environment = encode_environment(options, provider, agent)
+    local environment = encode_ocf_environment(options, provider, agent)
     local is_probed = options.port or options.probe or options.probes or options.check
     local interval = math.ceil(options.interval or is_probed and PROBED_INTERVAL or 0)
     local function make_agent_command(script)
@@ -197,7 +197,7 @@ function ocf.agent(options)
         kill = make_agent_command(KILL), status = make_agent_command(STATUS),
         checks = function(r, list)
             return { make_validate_all_check(r, list, make_agent_command(VALIDATE), parameters),
-                r.directory and make_fstab_check(r) }
+                r.directory and make_not_mounted_at_boot_check(r) }
         end,
     }, options)
 end

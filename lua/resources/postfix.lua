@@ -26,7 +26,7 @@ function postfix.instance(options)
     if not config then
         return resource.new(systemd.unit { "postfix.service", name = "postfix" }, options)
     end
-    local argument = "set -- " .. commands.quote(config) .. "\n"
+    local argument = "set -- " .. remote.quote(config) .. "\n"
     return resource.new(commands.new { name = "postfix", start = argument .. START, stop = argument .. STOP,
         kill = argument .. KILL, status = argument .. STATUS }, options)
 end

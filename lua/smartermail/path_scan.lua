@@ -17,12 +17,12 @@ local function decode_utf16(bytes, high)
     return (bytes:gsub("..", function(pair) return utf8.char(pair:byte(high) << 8 | pair:byte(3 - high)) end))
 end
 
-local function decode_entity(name)
+local function decode_xml_entity(name)
     local code = tonumber(name:match "^#(%d+)$" or "0" .. (name:match "^#(x%x+)$" or "x"))
     return ENTITIES[name] or code and code > 0 and code <= 0x10FFFF and utf8.char(code) or nil
 end
 
-local function decode_escape(letter, digits)
+local function decode_json_escape(letter, digits)
     if letter == "u" and #digits == 4 then
         return utf8.char(tonumber(digits, 16))
     end
@@ -62,7 +62,7 @@ local function find_paths_in_value(scan, value)
 end
 
 -- Scans the complete XML or JSON values in `text` for paths, and returns the unscanned rest.
-local function scan_text(scan, text)
+local function scan_chunk_for_paths(scan, text)
     local rest = ""
     if scan.xml then
         text = text:gsub("<!%-%-.-%-%->", "")
@@ -79,7 +79,7 @@ local function scan_text(scan, text)
     for value in text:gmatch '[^<>"]+' do
         if value:find "[/\\&]" then
             find_paths_in_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
-                scan.xml and decode_entity or decode_escape)))
+                scan.xml and decode_xml_entity or decode_json_escape)))
         end
     end
     return rest
@@ -108,7 +108,7 @@ function path_scan.scan_file(node, path, rules)
         others = {}, seen = {} }
     local at, rest, high = 0, "", nil
     repeat
-        local piece, size = files.read_piece(node, path, at)
+        local piece, size = files.read_chunk(node, path, at)
         if not piece then
             return nil, size
         elseif at == 0 then
@@ -117,7 +117,7 @@ function path_scan.scan_file(node, path, rules)
         end
         for first = 1, #piece, SLICE do
             local slice = piece:sub(first, first + SLICE - 1)
-            rest = scan_text(scan, rest .. (high and decode_utf16(slice, high) or slice))
+            rest = scan_chunk_for_paths(scan, rest .. (high and decode_utf16(slice, high) or slice))
             sleep(0.001)
         end
         at = at + #piece

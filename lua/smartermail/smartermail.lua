@@ -135,22 +135,22 @@ local function new_api_client(set)
     local secret_name = secret(set.api_secret)
     local token, until_time, paused_until, refusal = nil, 0, -math.huge, nil
 
-    local function send_request(node, path, fields)
+    local function send_api_request(node, path, fields)
         fields.url, fields.connect_to = set.api_url:gsub("/+$", "") .. "/api/v1/" .. path, get_api_host(node)
         fields.ca_file, fields.timeout = set.api_ca_file, API_TIMEOUT
         return http(fields)
     end
 
-    local function log_in(node)
+    local function fetch_api_token(node)
         if now() < paused_until then
             return false, ("%s (next login within %d s, or after `baton reload`)"):format(refusal, LOGIN_PAUSE)
         end
-        local result = send_request(node, "auth/authenticate-user", {
+        local result = send_api_request(node, "auth/authenticate-user", {
             method = "POST", headers = { ["Content-Type"] = "application/json" },
             body = ('{"username":%s,"password":"{{secret}}"}'):format(json.quote(set.api_user)),
             body_secret = secret_name, query = "api.up",
         })
-        local answer = result.out == "yes" and { accessToken = "simulated" } or result.ok and json.read(result.out)
+        local answer = result.out == "yes" and { accessToken = "simulated" } or result.ok and json.parse(result.out)
         token = type(answer) == "table" and type(answer.accessToken) == "string" and answer.accessToken or nil
         until_time = now() + TOKEN_LIFE
         refusal = result.ok and "the login response has no access token" or result.detail
@@ -162,12 +162,13 @@ local function new_api_client(set)
 
     return function(node, path, sim_query, read)
         if not token or now() > until_time then
-            local known, why = log_in(node)
+            local known, why = fetch_api_token(node)
             if not known then
                 return nil, "API login failed: " .. why
             end
         end
-        local result = send_request(node, path, { headers = { Authorization = "Bearer " .. token }, query = sim_query })
+        local result = send_api_request(node, path,
+            { headers = { Authorization = "Bearer " .. token }, query = sim_query })
         if result.out == "yes" or result.out == "no" then
             return result.out == "yes", result.detail
         elseif result.code == 401 then
@@ -176,7 +177,7 @@ local function new_api_client(set)
         elseif not result.ok then
             return nil, "API request failed: " .. result.detail
         end
-        local answer, why = json.read(result.out)
+        local answer, why = json.parse(result.out)
         if type(answer) ~= "table" then
             return nil, "invalid API response: " .. (why or "unexpected answer")
         end
@@ -251,7 +252,7 @@ local function days_since_1970(year, month, day)
 end
 
 -- Returns the days from now to the date at the start of `text`; nil if there is no valid date.
-local function parse_days_until(text)
+local function days_until_date_string(text)
     local year, month, day = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)"
     year, month, day = tonumber(year), tonumber(month), tonumber(day)
     if year and month >= 1 and month <= 12 and day >= 1
@@ -279,7 +280,7 @@ local function find_licence_days_left(value, name, counts)
     elseif math.type(value) and name:find("day", 1, true) then
         least = math.tointeger(math.floor(value))
     elseif type(value) == "string" and name:find("expir", 1, true) then
-        least = parse_days_until(value)
+        least = days_until_date_string(value)
     end
     return least
 end
@@ -296,8 +297,9 @@ local function make_licence_expiry_evaluator(days)
     end
 end
 
--- Caches the result of `query` for `every` seconds. A probe with such a long interval would be unknown for hours.
-local function cache_result(every, query)
+-- Caches the result of `query` for `every` seconds. Giving the probe that long an interval instead would leave its
+-- status unknown for hours after a start.
+local function wrap_with_timed_cache(every, query)
     local cached, at, node_name
     return function(node)
         if not cached or cached[1] == nil or node_name ~= node.name or now() - at >= every then
@@ -308,7 +310,7 @@ local function cache_result(every, query)
 end
 
 -- Wraps `query` so that it logs an alert when it begins to fail, and once a day while it fails.
-local function alert_on_failure(what, query)
+local function wrap_with_failure_alert(what, query)
     local alerted
     return function(node)
         local passed, detail, value = query(node)
@@ -340,7 +342,7 @@ end
 ---@param date string  "2027-06-30"
 ---@return integer
 function smartermail.days_until(date)
-    return #date == 10 and parse_days_until(date)
+    return #date == 10 and days_until_date_string(date)
         or error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
 end
 
@@ -366,13 +368,14 @@ function smartermail.api_probes(set)
     local probes = { api = make_api_probe(make_api_query("services", "api.running",
         make_services_running_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
     if set.spool_growth > 0 then
-        probes.spool = make_api_probe(alert_on_failure("the spool grows",
+        probes.spool = make_api_probe(wrap_with_failure_alert("the spool grows",
             make_api_query("spool-message-counts", "spool.short",
                 make_spool_growth_detector(set.spool_growth, set.spool_over))))
     end
     if set.licence_days > 0 then
-        probes.licence = make_api_probe(alert_on_failure("the licence runs out", cache_result(set.licence_every,
-            make_api_query("license-notifications", "licence.valid", make_licence_expiry_evaluator(set.licence_days)))))
+        probes.licence = make_api_probe(wrap_with_failure_alert("the licence runs out",
+            wrap_with_timed_cache(set.licence_every, make_api_query("license-notifications", "licence.valid",
+                make_licence_expiry_evaluator(set.licence_days)))))
     end
     return probes
 end

@@ -79,7 +79,7 @@ local function check_json_failover_settings(node, found)
             :format(found.path, node.name)
 end
 
-local function add_failover_checks(spec, add)
+local function add_failover_config_checks(spec, add)
     -- Returns a node's SmarterMail failover settings: the text of the XML file, or a JsonFailover.
     local read_failover = cache_per_node(function(node)
         local found, why = smartermail_files.read_json_failover(node, spec)
@@ -164,7 +164,7 @@ local function make_path_scanner(rules)
 end
 
 -- Scans the files of the shared Service folder. Returns their number, those with old paths, and paths to local disks.
-local function scan_system_files(node, folder, count)
+local function scan_system_files_for_paths(node, folder, count)
     local list, why = smartermail_files.list_system_files(node, folder)
     if not list then
         return nil, why
@@ -177,7 +177,7 @@ local function scan_system_files(node, folder, count)
         elseif counts.old > 0 then
             found.old[#found.old + 1] = ("%s %d"):format(path:match "[^/\\]*$", counts.old)
         end
-        local own, unseen = smartermail_files.find_local_folders(node, counts.others, folder)
+        local own, unseen = smartermail_files.filter_local_disk_paths(node, counts.others, folder)
         if not own then
             return nil, unseen
         end
@@ -209,7 +209,8 @@ local function add_paths_on_share_check(spec, add)
             -- All servers see the same share, so its files are scanned on the first server that answers.
             local found, why, advice
             for _, node in ipairs(group.nodes) do
-                found, why, advice = scan_system_files(node, smartermail_files.shared_service_path(node), count)
+                found, why, advice =
+                    scan_system_files_for_paths(node, smartermail_files.shared_service_path(node), count)
                 if found then
                     break
                 end
@@ -324,7 +325,7 @@ local function check_nlb_rules_cover_ports(facts, wanted)
         or table.concat(wanted, ", ")
 end
 
-local function check_cluster_addresses(facts)
+local function check_nlb_has_floating_ips(facts)
     local has, missing = {}, {}
     for i, vip in ipairs(facts.vip) do
         has[i], has[vip[1]:lower()] = vip[1], true
@@ -336,7 +337,7 @@ local function check_cluster_addresses(facts)
     return #missing == 0, missing[1] and ("%s, not %s"):format(found, table.concat(missing, ", ")) or found
 end
 
-local function format_mask(prefix_length)
+local function format_ipv4_netmask(prefix_length)
     local bits = 0xFFFFFFFF << 32 - prefix_length
     return ("%d.%d.%d.%d"):format(bits >> 24 & 255, bits >> 16 & 255, bits >> 8 & 255, bits & 255)
 end
@@ -349,7 +350,7 @@ local function check_subnet_masks(facts)
     end
     for _, address in ipairs(facts.address) do
         if not is_vip[address[1]] and address[1]:find "^[%d.]+$" and tonumber(address[2]) then
-            local mask = format_mask(tonumber(address[2]))
+            local mask = format_ipv4_netmask(tonumber(address[2]))
             own[1], own[mask] = own[1] or mask, true
         end
     end
@@ -365,10 +366,10 @@ end
 
 local function add_nlb_checks(spec, add)
     local read_facts = cache_per_node(function(node) return nlb.read_settings(node, spec.interface) end)
-    local function format_advice(node, what)
+    local function format_nlb_manager_advice(node, what)
         return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
     end
-    -- Adds a check of one NLB setting. The advice names the node, or Set-NlbClusterNode would change all nodes.
+    -- Adds a check of one NLB node setting. Its advice names the node, or Set-NlbClusterNode would change all nodes.
     local function add_nlb_node_check(name, title, what, run)
         add { name = "nlb-" .. name, title = title, timeout = 60,
               run = make_check_from_query(read_facts, function(node, facts)
@@ -382,18 +383,18 @@ local function add_nlb_checks(spec, add)
 
     add_nlb_node_check("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster",
         function(node, mode)
-            return is_nlb_mode_multicast(mode), mode, format_advice(node, "Cluster Properties, Cluster Parameters; or: "
-                .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
+            return is_nlb_mode_multicast(mode), mode, format_nlb_manager_advice(node,
+                "Cluster Properties, Cluster Parameters; or: Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
         end)
     local function add_nlb_cluster_check(name, title, evaluate, advice)
         add { name = "nlb-" .. name, title = title, timeout = 60,
               run = make_check_from_query(read_facts, function(node, facts)
             local passed, detail = evaluate(facts)
-            return passed, detail, format_advice(node, advice)
+            return passed, detail, format_nlb_manager_advice(node, advice)
         end) }
     end
     local wanted = list_client_ports(spec)
-    add_nlb_cluster_check("address", "the NLB cluster has the clients' address", check_cluster_addresses,
+    add_nlb_cluster_check("address", "the NLB cluster has the clients' address", check_nlb_has_floating_ips,
         "Cluster IP Addresses; or correct ip= of <address> in the configuration")
     add_nlb_cluster_check("mask", "the cluster's subnet mask is that of the server", check_subnet_masks,
         "Cluster IP Addresses, Edit")
@@ -428,7 +429,7 @@ end
 
 -- Returns the trustee of an access rule that lets the account write: Everyone, Authenticated Users, or one for which
 -- `is_account` returns true.
-local function find_acl_write_rule(access, is_account)
+local function find_trustee_with_write_access(access, is_account)
     for _, one in ipairs(access) do
         local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_account(one)
         if one.allows and one.writes and counts then
@@ -437,7 +438,7 @@ local function find_acl_write_rule(access, is_account)
     end
 end
 
-local function check_service_account(node, facts)
+local function check_service_may_write_share(node, facts)
     if not facts.account then
         return unknown_for_missing_property("StartName of a service")
     end
@@ -451,7 +452,7 @@ local function check_service_account(node, facts)
     if not access then
         return nil, why
     end
-    local by = find_acl_write_rule(access, function(one)
+    local by = find_trustee_with_write_access(access, function(one)
         if who == "localsystem" or MACHINE[facts.sid] then
             return is_machine_account(one, computer)
         end
@@ -516,7 +517,7 @@ local function add_windows_checks(spec, add)
     add_nlb_checks(spec, add)
     if group.share and not spec.apart then
         add { name = "account", title = "the service's account may write the share", timeout = 90,
-            run = make_check_from_query(read_facts, check_service_account) }
+            run = make_check_from_query(read_facts, check_service_may_write_share) }
     end
     add { name = "remoting", title = "PowerShell has the modules that the policy needs", timeout = 60,
         run = function(node)
@@ -610,23 +611,23 @@ end
 ---@return Check[]
 function smartermail_checks.checks(spec)
     local list = {}
-    local function add(fields)
+    local function add_check(fields)
         list[#list + 1] = check(fields)
     end
     if spec.cluster then
-        add_windows_checks(spec, add)
+        add_windows_checks(spec, add_check)
     else
-        add_linux_checks(spec, add)
+        add_linux_checks(spec, add_check)
     end
     if group.share then
-        add_failover_checks(spec, add)
+        add_failover_config_checks(spec, add_check)
     end
     if group.share and not spec.apart then
-        add_paths_on_share_check(spec, add)
+        add_paths_on_share_check(spec, add_check)
     end
-    add_port_binding_check(spec, add)
-    add_licence_check(spec, add)
-    add_ids_whitelist_reminder(add)
+    add_port_binding_check(spec, add_check)
+    add_licence_check(spec, add_check)
+    add_ids_whitelist_reminder(add_check)
     return list
 end
 
@@ -635,21 +636,21 @@ end
 ---@return Check[]
 function smartermail_checks.columns(spec)
     local list = {}
-    local function add_column(name, title, r, yes, no)
+    local function add_running_state_column(name, title, r, yes, no)
         list[#list + 1] = check { name = name, title = title, run = function(node)
             local passed, detail = resource.is_running(r, node)
             return passed, passed == nil and detail or passed and yes or no
         end }
     end
     if spec.cluster then
-        add_column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
+        add_running_state_column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
     end
     if spec.address and group.floating then
-        add_column("floating", "ADDRESS HERE", spec.address, "yes", "no")
+        add_running_state_column("floating", "ADDRESS HERE", spec.address, "yes", "no")
     end
-    add_column("service", "SERVICE", spec.mail, "runs", "stopped")
+    add_running_state_column("service", "SERVICE", spec.mail, "runs", "stopped")
     if spec.web then
-        add_column("pool", "POOL", spec.web, "started", "stopped")
+        add_running_state_column("pool", "POOL", spec.web, "started", "stopped")
     end
     return list
 end

@@ -21,7 +21,7 @@ function smartermail_files.shared_service_path(node)
 end
 
 -- Returns the settings that failoverConfig.xml must have on the node.
-local function get_required_settings(node)
+local function get_required_failover_settings(node)
     return {
         SharedSystemFilesPath = smartermail_files.shared_service_path(node),
         FailoverIPAddress = group.floating and group.floating:match "^[^/]*" or nil,
@@ -29,13 +29,13 @@ local function get_required_settings(node)
     }
 end
 
-local function format_value(value)
+local function format_setting_value(value)
     local words = { [""] = "(empty)", [true] = "True", [false] = "False" }
     return value == nil and "(none)" or words[value] or value
 end
 
 -- Compares two values of a setting. Paths are normalised first.
-local function is_same_value(node, name, one, other)
+local function is_same_setting_value(node, name, one, other)
     if name == "SharedSystemFilesPath" and one and other then
         return files.normalize_path(node, one) == files.normalize_path(node, other)
     end
@@ -55,10 +55,11 @@ function smartermail_files.diff_xml_settings(node, text)
     if not current then
         return nil, why
     end
-    local lines, changes, wanted = {}, {}, get_required_settings(node)
+    local lines, changes, wanted = {}, {}, get_required_failover_settings(node)
     for _, name in ipairs(SETTINGS) do
-        if wanted[name] ~= nil and not is_same_value(node, name, current[name], wanted[name]) then
-            lines[#lines + 1] = ("%s %s → %s"):format(name, format_value(current[name]), format_value(wanted[name]))
+        if wanted[name] ~= nil and not is_same_setting_value(node, name, current[name], wanted[name]) then
+            lines[#lines + 1] = ("%s %s → %s"):format(name, format_setting_value(current[name]),
+                format_setting_value(wanted[name]))
             changes[name] = wanted[name]
         end
     end
@@ -90,27 +91,28 @@ end
 
 -- Compares JSON failover settings with the required ones. Returns the differences and whether the share is used; nil if
 -- the file lacks IsEnabled or SharedSystemFilesPath.
-local function diff_json_settings(node, text)
-    local found = find_json_failover_settings(json.read((text:gsub("^\xEF\xBB\xBF", ""))), {})
-    local wanted, lines = get_required_settings(node), {}
+local function diff_json_against_required_settings(node, text)
+    local found = find_json_failover_settings(json.parse((text:gsub("^\xEF\xBB\xBF", ""))), {})
+    local wanted, lines = get_required_failover_settings(node), {}
     if not (found.IsEnabled and found.SharedSystemFilesPath) then
         return nil
     end
-    local function is_shared_path_below(folder)
+    local function is_configured_path_inside(folder)
         folder = files.normalize_path(node, folder) .. "/"
         return (files.normalize_path(node, found.SharedSystemFilesPath) .. "/"):sub(1, #folder) == folder
     end
     local is_right = {
         IsEnabled = found.IsEnabled:lower() == "true",
-        SharedSystemFilesPath = is_shared_path_below(wanted.SharedSystemFilesPath),
+        SharedSystemFilesPath = is_configured_path_inside(wanted.SharedSystemFilesPath),
         FailoverIPAddress = not (found.FailoverIPAddress and wanted.FailoverIPAddress)
             or found.FailoverIPAddress == wanted.FailoverIPAddress,
     }
     for _, name in ipairs(SETTINGS) do
         lines[#lines + 1] = not is_right[name]
-            and ("%s %s → %s"):format(name, format_value(found[name]), format_value(wanted[name])) or nil
+            and ("%s %s → %s"):format(name, format_setting_value(found[name]), format_setting_value(wanted[name]))
+            or nil
     end
-    return lines, is_right.IsEnabled and is_shared_path_below(group.share)
+    return lines, is_right.IsEnabled and is_configured_path_inside(group.share)
 end
 
 --- Returns the path of failoverConfig.xml.
@@ -156,7 +158,7 @@ function smartermail_files.read_json_failover(node, spec)
     if not is_json then
         return is_json, why
     end
-    local lines, uses_share = diff_json_settings(node, text)
+    local lines, uses_share = diff_json_against_required_settings(node, text)
     return { path = path, lines = lines, uses_share = uses_share }
 end
 
@@ -189,7 +191,7 @@ local FOLDERS = script_file "smartermail_files/folders.sh"
 ---@param service_folder string  the folder of SmarterMail's settings on that server
 ---@return string[]? folders  nil on an error
 ---@return string? why
-function smartermail_files.find_local_folders(node, paths, service_folder)
+function smartermail_files.filter_local_disk_paths(node, paths, service_folder)
     if remote.is_windows(node) then
         return paths
     end

@@ -81,7 +81,7 @@ function Node:exec(request) end
 ---@field name string
 ---@field nodes Node[]        in order of preference
 ---@field active_node Node?  the owner of the group, or nil
----@field epoch integer      the epoch of the last grant of ownership
+---@field epoch integer  a counter that rises each time a node is given ownership of the group
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
 ---@field floating string?    the first floating address, such as "10.9.0.100/24"

@@ -71,8 +71,8 @@ static struct run *start_settled_run(void)
         die("run_new", &error);
     }
     while (more && run_now_ms(run) < SERVED_MS) {
-        if (run_step(run, SERVED_MS, &more, &error) != BATON_OK) {
-            die("run_step", &error);
+        if (run_simulate_next_event(run, SERVED_MS, &more, &error) != BATON_OK) {
+            die("run_simulate_next_event", &error);
         }
     }
     return run;
@@ -111,7 +111,7 @@ static void bench_policy(void)
     const struct group *group = controller_group(run_find_first_live_controller(run));
     struct policy *host =
         (struct policy *)(uintptr_t)controller_policy(run_find_first_live_controller(run));
-    int n_transitions = policy_table(host)->n_transitions, i, node, t;
+    int n_transitions = policy_get_parsed_definition(host)->n_transitions, i, node, t;
     static double took[ROUNDS];
     struct policy_verdict verdict;
     struct baton_error error;
@@ -120,7 +120,7 @@ static void bench_policy(void)
     for (i = 0; i < ROUNDS; i++) {
         policy_bind_group(host, group); /* clears the cached results */
         began = now_s(CLOCK_MONOTONIC);
-        policy_begin_or_end_cpu_batch(host, true);
+        policy_set_shared_cpu_budget(host, true);
         for (node = 0; node < group->n_nodes; node++) {
             if (policy_evaluate_health(host, node, &verdict, &error) != BATON_OK) {
                 die("policy_evaluate_health", &error);
@@ -129,7 +129,7 @@ static void bench_policy(void)
                 policy_evaluate_guard(host, t, node, &verdict, &error);
             }
         }
-        policy_begin_or_end_cpu_batch(host, false);
+        policy_set_shared_cpu_budget(host, false);
         took[i] = now_s(CLOCK_MONOTONIC) - began;
     }
     print_spread("policy_us", took, ROUNDS);

@@ -71,8 +71,8 @@ static void run_until(struct run *run, int64_t until_ms)
     bool more = true;
 
     while (more) {
-        if (run_step(run, until_ms, &more, &error) != BATON_OK) {
-            die("run_step", &error);
+        if (run_simulate_next_event(run, until_ms, &more, &error) != BATON_OK) {
+            die("run_simulate_next_event", &error);
         }
     }
 }
@@ -103,7 +103,7 @@ static void bench_day(void)
     began = now_s();
     run_until(run, DAY_MS);
     printf("day_seconds %.3f\n", now_s() - began);
-    statistics = run_statistics(run);
+    statistics = run_get_statistics(run);
     printf("day_probes %" PRId64 "\n", statistics.probes);
     printf("day_requests %" PRId64 "\n", statistics.requests);
     printf("day_events %" PRId64 "\n", statistics.events);
@@ -123,7 +123,7 @@ static void bench_year(int days)
     printf("year_first_day_kib %ld\n", resident_kib());
     run_until(run, days * DAY_MS);
     printf("year_last_day_kib %ld\n", resident_kib());
-    statistics = run_statistics(run);
+    statistics = run_get_statistics(run);
     printf("year_probes %" PRId64 "\n", statistics.probes);
     run_free(run);
 }
@@ -161,10 +161,11 @@ static void bench_runs(int count)
     }
     printf("runs_copied_a_second %.0f\n", count / (now_s() - began));
     printf("runs_kib %zu\n", used / 1024);
-    printf("runs_events %" PRId64 "\n", run_statistics(run).events);
+    printf("runs_events %" PRId64 "\n", run_get_statistics(run).events);
     printf(
         "runs_entries %" PRId64 "\n",
-        policy_usage(controller_policy(run_find_first_live_controller(run))).entries);
+        policy_get_lua_memory_and_cpu_usage(controller_policy(run_find_first_live_controller(run)))
+            .entries);
     run_free(run);
     memory_select_arena(NULL, 0);
     free(copy);
@@ -189,13 +190,13 @@ static void bench_failure(int count)
 
         run_until(run, CRASH_MS);
         began = now_s();
-        if (run_inject_action(run, &crash, &error) != BATON_OK) {
-            die("run_inject_action", &error);
+        if (run_execute_any_scenario_action(run, &crash, &error) != BATON_OK) {
+            die("run_execute_any_scenario_action", &error);
         }
         while (more &&
                controller_group(run_find_first_live_controller(run))->node[1].state != FSM_ACTIVE) {
-            if (run_step(run, SERVES_MS, &more, &error) != BATON_OK) {
-                die("run_step", &error);
+            if (run_simulate_next_event(run, SERVES_MS, &more, &error) != BATON_OK) {
+                die("run_simulate_next_event", &error);
             }
         }
         spent += now_s() - began;

@@ -7,8 +7,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    guardian_answer_check(data, size);
-    if (guardian_request_check(data, size) == NULL && size > sizeof(struct guardian_request)) {
+    guardian_validate_answer(data, size);
+    if (guardian_validate_request(data, size) == NULL && size > sizeof(struct guardian_request)) {
         const char *script =
             stop_list_get_shell_script((const char *)data + sizeof(struct guardian_request));
 

@@ -10,7 +10,7 @@
 static void check_line(enum config_log_to to, const struct world_log *line)
 {
     char text[LOG_LINE_MAX];
-    size_t len = log_format(to, INT64_C(1764021600000), line, text, sizeof text);
+    size_t len = log_format_logfmt_line(to, INT64_C(1764021600000), line, text, sizeof text);
 
     fuzz_assert(len == strlen(text) && len < sizeof text);
     for (size_t i = 0; i < len; i++) {

@@ -48,11 +48,11 @@ static void load_state(const char *from)
     struct baton_error error;
     int64_t id;
 
-    if (store_open(from, &store, &error) == BATON_OK) {
+    if (store_open_or_create_journal(from, &store, &error) == BATON_OK) {
         if (store_load_group_state(store, &nodes, &memory, &error) == BATON_OK) {
             check_group_starts(&memory);
         }
-        store_read_last_id(store, &id, &error);
+        store_read_highest_row_id(store, &id, &error);
     }
     store_close(store);
 }

@@ -46,7 +46,7 @@ end
 local function make_fence(host, attributes, resources, settings)
     local record = { share_boots = {}, set_share_access_boot_id = function() end }
     resources.settings, resources.seen = { every = 2 }, setmetatable({}, { __index = function() return {} end })
-    resources.start_record, resources.resources_maybe_started_on =
+    resources.get_start_record, resources.resources_maybe_started_on =
         function() return record end, function(list) return list end
     return host.require("fence_" .. attributes.kind).from_xml(
         { tag = "fence", attributes = attributes, settings = settings or {}, where = "baton.xml:9" }, resources)
@@ -165,7 +165,7 @@ test("nlb: the fence fails unless the service is seen stopped", function()
     local runs = true
     local mail = stub_resource(host, function() return runs end)
     local level = host.require "fence".nlb { interface = "WAN" }
-    host.require "fence_levels".add_stopped_precondition(level,
+    host.require "fence_levels".require_writers_stopped(level,
         { mail, seen = { [node] = { { state = "stopped" } } },
             resources_maybe_started_on = function(list) return list end })
     equal({ level.run(node) }, { false,

@@ -17,7 +17,7 @@ local cases = {
 
 local host = minihost.new {}
 local function scan(rules, text)
-    host.require("files").read_piece = function() return text, #text end
+    host.require("files").read_chunk = function() return text, #text end
     local node = { transport = rules == WINDOWS and "winrm" or "ssh" }
     local found = host.require("path_scan").scan_file(node, "file", rules)
     return table.concat({ found.old, table.unpack(found.others) }, " ")

@@ -17,7 +17,7 @@ local function load_policy(file, options)
     local list = host.require "defaults".complete(spec, { changed = function() end, run_probe = function() end })
     local record = { old = {}, recovery_ends = {}, inherited = {} }
     function record:set_outage_recovery_end(name, ends) self.recovery_ends[name] = ends end
-    list.start_record, list.has_probe_passed = function() return record end, function() return true end
+    list.get_start_record, list.has_probe_ever_passed = function() return record end, function() return true end
     return host, spec, list
 end
 
@@ -179,7 +179,7 @@ test("postfix: a probe that has never passed on any node only warns", function()
     prepare_node(host, policy, "server01", { owns_group = true, imap = refused })
     local standby = prepare_node(host, policy, "server02", { imap = refused })
     equal((policy.health(standby)), false)
-    list.has_probe_passed = function(_, name) return name ~= "imap" end
+    list.has_probe_ever_passed = function(_, name) return name ~= "imap" end
     equal(policy.health(standby), true)
 end)
 

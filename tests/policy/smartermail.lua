@@ -293,10 +293,11 @@ end)
 
 test("json: valid JSON is parsed, and invalid JSON is rejected", function()
     local json = minihost.new {}.require "json"
-    local value = json.read '\t{"a":[1, -2.5e1, null, true], "b\\u00e4":"\\ud83d\\udce7\\n/\\/", "c":{"d":""},"e":null}'
+    local value =
+        json.parse '\t{"a":[1, -2.5e1, null, true], "b\\u00e4":"\\ud83d\\udce7\\n/\\/", "c":{"d":""},"e":null}'
     equal({ value.a[1], value.a[2], tostring(value.a[3]), value.a[4], value["b\u{E4}"], value.c.d, value.e },
         { 1, -25.0, "null", true, "\u{1F4E7}\n//", "" })
-    equal({ json.read "[]", json.read '"x"', json.read "false" }, { {}, "x", false })
+    equal({ json.parse "[]", json.parse '"x"', json.parse "false" }, { {}, "x", false })
     for text, why in pairs {
         [""] = "no value at byte 1", ["{"] = "a quoted JSON key is missing at byte 2", ["[1,]"] = "no value at byte 4",
         ["{\"a\" 1}"] = "a colon is missing at byte 6", ["01"] = "no value", ["1."] = "no value", ["+1"] = "no value",
@@ -305,13 +306,13 @@ test("json: valid JSON is parsed, and invalid JSON is rejected", function()
         ['"\\ud800"'] = "an unknown escape", ['"\\x"'] = "an unknown escape",
         [("["):rep(100)] = "deeper than 64 levels", ["NaN"] = "no value", ["'a'"] = "no value",
     } do
-        local read, said = json.read(text)
+        local read, said = json.parse(text)
         equal(read, nil)
         contains(said, why)
     end
-    equal({ json.read "null" }, { nil, "the JSON value is null" })
+    equal({ json.parse "null" }, { nil, "the JSON value is null" })
     local hostile = 'a"\\\n\0\u{1F4E7}\127'
-    equal(json.read(json.quote(hostile)), hostile)
+    equal(json.parse(json.quote(hostile)), hostile)
 end)
 
 minihost.finish()

@@ -34,9 +34,9 @@ end
 local function wrap_copies(_, m)
     local copy = { from = HOSTILE, to = HOSTILE .. "\\", skip = { HOSTILE, "b" }, back = true, last = true }
     return { function(node) m.run(node, copy) end, function(node) m.remove_state_files(node, HOSTILE, HOSTILE) end,
-        function(node) m.is_unchanged(node, copy) end,
+        function(node) m.is_source_unchanged(node, copy) end,
         function(node) m.run(node, { from = "C:\\", to = HOSTILE, only = { HOSTILE, "dat" } }) end,
-        function(node) m.measure_replaced_files(node, HOSTILE) end,
+        function(node) m.measure_backups_of_replaced_files(node, HOSTILE) end,
         function(node) m.remove_replaced_files(node, HOSTILE) end }
 end
 
@@ -64,15 +64,17 @@ local made = {
     watcher_windows = function(_, m)
         local lease = { share = HOSTILE, node = HOSTILE, seconds = 20, watchdog = 5 }
         return function()
-            for _, verb in ipairs { "arm", "renew", "disarm", "revoke", "confirm" } do
-                m[verb](lease, 1000000000000000, "1")
-                m[verb](lease, 10000000000000000, "1")
+            for _, make_request in ipairs { m.make_arm_request, m.make_renew_request, m.make_disarm_request,
+                m.make_revoke_request, m.make_revocation_check_request } do
+                make_request(lease, 1000000000000000, "1")
+                make_request(lease, 10000000000000000, "1")
             end
         end
     end,
     power_switch = function(_, m)
         local switch = { name = "switch", timeout = 9, is_on = function() return false end }
-        return m.new({ attributes = { ["power-on"] = "false" }, number = 1, where = "" }, {}, switch).checks[1].run
+        local element = { attributes = { ["power-on"] = "false" }, number = 1, where = "" }
+        return m.make_fence(element, {}, switch).checks[1].run
     end,
     fence_hyper_v = function(_, m)
         local element = { attributes = { kind = "hyper-v" }, hosts = { hv01 = "10.9.0.11" }, number = 1, where = "",
@@ -88,7 +90,7 @@ local made = {
         list.create = function(node)
             return m.create(node, HOSTILE, { like = "", grant = HOSTILE .. "," .. HOSTILE })
         end
-        list.claim = function(node) return m.claim(node, HOSTILE, node) end
+        list.lock_share = function(node) return m.lock_share(node, HOSTILE, node) end
         return list
     end,
     preflight = function(host, m)

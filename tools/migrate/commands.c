@@ -3,5 +3,6 @@
 
 const char commands_program[] = "baton-migrate";
 const struct command commands[] = {
-    COMMAND_INIT(command_init), COMMAND_MIGRATE(command_migrate), COMMAND_REWRITE(command_rewrite)};
+    COMMAND_INIT(command_run_init_steps), COMMAND_MIGRATE(command_run_migration_steps),
+    COMMAND_REWRITE(command_rewrite_paths_in_file)};
 const size_t n_commands = sizeof commands / sizeof commands[0];

@@ -44,7 +44,7 @@ static void parse_rsync_line(struct progress *progress, const char *line)
     if (bytes < 0 || percent < 0 || percent > 100 || *at != '%') {
         return;
     }
-    if (bytes < progress->bytes - progress->bytes_before) { /* a new rsync run has started */
+    if (bytes < progress->bytes - progress->bytes_before) { /* rsync was restarted */
         progress->bytes_before = progress->bytes;
         progress->files_before = progress->files;
     }
@@ -86,7 +86,7 @@ static void parse_robocopy_line(struct progress *progress, const char *line)
     at = is_part ? end + 1 : at;
     bytes = parse_number_with_separators(&at);
     if (bytes >= 0 && (*at == ' ' || *at == '\t')) {
-        begin_next_robocopy_file(progress, bytes); /* robocopy /MT prints a file after its "100%" */
+        begin_next_robocopy_file(progress, bytes); /* with /MT, the file name follows "100%" */
     }
     if (is_part) {
         progress->file_part = part / 100;
@@ -100,7 +100,7 @@ static int64_t count_copied_bytes(const struct progress *progress)
     return progress->bytes + (int64_t)((double)progress->file_bytes * part);
 }
 
-static void update_copy_rate(struct progress *progress, int64_t now_ms)
+void progress_update_rate(struct progress *progress, int64_t now_ms)
 {
     int64_t span_ms = now_ms - progress->sample_ms, bytes = count_copied_bytes(progress);
     double rate, weight = (double)span_ms / (double)(span_ms + RATE_WEIGHT_MS);
@@ -116,7 +116,7 @@ static void update_copy_rate(struct progress *progress, int64_t now_ms)
     progress->sample_bytes = bytes;
 }
 
-static void parse_progress_line(struct progress *progress)
+static void parse_rsync_or_robocopy_line(struct progress *progress)
 {
     progress->line[progress->used] = '\0';
     progress->used = 0;
@@ -139,12 +139,12 @@ void progress_parse_copy_output(
 
     for (i = 0; i < len; i++) {
         if (out[i] == '\r' || out[i] == '\n') {
-            parse_progress_line(progress);
+            parse_rsync_or_robocopy_line(progress);
         } else if (progress->used + 1 < sizeof progress->line) {
             progress->line[progress->used++] = out[i];
         }
     }
-    update_copy_rate(progress, now_ms);
+    progress_update_rate(progress, now_ms);
 }
 
 static const char *format_byte_size(double bytes, char *text, size_t size)
@@ -177,7 +177,7 @@ static const char *format_number_with_separators(int64_t count, char *text, size
     return text;
 }
 
-static const char *format_seconds(double seconds, char *text, size_t size)
+static const char *format_as_seconds_minutes_or_hours(double seconds, char *text, size_t size)
 {
     if (seconds < 90) {
         snprintf(text, size, "%.0f s", seconds);
@@ -218,7 +218,7 @@ void progress_format_text(const struct progress *progress, int64_t now_ms, char 
     if (quiet_ms >= STALLED_MS) {
         append_comma_separated_text(
             text, size, "no progress for ",
-            format_seconds((double)quiet_ms / 1000, word, sizeof word));
+            format_as_seconds_minutes_or_hours((double)quiet_ms / 1000, word, sizeof word));
         return;
     }
     if (progress->rate >= 1) {
@@ -228,7 +228,7 @@ void progress_format_text(const struct progress *progress, int64_t now_ms, char 
             double left = (double)(progress->bytes_total - bytes) / progress->rate;
 
             append_comma_separated_text(
-                text, size, format_seconds(left, word, sizeof word), " left");
+                text, size, format_as_seconds_minutes_or_hours(left, word, sizeof word), " left");
         }
     }
 }
@@ -254,7 +254,8 @@ void progress_format_bar(
     snprintf(text + used, size - used, " %s", words);
 }
 
-void progress_format_total(const struct progress *progress, int64_t now_ms, char *text, size_t size)
+void progress_format_bytes_files_and_rate(
+    const struct progress *progress, int64_t now_ms, char *text, size_t size)
 {
     int64_t bytes = progress->bytes + progress->file_bytes;
     int64_t files = progress->files + (progress->robocopy && progress->file_part >= 0 ? 1 : 0);

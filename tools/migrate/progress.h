@@ -34,6 +34,8 @@ struct progress {
 void progress_init(struct progress *progress, const char *tool, int64_t now_ms);
 void progress_parse_copy_output(
     struct progress *progress, const char *out, size_t len, int64_t now_ms);
+/* Updates the rate. A caller that sets `bytes` itself must call this. */
+void progress_update_rate(struct progress *progress, int64_t now_ms);
 
 /* Formats the known parts of "42 %, 1.2 GB, 10,234 files, 34 MB/s, 2 min left". */
 void progress_format_text(const struct progress *progress, int64_t now_ms, char *text, size_t size);
@@ -41,7 +43,7 @@ void progress_format_text(const struct progress *progress, int64_t now_ms, char 
 void progress_format_bar(
     const struct progress *progress, int64_t now_ms, int columns, char *text, size_t size);
 /* Formats the totals, e.g. "1.2 GB in 10,234 files, 34 MB/s"; "" if nothing was copied. */
-void progress_format_total(
+void progress_format_bytes_files_and_rate(
     const struct progress *progress, int64_t now_ms, char *text, size_t size);
 
 #endif

@@ -101,7 +101,7 @@ static nlink_t count_backup_hard_links(const struct job *job)
     return count;
 }
 
-static enum baton_err open_old_file(struct job *job, struct baton_error *error)
+static enum baton_err open_and_check_file_to_rewrite(struct job *job, struct baton_error *error)
 {
     job->old = open(job->name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (job->old < 0 || fstat(job->old, &job->old_stat) != 0) {
@@ -161,6 +161,7 @@ static void draw_rewrite_progress(struct job *job)
     }
     job->drawn_ms = now_ms;
     job->progress.percent = (int)(job->progress.bytes * 100 / (job->progress.bytes_total + 1));
+    progress_update_rate(&job->progress, now_ms);
     get_terminal_size(&rows, &columns);
     progress_format_bar(&job->progress, now_ms, columns, bar, sizeof bar);
     printf("\r\033[K%s", bar);
@@ -192,7 +193,7 @@ static enum baton_err stream_through_rewriter(
         draw_rewrite_progress(job);
     }
     if (err == BATON_OK && got == 0) {
-        err = rewrite_end(rewrite, &job->count, &wrong);
+        err = rewrite_finish_input(rewrite, &job->count, &wrong);
     }
     clear_progress_bar(job);
     rewrite_free(rewrite);
@@ -224,7 +225,7 @@ static enum baton_err verify_written_file(struct job *job, struct baton_error *e
         at += got;
     }
     if (got == 0) {
-        sha256_end(sum, text);
+        sha256_finish_as_hex(sum, text);
     }
     EVP_MD_CTX_free(sum);
     if (strcmp(text, job->count.sha256_out) != 0) {
@@ -273,7 +274,7 @@ static enum baton_err back_up_old_file(struct job *job, struct baton_error *erro
                      : baton_fail(error, BATON_IO, "%s: %s", job->backup, strerror(errno));
 }
 
-static enum baton_err verify_back_up_and_replace_file(struct job *job, struct baton_error *error)
+static enum baton_err back_up_and_replace_verified_file(struct job *job, struct baton_error *error)
 {
     enum baton_err err = verify_written_file(job, error);
 
@@ -290,7 +291,7 @@ static enum baton_err verify_back_up_and_replace_file(struct job *job, struct ba
     return job->placed ? sync_directory(job, error) : err;
 }
 
-static enum baton_err rewrite_file(struct job *job, struct baton_error *error)
+static enum baton_err rewrite_paths_in_file(struct job *job, struct baton_error *error)
 {
     const struct args *args = job->args;
     struct rewrite_rule rules[RULES_MAX];
@@ -300,7 +301,7 @@ static enum baton_err rewrite_file(struct job *job, struct baton_error *error)
     for (i = 0; i < n_rules; i++) {
         rules[i] = (struct rewrite_rule){args->arg[1 + i], args->to};
     }
-    err = open_old_file(job, error);
+    err = open_and_check_file_to_rewrite(job, error);
     if (err == BATON_OK && !args->dry_run) {
         err = create_temporary_file(job, error);
     }
@@ -308,7 +309,7 @@ static enum baton_err rewrite_file(struct job *job, struct baton_error *error)
         err = stream_through_rewriter(job, rules, n_rules, error);
     }
     if (err == BATON_OK && !args->dry_run && job->count.replaced > 0) {
-        err = verify_back_up_and_replace_file(job, error);
+        err = back_up_and_replace_verified_file(job, error);
     }
     if (job->new >= 0) {
         if (!job->placed) {
@@ -390,7 +391,7 @@ static void print_rewrite_result(const struct job *job)
     }
 }
 
-int command_rewrite(const struct args *args)
+int command_rewrite_paths_in_file(const struct args *args)
 {
     struct job *job = calloc(1, sizeof *job);
     struct baton_error error = {0};
@@ -406,7 +407,7 @@ int command_rewrite(const struct args *args)
     }
     err = chdir_to_file_directory(job, args->arg[0], &error);
     if (err == BATON_OK) {
-        err = args->undo ? restore_original_file(job, &error) : rewrite_file(job, &error);
+        err = args->undo ? restore_original_file(job, &error) : rewrite_paths_in_file(job, &error);
     }
     if (err == BATON_OK) {
         print_rewrite_result(job);

@@ -11,7 +11,7 @@
 
 #define REWRITER         "rewriter"
 #define RULES_MAX        16
-#define REWRITERS_MAX    8  /* path rewriters open at once; Lua's memory limit omits them */
+#define REWRITERS_MAX    8  /* limit of open path rewriters, whose memory Lua does not count */
 #define BYTES_PER_CHARGE 16 /* input bytes that count as one instruction in Lua's CPU limit */
 #define DRIVES_MAX       100
 
@@ -57,7 +57,7 @@ static void collect_unmatched_path(void *arg, const char *path)
     }
 }
 
-static void rewriter_release(struct rewriter *rewriter)
+static void free_rewriter_resources(struct rewriter *rewriter)
 {
     if (rewriter->counted) {
         n_rewriters--;
@@ -70,7 +70,7 @@ static void rewriter_release(struct rewriter *rewriter)
 
 static int on_rewriter_gc(lua_State *L)
 {
-    rewriter_release(lua_touserdata(L, 1));
+    free_rewriter_resources(lua_touserdata(L, 1));
     return 0;
 }
 
@@ -93,7 +93,7 @@ static struct rewriter *check_rewriter_userdata(lua_State *L)
     return rewriter;
 }
 
-static int rewriter_feed(lua_State *L)
+static int lua_rewrite_paths_in_chunk(lua_State *L)
 {
     struct rewriter *rewriter = check_rewriter_userdata(L);
     struct baton_error error = {0};
@@ -106,7 +106,7 @@ static int rewriter_feed(lua_State *L)
     }
     rewriter->len = 0;
     if (rewrite_feed(rewriter->rewrite, bytes, len, &error) != BATON_OK) {
-        rewriter_release(rewriter);
+        free_rewriter_resources(rewriter);
         return push_nil_and_error(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
@@ -139,7 +139,7 @@ static void push_rewrite_counts(lua_State *L, const struct rewrite_count *count)
     lua_setfield(L, -2, "sha256_out");
 }
 
-static int rewriter_finish(lua_State *L)
+static int lua_finish_path_rewrite(lua_State *L)
 {
     struct rewriter *rewriter = check_rewriter_userdata(L);
     struct baton_error error = {0};
@@ -149,15 +149,15 @@ static int rewriter_finish(lua_State *L)
         return policy_raise_lua_error(L, "this rewriter is finished");
     }
     rewriter->len = 0;
-    if (rewrite_end(rewriter->rewrite, &count, &error) != BATON_OK) {
-        rewriter_release(rewriter);
+    if (rewrite_finish_input(rewriter->rewrite, &count, &error) != BATON_OK) {
+        free_rewriter_resources(rewriter);
         return push_nil_and_error(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
     push_rewrite_counts(L, &count);
     push_unmatched_paths(L, rewriter);
     lua_setfield(L, -2, "drives");
-    rewriter_release(rewriter);
+    free_rewriter_resources(rewriter);
     return 2;
 }
 
@@ -204,7 +204,7 @@ static int read_path_rewrite_rules(lua_State *L, struct rewrite_rule rules[RULES
     return count;
 }
 
-static int make_rewriter(lua_State *L)
+static int lua_new_path_rewriter(lua_State *L)
 {
     static const char *const formats[] = {"auto", "xml", "json", NULL};
     static const char *const kinds[] = {"no", "windows", "linux", NULL};
@@ -263,7 +263,7 @@ struct found { /* settings or text of failoverConfig.xml, to be returned to Lua 
     size_t len;
 };
 
-static int push_failover_config_result(lua_State *L)
+static int push_failover_xml_text_or_settings(lua_State *L)
 {
     const struct found *found = lua_touserdata(L, 1);
 
@@ -275,12 +275,12 @@ static int push_failover_config_result(lua_State *L)
     return 1;
 }
 
-/* Pushes a result in a protected call and frees it. Then rethrows any Lua error. */
-static int push_and_free_result(lua_State *L, struct found *found)
+/* Pushes the failoverConfig.xml result onto the Lua stack, and frees it even on a Lua error. */
+static int push_and_free_failover_config(lua_State *L, struct found *found)
 {
     int status;
 
-    lua_pushcfunction(L, push_failover_config_result);
+    lua_pushcfunction(L, push_failover_xml_text_or_settings);
     lua_pushlightuserdata(L, found);
     status = lua_pcall(L, 1, 1, 0);
     free(found->text);
@@ -300,10 +300,10 @@ static int lua_read_failover_settings(lua_State *L)
     if (failover_config_read(text, len, &found.settings, &error) != BATON_OK) {
         return push_nil_and_error(L, &error);
     }
-    return push_and_free_result(L, &found);
+    return push_and_free_failover_config(L, &found);
 }
 
-static char *read_string_setting(lua_State *L, const char *key)
+static char *read_failover_setting_from_lua_table(lua_State *L, const char *key)
 {
     int type = lua_getfield(L, 2, key);
     char *text = type == LUA_TSTRING ? (char *)lua_tostring(L, -1) : NULL;
@@ -328,30 +328,32 @@ static int lua_edit_failover_config(lua_State *L)
     table_check_no_metatable(L, 2, "failover_config");
     luaL_checkstack(L, 6, NULL);
     limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
-    wanted.shared_system_files_path = read_string_setting(L, "SharedSystemFilesPath");
-    wanted.failover_ip_address = read_string_setting(L, "FailoverIPAddress");
+    wanted.shared_system_files_path =
+        read_failover_setting_from_lua_table(L, "SharedSystemFilesPath");
+    wanted.failover_ip_address = read_failover_setting_from_lua_table(L, "FailoverIPAddress");
     type = lua_getfield(L, 2, "IsEnabled");
     if (type != LUA_TNIL && type != LUA_TBOOLEAN) {
         policy_raise_lua_error(L, "IsEnabled wants true or false, not %s", sandbox_tostring(L, -1));
     }
     wanted.is_enabled = type == LUA_TBOOLEAN ? lua_toboolean(L, -1) : -1;
     lua_pop(L, 1);
-    if (failover_config_edit(text, len, &wanted, &found.text, &found.len, &error) != BATON_OK) {
+    if (failover_config_set_xml_values(text, len, &wanted, &found.text, &found.len, &error) !=
+        BATON_OK) {
         return push_nil_and_error(L, &error);
     }
-    return push_and_free_result(L, &found);
+    return push_and_free_failover_config(L, &found);
 }
 
 void rewriter_register_lua_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"rewriter", make_rewriter},
+        {"rewriter", lua_new_path_rewriter},
         {"failover_settings", lua_read_failover_settings},
         {"failover_config", lua_edit_failover_config},
         {NULL, NULL},
     };
     static const luaL_Reg methods[] = {
-        {"feed", rewriter_feed}, {"finish", rewriter_finish}, {NULL, NULL}};
+        {"feed", lua_rewrite_paths_in_chunk}, {"finish", lua_finish_path_rewrite}, {NULL, NULL}};
 
     lua_pushglobaltable(L);
     luaL_setfuncs(L, functions, 0);

@@ -62,19 +62,19 @@ static enum baton_err check_group_not_managed_at_socket(
             socket, name);
     }
     group = json_array_get(json_object_get(answer, "groups"), 0);
-    if (bool_at(answer, "ok") && group != NULL && !bool_at(group, "paused")) {
+    if (json_bool_at(answer, "ok") && group != NULL && !json_bool_at(group, "paused")) {
         err = baton_fail(
             error, BATON_REFUSED,
             "batond controls %s, and could move it during the setup. Pause it first: baton pause "
             "%s",
             name, name);
     } else if (
-        !bool_at(answer, "ok") &&
-        strcmp(text_at(json_object_get(answer, "error"), "code"), "not-found") != 0) {
+        !json_bool_at(answer, "ok") &&
+        strcmp(json_text_at(json_object_get(answer, "error"), "code"), "not-found") != 0) {
         err = baton_fail(
             error, BATON_REFUSED,
             "batond at %s returned an error, so it is unknown whether it controls %s: %s", socket,
-            name, text_at(json_object_get(answer, "error"), "text"));
+            name, json_text_at(json_object_get(answer, "error"), "text"));
     }
     json_decref(answer);
     return err;
@@ -92,7 +92,7 @@ enum baton_err setup_check_group_not_managed(const struct setup *setup, struct b
                : check_group_not_managed_at_socket(setup, named, error);
 }
 
-static enum baton_err setup_find_group(struct setup *setup, struct baton_error *error)
+static enum baton_err select_named_or_only_group(struct setup *setup, struct baton_error *error)
 {
     const char *name = args_group_name(setup->args);
 
@@ -195,20 +195,6 @@ static enum baton_err create_event_loop_and_io_layer(struct setup *setup, struct
     return install_signal_handlers(setup, error);
 }
 
-/* Binds the policy to a new group state, in which nothing is known about the nodes yet. */
-static void give_policy_empty_group_state(struct setup *setup)
-{
-    struct group_setup group = {
-        .site = policy_get_site_config(setup->policy),
-        .rules = &policy_table(setup->policy)->rules,
-        .memory = {.owner = GROUP_NOBODY},
-        .now_ms = world_now_ms(setup->world),
-    };
-
-    setup->state = group_new(&group);
-    policy_bind_group(setup->policy, setup->state);
-}
-
 /* Returns the name of the policy's list of setup steps that this command runs, such as "init". */
 static const char *get_step_list_name(const struct setup *setup)
 {
@@ -221,7 +207,7 @@ static bool is_step_for_node(const struct policy_step *step, int node)
     return step->on == POLICY_ON_EACH || (step->on == POLICY_ON_STANDBYS ? node != 0 : node == 0);
 }
 
-static enum baton_err expand_steps_per_node(struct setup *setup, struct baton_error *error)
+static enum baton_err expand_setup_steps_per_node(struct setup *setup, struct baton_error *error)
 {
     int n_steps, i, node;
     const struct policy_step *steps = policy_setup_steps(setup->policy, setup->which, &n_steps);
@@ -274,12 +260,12 @@ static enum baton_err load_config_policy_and_steps(struct setup *setup, struct b
     enum baton_err err = load_config_rejecting_peer_mode(setup, error);
 
     if (err == BATON_OK) {
-        err = setup_find_group(setup, error);
+        err = select_named_or_only_group(setup, error);
     }
     if (err == BATON_OK) {
         context_infer_daemon_user(setup->config);
         use_setup_state_directory(setup);
-        err = record_open(
+        err = step_log_lock_and_load(
             setup->daemon_state, setup->group->name, get_step_list_name(setup),
             setup->args->dry_run, &setup->record, error);
     }
@@ -293,20 +279,20 @@ static enum baton_err load_config_policy_and_steps(struct setup *setup, struct b
         err = create_event_loop_and_io_layer(setup, error);
     }
     if (err == BATON_OK) {
-        struct loader_options want =
-            loader_make_group_options(setup->config, setup->group, setup->world, &setup->site);
+        struct loader_options want = loader_make_policy_load_options(
+            setup->config, setup->group, setup->world, &setup->site);
 
         want.add_globals = rewriter_register_lua_functions;
         err = loader_load_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
-        give_policy_empty_group_state(setup);
-        err = expand_steps_per_node(setup, error);
+        setup->state = give_policy_empty_group_state(setup->policy, setup->world);
+        err = expand_setup_steps_per_node(setup, error);
     }
     return err;
 }
 
-static void setup_unload(struct setup *setup)
+static void free_setup_resources(struct setup *setup)
 {
     policy_free(setup->policy);
     group_free(setup->state);
@@ -329,7 +315,7 @@ static void setup_unload(struct setup *setup)
     if (setup->folder[0] != '\0') {
         rmdir(setup->folder); /* the directory is already empty */
     }
-    record_close(setup->record);
+    step_log_close(setup->record);
     free(setup->unit);
     config_free(setup->config);
 }
@@ -346,19 +332,19 @@ static void print_setup_heading(const struct setup *setup)
             nodes + used, sizeof nodes - used, "%s%s%s", i > 0 ? ", " : "",
             setup->group->node[i].name, i == 0 ? " (primary)" : "");
     }
-    setup_print_line(
+    setup_print_unless_json(
         setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", ansi_bold(), setup->name,
         args->undo ? " --undo" : "", setup->group->name, ansi_reset(),
         args->undo ? "undoing at most " : "", setup->n_units, nodes,
         args->dry_run ? " This is a dry run: nothing is changed." : "");
     if (!args->dry_run) {
-        setup_print_line(
-            setup, "Completed steps are recorded in %s.", record_get_file_path(setup->record));
+        setup_print_unless_json(
+            setup, "Completed steps are recorded in %s.", step_log_get_file_path(setup->record));
     }
 }
 
 /* Asks the user for confirmation before anything is changed, unless --yes is given. */
-static enum baton_err confirm_start(struct setup *setup, struct baton_error *error)
+static enum baton_err ask_user_to_confirm_setup(struct setup *setup, struct baton_error *error)
 {
     char line[64];
 
@@ -378,31 +364,31 @@ static enum baton_err confirm_start(struct setup *setup, struct baton_error *err
     return BATON_OK;
 }
 
-static int run_setup_command(struct setup *setup)
+static int confirm_then_run_or_undo_steps(struct setup *setup)
 {
     const struct args *args = setup->args;
     struct baton_error error = {0};
     enum baton_err err = BATON_OK;
 
-    if (args->undo && record_count_steps(setup->record) == 0) {
+    if (args->undo && step_log_count_steps(setup->record) == 0) {
         return setup_print_final_result(
             setup, BATON_DONE, "", "There is nothing to undo: %s records no step.",
-            record_get_file_path(setup->record));
+            step_log_get_file_path(setup->record));
     }
     print_setup_heading(setup);
     if (args->dry_run) {
-        return args->undo ? setup_undo(setup) : setup_dry_run(setup);
+        return args->undo ? setup_undo_all_steps(setup) : setup_dry_run(setup);
     }
     if (args->undo || !setup_are_steps_finished(setup, NULL)) {
         err = setup_check_group_not_managed(setup, &error);
         if (err == BATON_OK) {
-            err = confirm_start(setup, &error);
+            err = ask_user_to_confirm_setup(setup, &error);
         }
         if (err != BATON_OK) {
             return setup_print_final_result(setup, BATON_NO, baton_err_name(err), "%s", error.text);
         }
     }
-    return args->undo ? setup_undo(setup) : setup_run(setup);
+    return args->undo ? setup_undo_all_steps(setup) : setup_run_all_steps(setup);
 }
 
 static int load_and_run_setup(const struct args *args, enum policy_setup which, const char *name)
@@ -414,18 +400,18 @@ static int load_and_run_setup(const struct args *args, enum policy_setup which, 
     if (load_config_policy_and_steps(&setup, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        code = run_setup_command(&setup);
+        code = confirm_then_run_or_undo_steps(&setup);
     }
-    setup_unload(&setup);
+    free_setup_resources(&setup);
     return code;
 }
 
-int command_init(const struct args *args)
+int command_run_init_steps(const struct args *args)
 {
     return load_and_run_setup(args, POLICY_INIT, "init");
 }
 
-int command_migrate(const struct args *args)
+int command_run_migration_steps(const struct args *args)
 {
     return args->clean ? load_and_run_setup(args, POLICY_CLEAN, "migrate --clean")
                        : load_and_run_setup(args, POLICY_MIGRATE, "migrate");

@@ -32,9 +32,9 @@ enum record_state {
     RECORD_UNDONE,
 };
 
-/* The record is one file, STATE/setup/GROUP-init.json, rewritten and synced before and after each
- * step. Only its owner may read it. An undo executes what the record contains, so the directory
- * must belong to the user who runs the command, not to batond's user. */
+/* The states of the setup steps are kept in one file, STATE/setup/GROUP-init.json, which is synced
+ * before and after each step. Only its owner may read it. An undo executes commands from that file,
+ * so the directory must belong to the user who runs the command, not to batond's user. */
 struct record;
 
 #define RECORD_FOLDER "setup"
@@ -43,30 +43,30 @@ struct record;
  * may share nodes. With `read_only`, nothing is created or locked, and the record must not be
  * changed. Returns BATON_REFUSED if another run is active or another user owns the directory, and
  * BATON_INVALID if the file can't be parsed. */
-enum baton_err record_open(
+enum baton_err step_log_lock_and_load(
     const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error);
-void record_close(struct record *record);
-const char *record_get_file_path(const struct record *record);
+void step_log_close(struct record *record);
+const char *step_log_get_file_path(const struct record *record);
 
-enum record_state record_get_step_state(
+enum record_state step_log_get_step_state(
     const struct record *record, const char *step, const char *node);
-/* Returns a step's saved undo data, or NULL. Valid until the next record_set_step_state. */
-const char *record_get_undo_data(const struct record *record, const char *step, const char *node);
+/* Returns a step's saved undo data, or NULL. Valid until the next step_log_save_step_state. */
+const char *step_log_get_undo_data(const struct record *record, const char *step, const char *node);
 /* Returns the time of a step's last update in RFC 3339 format, or "" if it has none. */
-const char *record_get_step_time(const struct record *record, const char *step, const char *node);
+const char *step_log_get_step_time(const struct record *record, const char *step, const char *node);
 /* Saves a setup step's state to disk. If `memo` is NULL, the step's saved undo data is kept. */
-enum baton_err record_set_step_state(
+enum baton_err step_log_save_step_state(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error);
 
-/* Returns the number of recorded steps. record_get_step_and_node_names indexes them in order of
+/* Returns the number of recorded steps. step_log_get_step_and_node_names indexes them in order of
  * their start. */
-int record_count_steps(const struct record *record);
-void record_get_step_and_node_names(
+int step_log_count_steps(const struct record *record);
+void step_log_get_step_and_node_names(
     const struct record *record, int index, const char **step, const char **node);
-/* Renames the file of step states to GROUP-init.WORD.json, so that the next setup starts afresh. */
-enum baton_err record_archive_file(
+/* Archives the file of setup step states under a name with `word`, so that a setup starts anew. */
+enum baton_err step_log_archive_file(
     struct record *record, const char *word, struct baton_error *error);
 
 /* ---- setup_world.c: a proxy world that tracks the progress of copies --------------------- */
@@ -144,7 +144,7 @@ bool setup_are_steps_finished(const struct setup *setup, const char *step);
 bool setup_load_undo_data(struct setup *setup, struct setup_unit *unit, struct baton_error *error);
 
 /* Run the setup steps, or show what they would do. Both functions return the exit code. */
-int setup_run(struct setup *setup);
+int setup_run_all_steps(struct setup *setup);
 int setup_dry_run(struct setup *setup);
 /* Runs a setup step's Lua function to completion. The caller frees `end` with setup_result_fini. */
 void setup_call_step_function(
@@ -153,7 +153,7 @@ void setup_call_step_function(
 void setup_result_fini(struct setup_result *end);
 
 /* Undoes all recorded steps in reverse order. Returns the exit code. */
-int setup_undo(struct setup *setup);
+int setup_undo_all_steps(struct setup *setup);
 /* Undoes one started step and records that. On failure, prints the error and returns false. */
 bool setup_undo_step(struct setup *setup, struct setup_unit *unit);
 
@@ -175,7 +175,7 @@ void setup_print_step_result(
 void setup_print_copy_progress(void *arg, const char *node, const struct progress *progress);
 void setup_redraw_progress(struct setup *setup); /* redraws each second, so that a stall shows */
 /* Prints a message that belongs to no single setup step; prints nothing with --json. */
-void setup_print_line(const struct setup *setup, const char *format, ...)
+void setup_print_unless_json(const struct setup *setup, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Prints the final result, as an object with --json. Returns `code`. */
 int setup_print_final_result(

@@ -36,7 +36,7 @@ static const struct sign {
     {"", "·", "", "", ""},
 };
 
-static const struct sign *find_outcome_style(const char *outcome)
+static const struct sign *get_outcome_symbol_and_colour(const char *outcome)
 {
     const struct sign *sign = signs;
 
@@ -122,7 +122,7 @@ void setup_print_step_result(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more)
 {
-    const struct sign *sign = find_outcome_style(outcome);
+    const struct sign *sign = get_outcome_symbol_and_colour(outcome);
     int64_t took_ms = setup_now_ms() - unit->began_ms;
     const char *words = sign->words;
     char age[64];
@@ -199,7 +199,7 @@ void setup_print_copy_progress(void *arg, const char *node, const struct progres
     if (setup->current == NULL || progress == NULL) {
         return;
     }
-    progress_format_total(
+    progress_format_bytes_files_and_rate(
         progress, setup_now_ms(), setup->current->copied, sizeof setup->current->copied);
     if (setup->args->json) {
         return;
@@ -218,7 +218,7 @@ void setup_redraw_progress(struct setup *setup)
     }
 }
 
-void setup_print_line(const struct setup *setup, const char *format, ...)
+void setup_print_unless_json(const struct setup *setup, const char *format, ...)
 {
     va_list list;
 

@@ -37,18 +37,18 @@ static json_t *find_recorded_step(const struct record *record, const char *step,
 
     json_array_foreach(record->steps, i, entry)
     {
-        if (strcmp(text_at(entry, "step"), step) == 0 &&
-            strcmp(text_at(entry, "node"), node) == 0) {
+        if (strcmp(json_text_at(entry, "step"), step) == 0 &&
+            strcmp(json_text_at(entry, "node"), node) == 0) {
             return entry;
         }
     }
     return NULL;
 }
 
-enum record_state record_get_step_state(
+enum record_state step_log_get_step_state(
     const struct record *record, const char *step, const char *node)
 {
-    const char *name = text_at(find_recorded_step(record, step, node), "state");
+    const char *name = json_text_at(find_recorded_step(record, step, node), "state");
     size_t i;
 
     for (i = 0; i < sizeof state_names / sizeof state_names[0]; i++) {
@@ -59,31 +59,31 @@ enum record_state record_get_step_state(
     return RECORD_NONE;
 }
 
-const char *record_get_undo_data(const struct record *record, const char *step, const char *node)
+const char *step_log_get_undo_data(const struct record *record, const char *step, const char *node)
 {
     return json_string_value(json_object_get(find_recorded_step(record, step, node), "memo"));
 }
 
-const char *record_get_step_time(const struct record *record, const char *step, const char *node)
+const char *step_log_get_step_time(const struct record *record, const char *step, const char *node)
 {
-    return text_at(find_recorded_step(record, step, node), "time");
+    return json_text_at(find_recorded_step(record, step, node), "time");
 }
 
-int record_count_steps(const struct record *record)
+int step_log_count_steps(const struct record *record)
 {
     return (int)json_array_size(record->steps);
 }
 
-void record_get_step_and_node_names(
+void step_log_get_step_and_node_names(
     const struct record *record, int index, const char **step, const char **node)
 {
     const json_t *entry = json_array_get(record->steps, (size_t)index);
 
-    *step = text_at(entry, "step");
-    *node = text_at(entry, "node");
+    *step = json_text_at(entry, "step");
+    *node = json_text_at(entry, "node");
 }
 
-static enum baton_err save_record(struct record *record, struct baton_error *error)
+static enum baton_err save_step_states_to_disk(struct record *record, struct baton_error *error)
 {
     char *text = json_dumps(record->all, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
     char temporary[PATH_MAX + 8];
@@ -122,7 +122,7 @@ static json_t *current_time_to_json(void)
 
 /* Moves a restarted setup step to the end of the list, because --undo relies on the start order.
  * Drops the step's old undo data. */
-static void move_step_to_end(struct record *record, json_t *entry)
+static void move_restarted_step_to_list_end(struct record *record, json_t *entry)
 {
     size_t at = 0;
 
@@ -135,7 +135,7 @@ static void move_step_to_end(struct record *record, json_t *entry)
     json_array_append_new(record->steps, entry);
 }
 
-enum baton_err record_set_step_state(
+enum baton_err step_log_save_step_state(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error)
 {
@@ -153,8 +153,8 @@ enum baton_err record_set_step_state(
         entry = json_pack("{s:s,s:s}", "step", step, "node", node);
         json_array_append_new(record->steps, entry);
     } else if (
-        state == RECORD_RUNNING && record_get_step_state(record, step, node) == RECORD_UNDONE) {
-        move_step_to_end(record, entry);
+        state == RECORD_RUNNING && step_log_get_step_state(record, step, node) == RECORD_UNDONE) {
+        move_restarted_step_to_list_end(record, entry);
     }
     json_object_set_new(entry, "state", json_string(state_names[state]));
     if (memo_text != NULL) {
@@ -162,7 +162,7 @@ enum baton_err record_set_step_state(
     }
     json_object_set_new(entry, "detail", text_to_json_string(detail != NULL ? detail : ""));
     json_object_set_new(entry, "time", current_time_to_json());
-    err = save_record(record, error);
+    err = save_step_states_to_disk(record, error);
     if (err != BATON_OK) { /* roll back, so that memory matches the file */
         json_object_set(record->all, "steps", old);
         record->steps = json_object_get(record->all, "steps");
@@ -171,7 +171,7 @@ enum baton_err record_set_step_state(
     return err;
 }
 
-enum baton_err record_archive_file(
+enum baton_err step_log_archive_file(
     struct record *record, const char *word, struct baton_error *error)
 {
     char aside[PATH_MAX + 32];
@@ -190,7 +190,8 @@ enum baton_err record_archive_file(
 
 /* Opens the state directory, or returns -1 and sets errno. A symbolic link planted by batond's user
  * must not lead root to another user's directory. */
-static int open_state_directory(const struct record *record, const char *state_directory, bool make)
+static int open_daemon_state_directory_as_owner(
+    const struct record *record, const char *state_directory, bool make)
 {
     uid_t owner = trust_find_untrusted_path_owner(record->directory, TRUST_NO_USER);
     struct owner_saved saved;
@@ -210,10 +211,10 @@ static int open_state_directory(const struct record *record, const char *state_d
     return fd;
 }
 
-static enum baton_err open_record_directory(
+static enum baton_err open_step_states_directory(
     struct record *record, const char *state_directory, bool make, struct baton_error *error)
 {
-    int state = open_state_directory(record, state_directory, make), why;
+    int state = open_daemon_state_directory_as_owner(record, state_directory, make), why;
     struct stat st;
 
     if (state >= 0 && (!make || mkdirat(state, RECORD_FOLDER, 0700) == 0 || errno == EEXIST)) {
@@ -241,7 +242,7 @@ static enum baton_err open_record_directory(
     return BATON_OK;
 }
 
-static enum baton_err lock_record_directory(struct record *record, struct baton_error *error)
+static enum baton_err lock_step_states_directory(struct record *record, struct baton_error *error)
 {
     char path[PATH_MAX + 8];
 
@@ -261,7 +262,7 @@ static enum baton_err lock_record_directory(struct record *record, struct baton_
     return BATON_OK;
 }
 
-static enum baton_err read_record_file(
+static enum baton_err read_step_states_file(
     struct record *record, const char *group, const char *setup, struct baton_error *error)
 {
     json_error_t why;
@@ -284,7 +285,7 @@ static enum baton_err read_record_file(
         }
     }
     record->steps = json_object_get(record->all, "steps");
-    if (!json_is_array(record->steps) || strcmp(text_at(record->all, "setup"), setup) != 0) {
+    if (!json_is_array(record->steps) || strcmp(json_text_at(record->all, "setup"), setup) != 0) {
         return baton_fail(
             error, BATON_INVALID,
             "%s: is not a record of baton %s; rename it to start from scratch", record->file,
@@ -293,7 +294,7 @@ static enum baton_err read_record_file(
     return BATON_OK;
 }
 
-enum baton_err record_open(
+enum baton_err step_log_lock_and_load(
     const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error)
 {
@@ -309,23 +310,23 @@ enum baton_err record_open(
         err = baton_fail(error, BATON_LIMIT, "%s: the directory name is too long", state_directory);
     } else {
         record->name = strrchr(record->file, '/') + 1;
-        err = open_record_directory(record, state_directory, !read_only, error);
+        err = open_step_states_directory(record, state_directory, !read_only, error);
     }
     if (err == BATON_OK && !read_only) {
-        err = lock_record_directory(record, error);
+        err = lock_step_states_directory(record, error);
     }
     if (err == BATON_OK) {
-        err = read_record_file(record, group, setup, error);
+        err = read_step_states_file(record, group, setup, error);
     }
     if (err != BATON_OK) {
-        record_close(record);
+        step_log_close(record);
         return err;
     }
     *out = record;
     return BATON_OK;
 }
 
-void record_close(struct record *record)
+void step_log_close(struct record *record)
 {
     if (record == NULL) {
         return;
@@ -340,7 +341,7 @@ void record_close(struct record *record)
     free(record);
 }
 
-const char *record_get_file_path(const struct record *record)
+const char *step_log_get_file_path(const struct record *record)
 {
     return record->file;
 }

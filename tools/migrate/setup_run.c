@@ -72,7 +72,7 @@ bool setup_record_step_state(
 {
     struct baton_error error = {0};
 
-    if (record_set_step_state(
+    if (step_log_save_step_state(
             setup->record, unit->step->name, unit->on, state, memo, detail, &error) == BATON_OK) {
         return true;
     }
@@ -92,9 +92,9 @@ static enum next record_step_failure(
 
 bool setup_load_undo_data(struct setup *setup, struct setup_unit *unit, struct baton_error *error)
 {
-    const char *memo = record_get_undo_data(setup->record, unit->step->name, unit->on);
+    const char *memo = step_log_get_undo_data(setup->record, unit->step->name, unit->on);
 
-    return policy_set_step_undo_data(
+    return policy_pass_step_undo_data_to_lua(
                setup->policy, unit->index, unit->node,
                memo != NULL && memo[0] != '\0' ? memo : NULL, error) == BATON_OK;
 }
@@ -111,14 +111,14 @@ static enum next report_step_done_earlier(
     setup->already++;
     setup_print_step_result(
         setup, unit, state == RECORD_SKIPPED ? "skipped" : "before",
-        record_get_step_time(setup->record, unit->step->name, unit->on), NULL);
+        step_log_get_step_time(setup->record, unit->step->name, unit->on), NULL);
     return NEXT_CONTINUE;
 }
 
 /* ---- Manual steps ------------------------------------------------------------------------ */
 
-/* Returns true if a manual step is done. Without a status check, or for an answered question, the
- * user's confirmation is trusted. */
+/* Returns true if a manual setup step is done. Trusts the user's confirmation if the step has no
+ * status check, or is a question. */
 static bool verify_manual_step(
     struct setup *setup, struct setup_unit *unit, bool answered, struct setup_result *end)
 {
@@ -147,7 +147,8 @@ static enum next record_manual_step_done(
 }
 
 /* Prints the instructions of a manual step. `now` is its current status, or NULL if unknown. */
-static void print_manual_step(struct setup *setup, struct setup_unit *unit, const char *now)
+static void print_manual_step_instructions(
+    struct setup *setup, struct setup_unit *unit, const char *now)
 {
     char detail[512];
 
@@ -164,7 +165,7 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
     bool question = unit->step->question;
     char line[64];
 
-    print_manual_step(setup, unit, now);
+    print_manual_step_instructions(setup, unit, now);
     for (;;) {
         if (!setup_prompt(
                 setup, question ? "        Continue? [y/N] " : "        Done? [y/N/skip] ", line,
@@ -187,7 +188,7 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
             setup_result_fini(&end);
             return next;
         }
-        setup_print_line(setup, "        Not done yet: %s", end.detail);
+        setup_print_unless_json(setup, "        Not done yet: %s", end.detail);
         setup_result_fini(&end);
         if (setup->stopped) {
             return NEXT_STOP;
@@ -195,9 +196,9 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
     }
 }
 
-/* Handles a manual step, starting with its status check. Without a status check and without a
- * terminal, the step counts as done when a run that stopped at it is started again. */
-static enum next run_manual_step(
+/* Has the user do a manual setup step, unless its status check passes. If there is neither a check
+ * nor a terminal, running the command again counts as confirming the step. */
+static enum next check_or_prompt_manual_step(
     struct setup *setup, struct setup_unit *unit, enum record_state before)
 {
     struct setup_result end = {0};
@@ -211,7 +212,7 @@ static enum next run_manual_step(
     } else if (setup_is_interactive(setup)) {
         next = prompt_manual_step(setup, unit, unit->step->has_status ? end.detail : NULL);
     } else {
-        print_manual_step(setup, unit, unit->step->has_status ? end.detail : NULL);
+        print_manual_step_instructions(setup, unit, unit->step->has_status ? end.detail : NULL);
     }
     setup_result_fini(&end);
     return next;
@@ -219,7 +220,7 @@ static enum next run_manual_step(
 
 /* ---- Automatic steps --------------------------------------------------------------------- */
 
-/* Records a step that its status check found done. An interrupted run may have done it. */
+/* Records and prints that a setup step need not run, because its status check already passes. */
 static enum next record_step_as_already_done(
     struct setup *setup, struct setup_unit *unit, enum record_state before,
     struct setup_result *end)
@@ -239,7 +240,8 @@ static enum next record_step_as_already_done(
 }
 
 /* Executes a step. `memo` is undo data that is recorded first, in case the step is interrupted. */
-static enum next execute_step(struct setup *setup, struct setup_unit *unit, const char *memo)
+static enum next run_and_record_setup_step(
+    struct setup *setup, struct setup_unit *unit, const char *memo)
 {
     struct baton_error error = {0};
     struct setup_result end;
@@ -280,7 +282,7 @@ static enum next run_automatic_step_unless_done(
 
     setup_print_step_start(setup, unit);
     if (!unit->step->has_status) {
-        return execute_step(setup, unit, NULL);
+        return run_and_record_setup_step(setup, unit, NULL);
     }
     if (!setup_load_undo_data(setup, unit, &error)) {
         setup_print_step_result(setup, unit, "failed", error.text, NULL);
@@ -296,7 +298,7 @@ static enum next run_automatic_step_unless_done(
         setup_print_step_result(setup, unit, "unknown", end.detail, NULL);
         next = NEXT_STOP;
     } else {
-        next = execute_step(setup, unit, end.more);
+        next = run_and_record_setup_step(setup, unit, end.more);
     }
     setup_result_fini(&end);
     return next;
@@ -306,12 +308,13 @@ static enum next run_automatic_step_unless_done(
 
 enum record_state setup_get_step_state(const struct setup *setup, const struct setup_unit *unit)
 {
-    return record_get_step_state(setup->record, unit->step->name, unit->on);
+    return step_log_get_step_state(setup->record, unit->step->name, unit->on);
 }
 
-/* Returns true if a setup step's status check is no longer valid, because a step has started that
- * depends on it (through `after`), or that comes later and depends on the same step. */
-static bool is_status_check_obsolete(const struct setup *setup, const struct setup_unit *unit)
+/* Returns true if a finished setup step can no longer be verified, because a later step that may
+ * change its result has started: one that depends on it, or on the same step. */
+static bool is_step_superseded_by_later_step(
+    const struct setup *setup, const struct setup_unit *unit)
 {
     for (int i = 0; i < setup->n_units; i++) {
         const struct setup_unit *later = &setup->unit[i];
@@ -326,8 +329,8 @@ static bool is_status_check_obsolete(const struct setup *setup, const struct set
     return false;
 }
 
-/* Returns true if an automatic setup step can be skipped, because the step that it follows up (its
- * `after` field) was found already done. */
+/* Returns true if an automatic setup step can be skipped, because it only follows up another step
+ * (named by `after`) that did not have to run. */
 static bool is_follow_up_step_unneeded(const struct setup *setup, const struct setup_unit *unit)
 {
     int first = unit->step->after >= 0 ? POLICY_STEP_INDEX(setup->which, unit->step->after) : -1;
@@ -347,7 +350,7 @@ static bool can_skip_status_check(
 {
     return state == RECORD_SKIPPED ||
            (is_step_finished(state) && (!unit->step->has_status || unit->step->question ||
-                                        is_status_check_obsolete(setup, unit)));
+                                        is_step_superseded_by_later_step(setup, unit)));
 }
 
 bool setup_are_steps_finished(const struct setup *setup, const char *step)
@@ -383,7 +386,7 @@ static void undo_temporary_steps(struct setup *setup)
     setup->stopped = stopped;
 }
 
-static enum next run_step_on_node(struct setup *setup, struct setup_unit *unit)
+static enum next run_setup_step_unless_done(struct setup *setup, struct setup_unit *unit)
 {
     enum record_state before = setup_get_step_state(setup, unit);
 
@@ -400,12 +403,12 @@ static enum next run_step_on_node(struct setup *setup, struct setup_unit *unit)
         setup_result_fini(&end);
         return next;
     }
-    return unit->step->instructions != NULL ? run_manual_step(setup, unit, before)
+    return unit->step->instructions != NULL ? check_or_prompt_manual_step(setup, unit, before)
                                             : run_automatic_step_unless_done(setup, unit, before);
 }
 
-/* Completes an uninterruptible sequence of steps after a signal, because quitting between a stop
- * and its start would leave the service down. Returns the number of finished units. */
+/* After a signal, runs the remaining setup steps of an uninterruptible sequence, so that a stopped
+ * service is started again. Returns the index of the first unfinished step. */
 static int finish_uninterruptible_steps(struct setup *setup, int at)
 {
     bool begun = at > 0 && setup->unit[at - 1].step->uninterruptible;
@@ -414,7 +417,7 @@ static int finish_uninterruptible_steps(struct setup *setup, int at)
            (begun || setup_get_step_state(setup, &setup->unit[at]) == RECORD_RUNNING)) {
         setup->stopped = false;
         setup->ignore_signals = true;
-        begun = run_step_on_node(setup, &setup->unit[at]) == NEXT_CONTINUE;
+        begun = run_setup_step_unless_done(setup, &setup->unit[at]) == NEXT_CONTINUE;
         setup->ignore_signals = false;
         setup->stopped = true;
         if (!begun) {
@@ -425,13 +428,13 @@ static int finish_uninterruptible_steps(struct setup *setup, int at)
     return at;
 }
 
-int setup_run(struct setup *setup)
+int setup_run_all_steps(struct setup *setup)
 {
     enum next next = NEXT_CONTINUE;
     int i;
 
     for (i = 0; i < setup->n_units && next == NEXT_CONTINUE; i++) {
-        next = run_step_on_node(setup, &setup->unit[i]);
+        next = run_setup_step_unless_done(setup, &setup->unit[i]);
     }
     if (next != NEXT_CONTINUE) {
         i = finish_uninterruptible_steps(setup, i - 1) + 1;
@@ -469,7 +472,8 @@ static bool depends_on_pending_step(const struct setup *setup, const struct setu
     return false;
 }
 
-static bool print_step_plan(struct setup *setup, struct setup_unit *unit, enum record_state before)
+static bool print_what_step_would_do(
+    struct setup *setup, struct setup_unit *unit, enum record_state before)
 {
     struct setup_result end = {0};
     bool ok = true;
@@ -513,7 +517,7 @@ int setup_dry_run(struct setup *setup)
             report_step_done_earlier(setup, unit, before);
         } else {
             setup_print_step_start(setup, unit);
-            failures += !print_step_plan(setup, unit, before);
+            failures += !print_what_step_would_do(setup, unit, before);
         }
     }
     if (setup->stopped) {

@@ -8,7 +8,7 @@ struct name { /* identifies a recorded setup step: step name and node name */
     char step[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
 };
 
-static struct setup_unit *find_step_on_node(
+static struct setup_unit *find_setup_step_by_name_and_node(
     const struct setup *setup, const char *step, const char *node)
 {
     int i;
@@ -87,15 +87,15 @@ bool setup_undo_step(struct setup *setup, struct setup_unit *unit)
 /* Undoes one recorded step, if it needs that. Returns false if the undo must stop. */
 static bool undo_recorded_step(struct setup *setup, const char *step, const char *node)
 {
-    struct setup_unit *unit = find_step_on_node(setup, step, node);
-    enum record_state state = record_get_step_state(setup->record, step, node);
+    struct setup_unit *unit = find_setup_step_by_name_and_node(setup, step, node);
+    enum record_state state = step_log_get_step_state(setup->record, step, node);
     const char *why;
 
     if (state == RECORD_UNDONE) {
         return true;
     }
     if (unit == NULL) {
-        setup_print_line(
+        setup_print_unless_json(
             setup, "  step %s%s%s is not undone: the policy no longer has it", step,
             node[0] != '\0' ? " on " : "", node);
         return true;
@@ -135,7 +135,7 @@ static bool is_step_now_for_other_node(const struct setup *setup, const struct n
         }
     }
     return elsewhere &&
-           was_step_executed(record_get_step_state(setup->record, name->step, name->node));
+           was_step_executed(step_log_get_step_state(setup->record, name->step, name->node));
 }
 
 /* Returns true if this machine found all undoable setup steps already done, which means that
@@ -147,9 +147,10 @@ static bool was_done_by_other_controller(
     int i;
 
     for (i = 0; i < count; i++) {
-        const struct setup_unit *unit = find_step_on_node(setup, names[i].step, names[i].node);
+        const struct setup_unit *unit =
+            find_setup_step_by_name_and_node(setup, names[i].step, names[i].node);
         enum record_state state =
-            record_get_step_state(setup->record, names[i].step, names[i].node);
+            step_log_get_step_state(setup->record, names[i].step, names[i].node);
 
         if ((was_step_executed(state) || state == RECORD_UNDONE) &&
             (unit == NULL || unit->step->has_undo)) {
@@ -162,7 +163,7 @@ static bool was_done_by_other_controller(
 
 /* Runs again the step that starts the service (the last `undo_until` step), because an interrupted
  * or failed undo may leave the service stopped. */
-static void restart_service_after_undo(struct setup *setup)
+static void restart_service_after_failed_undo(struct setup *setup)
 {
     struct setup_unit *starts = NULL;
     struct baton_error error = {0};
@@ -191,17 +192,17 @@ static void restart_service_after_undo(struct setup *setup)
     setup->ignore_signals = false;
 }
 
-int setup_undo(struct setup *setup)
+int setup_undo_all_steps(struct setup *setup)
 {
-    int count = record_count_steps(setup->record), i;
+    int count = step_log_count_steps(setup->record), i;
     struct name *names = calloc((size_t)count + 1, sizeof *names);
     struct baton_error error = {0};
     bool ok = true;
 
-    for (i = 0; i < count; i++) { /* copy the list, because undoing a step may reorder it */
+    for (i = 0; i < count; i++) { /* copy the step names, because undoing modifies the list */
         const char *step, *node;
 
-        record_get_step_and_node_names(setup->record, i, &step, &node);
+        step_log_get_step_and_node_names(setup->record, i, &step, &node);
         snprintf(names[i].step, sizeof names[i].step, "%s", step);
         snprintf(names[i].node, sizeof names[i].node, "%s", node);
     }
@@ -230,7 +231,7 @@ int setup_undo(struct setup *setup)
     }
     free(names);
     if (!ok || setup->stopped) {
-        restart_service_after_undo(setup);
+        restart_service_after_failed_undo(setup);
         return setup_print_final_result(
             setup, BATON_NO, "refused", "the undo is incomplete. To continue: baton %s %s --undo",
             setup->name, setup->group->name);
@@ -238,7 +239,7 @@ int setup_undo(struct setup *setup)
     if (setup->args->dry_run) {
         return setup_print_final_result(setup, BATON_DONE, "", "Nothing was changed.");
     }
-    if (record_archive_file(setup->record, "undone", &error) != BATON_OK) {
+    if (step_log_archive_file(setup->record, "undone", &error) != BATON_OK) {
         return setup_print_final_result(
             setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }

@@ -18,7 +18,7 @@ struct watched { /* a running file copy whose progress is tracked */
 };
 
 struct watch {
-    struct world_proxy front; /* must be first: struct world * is cast to struct watch * */
+    struct world_proxy front; /* first member, so that a `struct world *` can be cast */
     watch_fn *on_progress;
     void *arg;
     struct watched *list;
@@ -49,7 +49,7 @@ static void on_copy_done(void *arg, uint64_t request, const struct world_result 
     ended.done(ended.arg, request, result);
 }
 
-static uint64_t start_request_with_progress(
+static uint64_t start_request_tracking_copy_progress(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct watch *watch = (struct watch *)world;
@@ -74,7 +74,7 @@ static uint64_t start_request_with_progress(
     return watched->id;
 }
 
-static void cancel_request_with_progress(struct world *world, uint64_t request)
+static void cancel_request_and_stop_tracking_copy(struct world *world, uint64_t request)
 {
     struct watch *watch = (struct watch *)world;
     struct watched *watched;
@@ -92,8 +92,8 @@ struct world *copy_progress_proxy_new(struct world *behind, watch_fn *on_progres
     struct watch *watch = calloc(1, sizeof *watch);
 
     world_proxy_init(&watch->front, behind);
-    watch->front.ops.start = start_request_with_progress;
-    watch->front.ops.cancel = cancel_request_with_progress;
+    watch->front.ops.start = start_request_tracking_copy_progress;
+    watch->front.ops.cancel = cancel_request_and_stop_tracking_copy;
     watch->on_progress = on_progress;
     watch->arg = arg;
     return &watch->front.world;

@@ -45,7 +45,7 @@ static void set_certificate_paths(struct api *api)
     }
 }
 
-static bool load_tls(struct api *api, char *why, size_t size)
+static bool load_tls_certificate_and_key(struct api *api, char *why, size_t size)
 {
     struct tls_files files = {api->certificate, api->key, api->config->client_ca};
     SSL_CTX *tls;
@@ -105,7 +105,7 @@ static void try_start_tls_listener(struct api *api)
 {
     char why[sizeof api->why] = "";
 
-    if (api->bound == NULL && load_tls(api, why, sizeof why)) {
+    if (api->bound == NULL && load_tls_certificate_and_key(api, why, sizeof why)) {
         bind_tls_listener(api, why, sizeof why);
     }
     if (why[0] != '\0' && strcmp(why, api->why) != 0) {
@@ -186,7 +186,7 @@ void api_configure(struct api *api, const struct config_api *config)
         return;
     }
     /* If the new certificate can't be loaded, the old one stays in use. */
-    if (!load_tls(api, api->tls_error, sizeof api->tls_error)) {
+    if (!load_tls_certificate_and_key(api, api->tls_error, sizeof api->tls_error)) {
         control_log(api->control, WORLD_WARNING, "%s", api->tls_error);
     }
     if (!bind_tls_listener(api, why, sizeof why)) {
@@ -204,7 +204,7 @@ void api_free(struct api *api)
     if (api == NULL) {
         return;
     }
-    api_free_clients(api);
+    api_abort_pending_requests(api);
     api_streams_free(api->streams);
     api_free_metrics_scrapes(api, true);
     api_socket_free(api->socket);
@@ -246,5 +246,6 @@ EMBED_TEXT(api_text, BATON_OPENAPI);
 void api_serve_openapi(struct control_client *client, const struct command *command)
 {
     (void)command;
-    api_send_bytes(client->request, 200, "application/json", api_text, strlen(api_text));
+    api_send_response_with_body(
+        client->request, 200, "application/json", api_text, strlen(api_text));
 }

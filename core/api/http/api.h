@@ -29,12 +29,12 @@ void api_configure(struct api *api, const struct config_api *config);
 /* Returns why the configured address or certificate is not in use, or "" if both are. */
 const char *api_get_listener_error_text(const struct api *api);
 
-/* Register and unregister a controller. Unregistering closes the event streams of its group. */
+/* Start and stop sending a group's events to subscribers. Stopping closes the group's streams. */
 void api_start_publishing_group(struct api *api, const struct controller *controller);
 void api_stop_publishing_group(struct api *api, const struct controller *controller);
 
 /* Queues a group's event record for delivery to the subscribers of server-sent events. */
-void api_publish_record(
+void api_queue_event_for_subscribers(
     struct api *api, const struct controller *controller, const struct group_record *record);
 
 /* Returns the state of the TLS listener as JSON: address, certificate, error and client counts. */

@@ -35,7 +35,7 @@ static void add_certificate_name(struct alt_names *names, const char *kind, cons
 
 /* Adds the host name and its fully qualified forms from /etc/hosts to the certificate's names. Does
  * not query DNS. */
-static void add_host_names(struct alt_names *names)
+static void add_hostname_alt_names(struct alt_names *names)
 {
     char host[256] = "localhost", space[2048];
     struct hostent entry, *found;
@@ -58,7 +58,7 @@ static void add_host_names(struct alt_names *names)
     endhostent();
 }
 
-static void add_interface_addresses(struct alt_names *names)
+static void add_interface_ip_alt_names(struct alt_names *names)
 {
     struct ifaddrs *all = NULL;
     const struct ifaddrs *one;
@@ -91,12 +91,12 @@ static void collect_alt_names(struct alt_names *names, const char *address)
     if (strspn(address, "0.:") < strlen(address)) { /* skip the wildcard address */
         add_certificate_name(names, "IP", address);
     }
-    add_host_names(names);
-    add_interface_addresses(names);
+    add_hostname_alt_names(names);
+    add_interface_ip_alt_names(names);
     names->text[names->len - 1] = '\0';
 }
 
-static X509 *make_certificate(EVP_PKEY *key, const char *address)
+static X509 *make_self_signed_certificate(EVP_PKEY *key, const char *address)
 {
     X509 *certificate = X509_new();
     struct alt_names names = {"", 0};
@@ -130,7 +130,7 @@ bool api_ensure_certificate(
         return true;
     }
     key = EVP_EC_gen("P-256");
-    certificate = key != NULL ? make_certificate(key, address) : NULL;
+    certificate = key != NULL ? make_self_signed_certificate(key, address) : NULL;
     errno = 0;
     good = certificate != NULL && certificate_save_key(key_file, key) &&
            certificate_save(certificate_file, certificate);

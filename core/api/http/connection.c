@@ -180,7 +180,8 @@ void api_detach_connections(struct api *api)
 
 /* ---- Client certificates ----------------------------------------------------------------- */
 
-/* Records a verification error but completes the handshake, so that the response can explain it. */
+/* Records a client certificate's error but lets the TLS handshake succeed, to explain it in
+ * HTTP. */
 int api_conn_record_certificate_error(int good, X509_STORE_CTX *store)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());

@@ -116,7 +116,7 @@ static json_t *group_state_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct readiness *checks = controller_get_readiness_checks(controller);
-    const struct site *site = policy_get_site_config(controller_policy(controller));
+    const struct site *site = policy_get_group_config(controller_policy(controller));
     json_t *nodes = json_array(), *state;
     int i;
 
@@ -129,7 +129,7 @@ static json_t *group_state_to_json(const struct controller *controller)
                        "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
                        site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
                        group_yes_no_unsure_name(node->healthy), "status",
-                       node_view_status_name(node->running), "maintenance",
+                       node_view_running_status_name(node->running), "maintenance",
                        control_json_optional_text(node->maintenance)));
     }
     state = json_pack(
@@ -143,7 +143,8 @@ static json_t *group_state_to_json(const struct controller *controller)
         "shadow", group->shadow, "moving", move_summary_to_json(group), "unready",
         checks != NULL ? readiness_summary(checks).fail : 0, "nodes", nodes);
     json_object_set_new(
-        state, "serves", json_string(group_yes_no_unsure_name(node_view_is_serving(controller))));
+        state, "serves",
+        json_string(group_yes_no_unsure_name(node_view_is_group_serving(controller))));
     if (group->peers != NULL) {
         json_object_set_new(state, "peer_view", etcd_staleness_to_json(controller));
     }
@@ -152,7 +153,7 @@ static json_t *group_state_to_json(const struct controller *controller)
 
 /* ---- Delivery --------------------------------------------------------------------------- */
 
-static void stream_free(struct stream *stream)
+static void close_event_stream(struct stream *stream)
 {
     DL_DELETE(stream->streams->streams, stream);
     stream->streams->count--;
@@ -163,12 +164,13 @@ static void stream_free(struct stream *stream)
 }
 
 /* Authenticates an event subscriber again: its API token may have been removed or have expired. */
-static bool is_still_authorized(const struct stream *stream)
+static bool is_subscriber_still_authorized(const struct stream *stream)
 {
     struct api_caller caller;
     char why[256];
 
-    return api_login(stream->streams->api, stream->request, &caller, why, sizeof why) ==
+    return api_authenticate_request(
+               stream->streams->api, stream->request, &caller, why, sizeof why) ==
            API_AUTHENTICATED;
 }
 
@@ -181,8 +183,8 @@ static void send_or_drop_subscriber(struct stream *stream, struct evbuffer *what
     if (connection == NULL ||
         evbuffer_get_length(bufferevent_get_output(evhttp_connection_get_bufferevent(connection))) >
             UNSENT_MAX ||
-        !is_still_authorized(stream)) {
-        stream_free(stream);
+        !is_subscriber_still_authorized(stream)) {
+        close_event_stream(stream);
     } else if (evbuffer_get_length(what) > 0) {
         evhttp_send_reply_chunk(stream->request, what);
     }
@@ -196,7 +198,7 @@ static void append_event_if_subscribed(
     }
 }
 
-static void collect_pending_events(struct stream *stream, struct evbuffer *to)
+static void append_unsent_events(struct stream *stream, struct evbuffer *to)
 {
     const struct api_streams *streams = stream->streams;
     int i;
@@ -257,7 +259,7 @@ static void on_delivery_timer(evutil_socket_t fd, short what, void *arg)
     publish_changed_group_states(streams);
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
-        collect_pending_events(stream, buffer);
+        append_unsent_events(stream, buffer);
         send_or_drop_subscriber(stream, buffer);
         evbuffer_drain(buffer, evbuffer_get_length(buffer));
     }
@@ -322,7 +324,7 @@ void api_stop_publishing_group(struct api *api, const struct controller *control
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
         if (stream->only == controller) {
-            stream_free(stream);
+            close_event_stream(stream);
         }
     }
     if (gone != NULL) {
@@ -362,7 +364,7 @@ static void queue_probe_result_event(
     json_decref(line);
 }
 
-void api_publish_record(
+void api_queue_event_for_subscribers(
     struct api *api, const struct controller *controller, const struct group_record *record)
 {
     struct api_streams *streams = api->streams;
@@ -399,7 +401,7 @@ static void send_initial_events(struct stream *stream, int64_t after)
 
     evbuffer_add_printf(buffer, "retry: 1000\n\n");
     stream->seen = after > 0 && after < stream->streams->last_id ? after : stream->streams->last_id;
-    collect_pending_events(stream, buffer);
+    append_unsent_events(stream, buffer);
     for (i = 0; i < setup->n_controllers; i++) {
         if (stream->only == NULL || stream->only == setup->controller[i]) {
             struct sse_event sse = {0};
@@ -426,7 +428,7 @@ void api_serve_events(struct control_client *client, const struct command *comma
     struct stream *stream;
 
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) { /* a stream would never end */
-        api_send_bytes(request, 200, "text/event-stream", "", 0);
+        api_send_response_with_body(request, 200, "text/event-stream", "", 0);
         return;
     }
     if (command->group != NULL) {
@@ -505,7 +507,7 @@ void api_streams_free(struct api_streams *streams)
     int i;
 
     while (streams->streams != NULL) {
-        stream_free(streams->streams);
+        close_event_stream(streams->streams);
     }
     for (i = 0; i < KEPT; i++) {
         free(streams->kept[i].text);

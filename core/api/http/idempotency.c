@@ -49,7 +49,7 @@ void api_idempotency_keys_free(struct api_keys *keys)
 }
 
 /* Writes an idempotency key to its file. If that fails, the key is lost at the next restart. */
-static void save_idempotency_key(struct api_keys *keys, const struct key *key)
+static void write_idempotency_key_to_file(struct api_keys *keys, const struct key *key)
 {
     ssize_t written;
 
@@ -60,7 +60,7 @@ static void save_idempotency_key(struct api_keys *keys, const struct key *key)
     (void)written;
 }
 
-static const char *get_idempotency_key(struct evhttp_request *request)
+static const char *get_idempotency_key_header(struct evhttp_request *request)
 {
     return api_get_header(request, "Idempotency-Key");
 }
@@ -88,9 +88,9 @@ static struct key *find_oldest_idempotency_key(struct api_keys *keys)
     return found;
 }
 
-bool api_claim_idempotency_key(struct api *api, struct evhttp_request *request)
+bool api_record_key_or_reject_replay(struct api *api, struct evhttp_request *request)
 {
-    const char *text = get_idempotency_key(request);
+    const char *text = get_idempotency_key_header(request);
     struct key *key;
 
     if (text == NULL) {
@@ -113,17 +113,18 @@ bool api_claim_idempotency_key(struct api *api, struct evhttp_request *request)
     memset(key, 0, sizeof *key);
     key->number = ++api->keys->last;
     snprintf(key->id, sizeof key->id, "%s", text);
-    save_idempotency_key(api->keys, key);
+    write_idempotency_key_to_file(api->keys, key);
     return true;
 }
 
-void api_release_idempotency_key(struct api *api, struct evhttp_request *request)
+void api_forget_idempotency_key(struct api *api, struct evhttp_request *request)
 {
-    const char *text = get_idempotency_key(request);
+    const char *text = get_idempotency_key_header(request);
     struct key *key = text != NULL ? find_idempotency_key(api->keys, text) : NULL;
 
-    if (key != NULL) {
+    /* Only a POST records its key, so no other request may erase one. */
+    if (key != NULL && evhttp_request_get_command(request) == EVHTTP_REQ_POST) {
         memset(key, 0, sizeof *key);
-        save_idempotency_key(api->keys, key);
+        write_idempotency_key_to_file(api->keys, key);
     }
 }

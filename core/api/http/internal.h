@@ -98,7 +98,7 @@ bool api_ensure_certificate(
 
 /* Starts tracking a new TLS connection. Its state is freed together with `ssl`. */
 void api_conn_register(struct api *api, SSL *ssl, struct bufferevent *stream);
-/* These three do nothing if the connection is closed or the request came by UNIX socket. */
+/* The three timeout functions below act only on a TLS connection that is still open. */
 void api_conn_clear_idle_deadline(struct evhttp_request *request); /* stops the request timeout */
 void api_conn_set_authenticated(struct evhttp_request *request); /* allows the long idle timeout */
 void api_conn_restart_idle_deadline(struct evhttp_request *request); /* starts the idle timeout */
@@ -128,7 +128,7 @@ enum api_login {
 };
 
 /* Authenticates the caller of a request. On failure, `why` has the error message for the caller. */
-enum api_login api_login(
+enum api_login api_authenticate_request(
     struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size);
 
@@ -151,9 +151,9 @@ struct api_keys *api_idempotency_keys_new(const char *directory);
 void api_idempotency_keys_free(struct api_keys *keys);
 /* Records the request's Idempotency-Key, and returns true if the key is new or missing. Otherwise
  * sends an error response and returns false. */
-bool api_claim_idempotency_key(struct api *api, struct evhttp_request *request);
+bool api_record_key_or_reject_replay(struct api *api, struct evhttp_request *request);
 /* Forgets the Idempotency-Key of a refused request, so that the client may retry with it. */
-void api_release_idempotency_key(struct api *api, struct evhttp_request *request);
+void api_forget_idempotency_key(struct api *api, struct evhttp_request *request);
 
 /* ---- response.c ----------------------------------------------------------------------------- */
 
@@ -167,7 +167,7 @@ void api_suspend_idle_timeout(struct evhttp_request *request);
 void api_send_error(
     struct evhttp_request *request, int status, const char *code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void api_send_bytes(
+void api_send_response_with_body(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len);
 /* Begins a chunked response with status 200. There is no time limit between chunks. */
 void api_begin_chunked_response(struct evhttp_request *request, const char *type);
@@ -177,15 +177,15 @@ bool api_serve_page_file(struct evhttp_request *request, const char *path);
 
 /* Allocates the state of an API request and runs its handler `run`. The state is freed after the
  * response. */
-void api_run_handler(
+void api_create_client_and_run_handler(
     struct api *api, struct evhttp_request *request, const struct api_caller *caller,
     command_fn *run, const struct command *command);
-void api_free_clients(struct api *api);
+void api_abort_pending_requests(struct api *api);
 
 /* ---- monitoring.c -------------------------------------------------------------------------- */
 
-/* Handlers that respond with all metrics, and with the check result of one group. */
-command_fn api_serve_metrics, api_serve_monitoring_check;
+/* HTTP handlers for the Prometheus metrics, and for one group's Nagios, PRTG or JSON status. */
+command_fn api_serve_metrics, api_serve_group_check_result;
 /* Frees all Prometheus scrapes, or only those whose connection has closed. */
 void api_free_metrics_scrapes(struct api *api, bool all);
 

@@ -160,7 +160,7 @@ bool api_identify_socket_peer(int fd, struct api_caller *caller)
     return true;
 }
 
-enum api_login api_login(
+enum api_login api_authenticate_request(
     struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size)
 {

@@ -20,7 +20,7 @@ struct api_scrape {
     struct api_scrape *prev, *next;
 };
 
-static void scrape_free(struct api_scrape *scrape)
+static void end_metrics_scrape(struct api_scrape *scrape)
 {
     DL_DELETE(scrape->api->scrapes, scrape);
     /* ending the reply frees the HTTP request, even if its connection is closed */
@@ -46,7 +46,7 @@ static char *format_next_metrics_chunk(struct api *api, int64_t *at, size_t *len
     return metrics_format_chunk(api->control->metrics, &facts, METRICS_PIECE, at, len);
 }
 
-static void on_chunk_sent(struct evhttp_connection *connection, void *arg);
+static void on_metrics_chunk_sent(struct evhttp_connection *connection, void *arg);
 
 static void send_next_metrics_chunk(struct api_scrape *scrape)
 {
@@ -55,7 +55,7 @@ static void send_next_metrics_chunk(struct api_scrape *scrape)
     char *text;
 
     if (scrape->begun && scrape->at == 0) {
-        scrape_free(scrape);
+        end_metrics_scrape(scrape);
         return;
     }
     scrape->begun = true;
@@ -63,13 +63,13 @@ static void send_next_metrics_chunk(struct api_scrape *scrape)
     text = format_next_metrics_chunk(scrape->api, &scrape->at, &len);
     evbuffer_add(piece, text, len);
     free(text);
-    evhttp_send_reply_chunk_with_cb(scrape->request, piece, on_chunk_sent, scrape);
+    evhttp_send_reply_chunk_with_cb(scrape->request, piece, on_metrics_chunk_sent, scrape);
     evbuffer_free(piece);
 }
 
 /* Sends the next chunk of metrics only if the output buffer is empty. libevent 2.1 may call this
  * late, for an earlier chunk; ending the response then would discard the unsent data. */
-static void on_chunk_sent(struct evhttp_connection *connection, void *arg)
+static void on_metrics_chunk_sent(struct evhttp_connection *connection, void *arg)
 {
     struct bufferevent *stream = evhttp_connection_get_bufferevent(connection);
 
@@ -87,7 +87,7 @@ void api_serve_metrics(struct control_client *client, const struct command *comm
 
     (void)command;
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) {
-        api_send_bytes(request, 200, type, "", 0);
+        api_send_response_with_body(request, 200, type, "", 0);
         return;
     }
     scrape = calloc(1, sizeof *scrape);
@@ -105,12 +105,12 @@ void api_free_metrics_scrapes(struct api *api, bool all)
     DL_FOREACH_SAFE(api->scrapes, scrape, next)
     {
         if (all || evhttp_request_get_connection(scrape->request) == NULL) {
-            scrape_free(scrape);
+            end_metrics_scrape(scrape);
         }
     }
 }
 
-void api_serve_monitoring_check(struct control_client *client, const struct command *command)
+void api_serve_group_check_result(struct control_client *client, const struct command *command)
 {
     struct evhttp_request *request = client->request;
     struct baton_error error;
@@ -125,11 +125,11 @@ void api_serve_monitoring_check(struct control_client *client, const struct comm
     } else if (controller == NULL) {
         api_send_error(request, 404, baton_err_name(error.code), "%s", error.text);
     } else {
-        json_t *groups =
-            json_pack("[o]", control_json_group(controller, client->control->setup.world));
+        json_t *groups = json_pack(
+            "[o]", control_group_status_to_json(controller, client->control->setup.world));
         char *text = verdict_format_monitoring_output(groups, format, &level);
 
-        api_send_bytes(
+        api_send_response_with_body(
             request, 200,
             format == VERDICT_NAGIOS ? "text/plain; charset=utf-8" : "application/json", text,
             strlen(text));

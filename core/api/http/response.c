@@ -63,7 +63,7 @@ void api_begin_chunked_response(struct evhttp_request *request, const char *type
     evhttp_send_reply_start(request, 200, NULL);
 }
 
-void api_send_bytes(
+void api_send_response_with_body(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len)
 {
     struct evbuffer *body = evbuffer_new();
@@ -104,7 +104,7 @@ static void send_json_response(struct evhttp_request *request, int status, json_
     size_t len = strlen(text);
 
     text[len++] = '\n'; /* overwrites the terminating NUL */
-    api_send_bytes(request, status, "application/json", text, len);
+    api_send_response_with_body(request, status, "application/json", text, len);
     free(text);
     json_decref(answer);
 }
@@ -159,7 +159,7 @@ bool api_serve_page_file(struct evhttp_request *request, const char *path)
     if (asset == NULL || (method != EVHTTP_REQ_GET && method != EVHTTP_REQ_HEAD)) {
         return false;
     }
-    evhttp_add_header(out, "Content-Security-Policy", page_security_policy());
+    evhttp_add_header(out, "Content-Security-Policy", page_get_csp_header());
     evhttp_add_header(out, "Referrer-Policy", "no-referrer");
     evhttp_add_header(out, "Cache-Control", "no-cache"); /* the browser revalidates by ETag */
     evhttp_add_header(out, "ETag", asset->etag);
@@ -168,9 +168,9 @@ bool api_serve_page_file(struct evhttp_request *request, const char *path)
         send_reply(request, 304, asset->type, NULL);
     } else if (accepts != NULL && strstr(accepts, "gzip") != NULL) {
         evhttp_add_header(out, "Content-Encoding", "gzip");
-        api_send_bytes(request, 200, asset->type, asset->gzip, asset->gzip_len);
+        api_send_response_with_body(request, 200, asset->type, asset->gzip, asset->gzip_len);
     } else {
-        api_send_bytes(request, 200, asset->type, asset->plain, asset->plain_len);
+        api_send_response_with_body(request, 200, asset->type, asset->plain, asset->plain_len);
     }
     return true;
 }
@@ -234,7 +234,7 @@ void control_send_progress(struct control_client *client, json_t *line)
 void control_send_response(struct control_client *client, json_t *answer)
 {
     if (was_command_refused(answer)) {
-        api_release_idempotency_key(client->control->api, client->request);
+        api_forget_idempotency_key(client->control->api, client->request);
     }
     if (client->streams) {
         send_json_line(client, answer);
@@ -247,7 +247,7 @@ void control_send_response(struct control_client *client, json_t *answer)
     event_active(client->free_event, EV_TIMEOUT, 0);
 }
 
-void api_run_handler(
+void api_create_client_and_run_handler(
     struct api *api, struct evhttp_request *request, const struct api_caller *caller,
     command_fn *run, const struct command *command)
 {
@@ -270,7 +270,7 @@ void api_run_handler(
     }
 }
 
-void api_free_clients(struct api *api)
+void api_abort_pending_requests(struct api *api)
 {
     struct control_client *client, *next;
 

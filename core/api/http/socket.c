@@ -27,7 +27,6 @@ struct api_socket {
         ino_t inode; /* inode of the connection's socket; 0 if never used */
     } connection[CONTROL_CLIENTS_MAX];
     char *path;
-    bool made;
     unsigned long long device, inode; /* identify the socket file that this daemon created */
 };
 
@@ -67,12 +66,13 @@ static void admit_or_reject_new_connection(struct api_socket *socket)
         while (place < room && is_connection_open(&socket->connection[place])) {
             place++;
         }
-        /* Enable reading again: evhttp did so too, but does not notice if the kernel refuses. */
+        /* Enable reading again: evhttp already tried, but ignores a failure to register the
+         * event. */
         if (place < room && bufferevent_enable(socket->newest, EV_READ) == 0) {
             socket->connection[place] = (struct connection){fd, status.st_ino};
         } else {
             bufferevent_disable(socket->newest, EV_READ);
-            /* Respond directly and shut the socket down; evhttp then sees EOF. */
+            /* Too many clients: send the 429 directly and shut down; evhttp then sees EOF. */
             (void)send(fd, busy, strlen(busy), MSG_DONTWAIT | MSG_NOSIGNAL);
             shutdown(fd, SHUT_RDWR);
             bufferevent_trigger_event(socket->newest, BEV_EVENT_READING | BEV_EVENT_EOF, 0);
@@ -201,7 +201,6 @@ static enum baton_err bind_unix_socket(struct api_socket *to, int *out, struct b
         close(fd);
         return BATON_IO;
     }
-    to->made = true;
     to->device = status.st_dev;
     to->inode = status.st_ino;
     *out = fd;
@@ -243,7 +242,7 @@ void api_socket_free(struct api_socket *socket)
     admit_or_reject_new_connection(socket);
     evhttp_free(socket->http);
     event_free(socket->count);
-    if (socket->made && lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
+    if (lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
         status.st_ino == socket->inode) {
         unlink(socket->path);
     }

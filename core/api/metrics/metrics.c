@@ -81,7 +81,7 @@ static bool has_same_probes(const struct metrics_group *m, const struct group *g
     return true;
 }
 
-static void copy_probe_counters(
+static void carry_over_probe_counters(
     struct metrics_probe *probe, const char *name, const struct metrics_group *m, int node)
 {
     int i;
@@ -103,7 +103,8 @@ static void rebuild_probe_counters(struct metrics_group *m, const struct group *
 
     for (node = 0; node < group->n_nodes; node++) {
         for (i = 0; i < n_probes; i++) {
-            copy_probe_counters(&probe[node * n_probes + i], group->rules.probe[i].name, m, node);
+            carry_over_probe_counters(
+                &probe[node * n_probes + i], group->rules.probe[i].name, m, node);
         }
     }
     free(m->probe);
@@ -184,7 +185,7 @@ static bool is_service_down(const struct controller *controller)
 
     for (i = 0; i < group->n_nodes; i++) {
         if (node_view_get_node_for_display(controller, i, &copy)->state == FSM_ACTIVE) {
-            return node_view_is_serving(controller) == GROUP_NO;
+            return node_view_is_group_serving(controller) == GROUP_NO;
         }
     }
     controller_get_peer_data_staleness(controller, &peer_view);

@@ -84,6 +84,6 @@ void exposition_write_histogram(
 
 /* ---- metrics_process.c ----------------------------------------------------------------------- */
 
-void metrics_write_process(struct metrics_page *page, int64_t began_wall_ms);
+void metrics_write_process_stats(struct metrics_page *page, int64_t began_wall_ms);
 
 #endif

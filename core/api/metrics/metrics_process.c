@@ -63,7 +63,7 @@ static void write_descriptor_metrics(struct metrics_page *page)
     }
 }
 
-void metrics_write_process(struct metrics_page *page, int64_t began_wall_ms)
+void metrics_write_process_stats(struct metrics_page *page, int64_t began_wall_ms)
 {
     exposition_write_header(
         page, "process_cpu_seconds_total", "counter", "Processor time of batond, user and system.");

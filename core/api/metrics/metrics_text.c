@@ -59,7 +59,7 @@ static void write_client_counts(struct cursor *cursor)
     write_labelled_sample(cursor, "listener", "api", cursor->facts->api_clients);
 }
 
-static void write_journal_errors(struct cursor *cursor)
+static void write_journal_error_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->facts->journal_write_errors);
 }
@@ -73,7 +73,7 @@ static void write_controller_lease_valid(struct cursor *cursor)
 
 /* ---- Groups --------------------------------------------------------------------------------- */
 
-static void write_group_active(struct cursor *cursor)
+static void write_service_up_metric(struct cursor *cursor)
 {
     struct controller_peer_visibility peer_view;
     int64_t count = 0;
@@ -88,35 +88,35 @@ static void write_group_active(struct cursor *cursor)
 
         count += node_view_get_node_for_display(cursor->controller, i, &copy)->state == FSM_ACTIVE;
     }
-    write_sample(cursor, count > 0 && node_view_is_serving(cursor->controller) != GROUP_NO);
+    write_sample(cursor, count > 0 && node_view_is_group_serving(cursor->controller) != GROUP_NO);
 }
 
-static void write_outage_time(struct cursor *cursor)
+static void write_outage_time_metric(struct cursor *cursor)
 {
     write_sample_in_seconds(cursor, cursor->m->down_ms);
 }
 
-static void write_is_in_settling_phase(struct cursor *cursor)
+static void write_daemon_is_starting_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->phase == GROUP_SETTLING);
 }
 
-static void write_group_epoch(struct cursor *cursor)
+static void write_group_epoch_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->epoch);
 }
 
-static void write_group_paused(struct cursor *cursor)
+static void write_group_paused_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->paused);
 }
 
-static void write_shadow_mode(struct cursor *cursor)
+static void write_shadow_mode_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->shadow);
 }
 
-static void write_blocked_reason(struct cursor *cursor)
+static void write_blocked_reason_metric(struct cursor *cursor)
 {
     int i;
 
@@ -131,7 +131,7 @@ static void write_step_waiting_time(struct cursor *cursor)
 {
     struct node_view_wait wait;
 
-    if (node_view_find_awaited_step(cursor->controller, &wait)) {
+    if (node_view_find_step_group_awaits(cursor->controller, &wait)) {
         exposition_add_label(&cursor->labels, "node", group_node_name(cursor->group, wait.node));
         exposition_add_label(&cursor->labels, "what", wait.what);
         write_sample_in_seconds(cursor, cursor->now_ms - wait.since_ms);
@@ -143,7 +143,7 @@ static void write_recent_failover_count(struct cursor *cursor)
     write_sample(cursor, group_count_recent_failovers(cursor->group));
 }
 
-static void write_move_running(struct cursor *cursor)
+static void write_move_running_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->m->moving >= 0);
 }
@@ -179,7 +179,7 @@ static void write_move_durations(struct cursor *cursor)
     }
 }
 
-static void write_notification_counts(struct cursor *cursor)
+static void write_notification_counts_by_kind(struct cursor *cursor)
 {
     int i;
 
@@ -202,7 +202,7 @@ static void write_readiness_check_counts(struct cursor *cursor)
     }
 }
 
-static void write_certificate_expiry(struct cursor *cursor)
+static void write_certificate_expiry_metric(struct cursor *cursor)
 {
     const struct readiness *readiness = controller_get_readiness_checks(cursor->controller);
     int64_t ends_ms = readiness != NULL ? readiness_summary(readiness).ends_ms : 0;
@@ -216,29 +216,37 @@ static void write_certificate_expiry(struct cursor *cursor)
 
 static void write_lua_cpu_time(struct cursor *cursor)
 {
-    struct policy_usage usage = policy_usage(controller_policy(cursor->controller));
+    struct policy_usage usage =
+        policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller));
 
     exposition_write_sample(cursor->page, cursor->name, &cursor->labels, usage.ran_ns, 1000000000);
 }
 
 static void write_lua_call_count(struct cursor *cursor)
 {
-    write_sample(cursor, policy_usage(controller_policy(cursor->controller)).entries);
+    write_sample(
+        cursor, policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).entries);
 }
 
-static void write_lua_instructions(struct cursor *cursor)
+static void write_lua_instruction_metric(struct cursor *cursor)
 {
-    write_sample(cursor, policy_usage(controller_policy(cursor->controller)).instructions);
+    write_sample(
+        cursor,
+        policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).instructions);
 }
 
-static void write_lua_memory(struct cursor *cursor)
+static void write_lua_memory_metric(struct cursor *cursor)
 {
-    write_sample(cursor, (int64_t)policy_usage(controller_policy(cursor->controller)).memory);
+    write_sample(
+        cursor,
+        (int64_t)policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).memory);
 }
 
 static void write_lua_memory_limit(struct cursor *cursor)
 {
-    write_sample(cursor, (int64_t)policy_usage(controller_policy(cursor->controller)).memory_max);
+    write_sample(
+        cursor, (int64_t)policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller))
+                    .memory_max);
 }
 
 /* ---- Peer mode ------------------------------------------------------------------------------ */
@@ -253,7 +261,7 @@ static void write_lease_time_left(struct cursor *cursor)
     }
 }
 
-static void write_lease_renewals(struct cursor *cursor)
+static void write_lease_renewal_counts(struct cursor *cursor)
 {
     struct controller_lease lease;
 
@@ -264,7 +272,7 @@ static void write_lease_renewals(struct cursor *cursor)
     }
 }
 
-static void write_guardian_armed(struct cursor *cursor)
+static void write_guardian_armed_metric(struct cursor *cursor)
 {
     struct controller_lease lease;
 
@@ -274,14 +282,14 @@ static void write_guardian_armed(struct cursor *cursor)
     }
 }
 
-static void write_serving_without_etcd(struct cursor *cursor)
+static void write_serving_without_etcd_metric(struct cursor *cursor)
 {
     if (cursor->group->peers != NULL) {
         write_sample(cursor, group_is_serving_without_etcd(cursor->group));
     }
 }
 
-static void write_peer_alive(struct cursor *cursor)
+static void write_peer_alive_metric(struct cursor *cursor)
 {
     if (cursor->group->peers != NULL) {
         write_sample(cursor, node_view_is_peer_alive(cursor->controller, cursor->node));
@@ -300,7 +308,7 @@ static void write_peer_data_staleness(struct cursor *cursor)
 
 /* ---- Nodes and probes ----------------------------------------------------------------------- */
 
-static void write_node_state(struct cursor *cursor)
+static void write_node_state_metric(struct cursor *cursor)
 {
     int i;
 
@@ -310,14 +318,14 @@ static void write_node_state(struct cursor *cursor)
     }
 }
 
-static void write_node_owns_group(struct cursor *cursor)
+static void write_node_ownership_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->owner == cursor->node);
 }
 
 static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
 
-static void write_node_health(struct cursor *cursor)
+static void write_node_health_metric(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
@@ -330,12 +338,12 @@ static void write_node_running_status(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
-            cursor, "status", node_view_status_name(answers[i]),
+            cursor, "status", node_view_running_status_name(answers[i]),
             cursor->shown->running == answers[i]);
     }
 }
 
-static void write_node_maintenance(struct cursor *cursor)
+static void write_node_maintenance_metric(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->node[cursor->node].maintenance[0] != '\0');
 }
@@ -349,11 +357,11 @@ static void write_maintenance_end_time(struct cursor *cursor)
     }
 }
 
-static void write_maintenance_overdue(struct cursor *cursor)
+static void write_forgotten_maintenance_metric(struct cursor *cursor)
 {
     write_sample(
-        cursor,
-        group_is_maintenance_overdue(&cursor->group->node[cursor->node], cursor->group->wall_ms));
+        cursor, group_is_open_ended_maintenance_too_long(
+                    &cursor->group->node[cursor->node], cursor->group->wall_ms));
 }
 
 static void add_resource_labels(struct cursor *cursor, int i)
@@ -362,7 +370,7 @@ static void add_resource_labels(struct cursor *cursor, int i)
     exposition_add_label(&cursor->labels, "kind", cursor->group->rules.resource[i].kind);
 }
 
-static void write_resource_states(struct cursor *cursor)
+static void write_resource_state_metric(struct cursor *cursor)
 {
     size_t len = cursor->labels.len;
 
@@ -377,7 +385,7 @@ static void write_resource_states(struct cursor *cursor)
     }
 }
 
-static void write_resource_state_ages(struct cursor *cursor)
+static void write_resource_time_in_state_metric(struct cursor *cursor)
 {
     size_t len = cursor->labels.len;
 
@@ -411,7 +419,7 @@ static void mask_numbers_in_error_label(const char *error, char *label, size_t s
     text_repair_utf8(label);
 }
 
-static void write_start_failure(struct cursor *cursor)
+static void write_last_failed_start_time_metric(struct cursor *cursor)
 {
     const struct group_start_failure *failure =
         controller_last_failed_start(cursor->controller, cursor->node);
@@ -427,7 +435,7 @@ static void write_start_failure(struct cursor *cursor)
 
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
-static void write_probe_status(struct cursor *cursor)
+static void write_probe_status_metric(struct cursor *cursor)
 {
     const struct group_health *health = &cursor->shown->health[cursor->probe];
     size_t i;
@@ -444,7 +452,7 @@ static const struct metrics_probe *get_probe_counters(const struct cursor *curso
     return &cursor->m->probe[cursor->node * cursor->m->n_probes + cursor->probe];
 }
 
-static void write_probe_outcomes(struct cursor *cursor)
+static void write_probe_outcome_metric(struct cursor *cursor)
 {
     size_t i;
 
@@ -477,76 +485,77 @@ static const struct metric {
      "Always 1; the version of batond is a label."},
     {"baton_clients", DAEMON, "gauge", write_client_counts,
      "Connections to the control socket and to the API."},
-    {"baton_journal_errors_total", DAEMON, "counter", write_journal_errors,
+    {"baton_journal_errors_total", DAEMON, "counter", write_journal_error_metric,
      "Journal writes that failed. Failed writes are retried."},
     {"baton_controller_lease", DAEMON, "gauge", write_controller_lease_valid,
      "In a pool of controllers: 1 while this controller holds its etcd lease, 0 while "
      "it can't reach etcd and therefore controls no group."},
 
-    {"baton_group_active", GROUP, "gauge", write_group_active,
+    {"baton_group_active", GROUP, "gauge", write_service_up_metric,
      "1 while a node of the group is Active; 0 if none is, or if clients get no answer. "
      "Absent while this peer can't see whether the active node serves."},
-    {"baton_outage_seconds_total", GROUP, "counter", write_outage_time,
+    {"baton_outage_seconds_total", GROUP, "counter", write_outage_time_metric,
      "Time in which no node of the group was Active: the service was down, impaired or being "
      "moved. Time in which batond did not run, or had just started and did not know yet, is not "
      "counted."},
-    {"baton_group_settling", GROUP, "gauge", write_is_in_settling_phase,
+    {"baton_group_settling", GROUP, "gauge", write_daemon_is_starting_metric,
      "1 while batond has just started and is determining which node serves."},
-    {"baton_group_epoch", GROUP, "gauge", write_group_epoch,
+    {"baton_group_epoch", GROUP, "gauge", write_group_epoch_metric,
      "Epoch of the group. It increases each time a node is granted ownership."},
-    {"baton_group_paused", GROUP, "gauge", write_group_paused,
+    {"baton_group_paused", GROUP, "gauge", write_group_paused_metric,
      "1 while an operator has paused the group."},
-    {"baton_group_blocked", GROUP, "gauge", write_blocked_reason,
+    {"baton_group_blocked", GROUP, "gauge", write_blocked_reason_metric,
      "1 for the label that names why the group is blocked; it then makes no move until an operator "
      "decides. "
      "All 0 if it is not blocked."},
     {"baton_group_waiting_seconds", GROUP, "gauge", write_step_waiting_time,
      "How long the group has waited for the running step, or for a resource to start or stop. "
      "Absent if it waits for nothing."},
-    {"baton_group_shadow", GROUP, "gauge", write_shadow_mode,
+    {"baton_group_shadow", GROUP, "gauge", write_shadow_mode_metric,
      "1 in shadow mode, in which batond only observes and reports what it would do."},
     {"baton_group_recent_failovers", GROUP, "gauge", write_recent_failover_count,
      "Unplanned moves within the last day, excluding those that an operator requested."},
     {"baton_group_checks", GROUP, "gauge", write_readiness_check_counts,
      "Number of readiness checks by their last outcome. They test the prerequisites of a move."},
-    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", write_certificate_expiry,
+    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", write_certificate_expiry_metric,
      "Earliest expiry of the certificates that the group depends on, in seconds since 1970."},
-    {"baton_move_running", GROUP, "gauge", write_move_running, "1 while the group is being moved."},
+    {"baton_move_running", GROUP, "gauge", write_move_running_metric,
+     "1 while the group is being moved."},
     {"baton_moves_total", GROUP, "counter", write_move_counts,
      "Finished moves, by kind and result."},
     {"baton_move_duration_seconds", GROUP, "histogram", write_move_durations,
      "Duration of completed moves, from the decision until all resources were running."},
-    {"baton_notices_total", GROUP, "counter", write_notification_counts,
+    {"baton_notices_total", GROUP, "counter", write_notification_counts_by_kind,
      "Number of notifications to administrators, by kind (the name of the hook event)."},
 
-    {"baton_node_state", NODE, "gauge", write_node_state,
+    {"baton_node_state", NODE, "gauge", write_node_state_metric,
      "1 if the node is in the state that the label names, otherwise 0."},
-    {"baton_node_owns_group", NODE, "gauge", write_node_owns_group,
+    {"baton_node_owns_group", NODE, "gauge", write_node_ownership_metric,
      "1 for the active node, which owns the group."},
-    {"baton_node_healthy", NODE, "gauge", write_node_health,
+    {"baton_node_healthy", NODE, "gauge", write_node_health_metric,
      "1 if the label (yes, no or unsure) matches the node's health according to the policy."},
     {"baton_node_status", NODE, "gauge", write_node_running_status,
      "1 if the label (running, stopped or unknown) matches the node's last status check."},
-    {"baton_node_maintenance", NODE, "gauge", write_node_maintenance,
+    {"baton_node_maintenance", NODE, "gauge", write_node_maintenance_metric,
      "1 while the node is in maintenance."},
     {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", write_maintenance_end_time,
      "When the maintenance of the node ends automatically; absent if no end was given."},
-    {"baton_node_maintenance_forgotten", NODE, "gauge", write_maintenance_overdue,
+    {"baton_node_maintenance_forgotten", NODE, "gauge", write_forgotten_maintenance_metric,
      "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
 
-    {"baton_resource_state", NODE, "gauge", write_resource_states,
+    {"baton_resource_state", NODE, "gauge", write_resource_state_metric,
      "1 if the resource on the node is in the state that the label names. It keeps its last state "
      "while the node does not "
      "answer."},
-    {"baton_resource_state_seconds", NODE, "gauge", write_resource_state_ages,
+    {"baton_resource_state_seconds", NODE, "gauge", write_resource_time_in_state_metric,
      "How long the resource has been in its state on the node."},
-    {"baton_start_failure_timestamp_seconds", NODE, "gauge", write_start_failure,
+    {"baton_start_failure_timestamp_seconds", NODE, "gauge", write_last_failed_start_time_metric,
      "When the last start on the node failed, with its error as a label. Absent once a start has "
      "succeeded there."},
-    {"baton_probe_status", PROBE, "gauge", write_probe_status,
+    {"baton_probe_status", PROBE, "gauge", write_probe_status_metric,
      "1 for the probe's status after its rise and fall thresholds. All 0 if the probe is inactive "
      "on this node."},
-    {"baton_probe_observations_total", PROBE, "counter", write_probe_outcomes,
+    {"baton_probe_observations_total", PROBE, "counter", write_probe_outcome_metric,
      "Probe results by outcome; unknown means that the probe could not be run."},
     {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latencies,
      "How long the probe took, if it was ok or failed."},
@@ -554,23 +563,24 @@ static const struct metric {
     {"baton_lease_margin_seconds", GROUP, "gauge", write_lease_time_left,
      "Time until this node must stop serving unless its lease is renewed; 0 if it must not "
      "serve."},
-    {"baton_lease_renewals_total", GROUP, "counter", write_lease_renewals,
+    {"baton_lease_renewals_total", GROUP, "counter", write_lease_renewal_counts,
      "Renewals of this node's lease in etcd, by outcome."},
-    {"baton_guardian_armed", GROUP, "gauge", write_guardian_armed,
+    {"baton_guardian_armed", GROUP, "gauge", write_guardian_armed_metric,
      "1 while baton-guardian would stop the service on this node if batond hung or died."},
-    {"baton_failsafe", GROUP, "gauge", write_serving_without_etcd,
+    {"baton_failsafe", GROUP, "gauge", write_serving_without_etcd_metric,
      "1 while this node serves without etcd, because all other peers consent."},
     {"baton_peers_stale_seconds", GROUP, "gauge", write_peer_data_staleness,
      "While etcd is unreachable, the age of the last update from the other nodes. Otherwise 0."},
-    {"baton_peer_alive", NODE, "gauge", write_peer_alive, "1 if batond on the node is reporting."},
+    {"baton_peer_alive", NODE, "gauge", write_peer_alive_metric,
+     "1 if batond on the node is reporting."},
 
     {"baton_lua_seconds_total", GROUP, "counter", write_lua_cpu_time,
      "CPU time in the Lua code of the group's policy since it was loaded, estimated by sampling."},
     {"baton_lua_entries_total", GROUP, "counter", write_lua_call_count,
      "Calls into the policy's Lua code since it was loaded."},
-    {"baton_lua_instructions_total", GROUP, "counter", write_lua_instructions,
+    {"baton_lua_instructions_total", GROUP, "counter", write_lua_instruction_metric,
      "Approximate number of Lua instructions that the policy has executed since it was loaded."},
-    {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory,
+    {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory_metric,
      "Memory that the policy currently uses."},
     {"baton_lua_memory_max_bytes", GROUP, "gauge", write_lua_memory_limit,
      "Memory limit of the policy. A policy that exceeds it is stopped, and its group is blocked."},
@@ -597,7 +607,7 @@ static void write_node_samples(const struct metric *metric, struct cursor *curso
 
 /* Refreshes the group's counters before writing its samples, because the policy may have been
  * reloaded since the last chunk of this scrape. */
-static void write_group_samples(
+static void write_metric_for_one_group(
     const struct metric *metric, struct cursor *cursor, struct metrics *metrics,
     struct metrics_group *m)
 {
@@ -622,7 +632,7 @@ static void write_group_samples(
 
 /* Writes one metric for the groups whose number is above `after`, until the chunk has `want` bytes.
  * Returns the number of the last group written, or 0 if all are done. */
-static int32_t write_metric(
+static int32_t write_metric_for_all_groups(
     const struct metric *metric, struct cursor *cursor, struct metrics *metrics, int32_t after,
     size_t want)
 {
@@ -639,7 +649,7 @@ static int32_t write_metric(
     }
     for (m = metrics->groups; m != NULL; m = m->hh.next) {
         if (m->number > after) {
-            write_group_samples(metric, cursor, metrics, m);
+            write_metric_for_one_group(metric, cursor, metrics, m);
             if (cursor->page->len >= want) {
                 return m->number;
             }
@@ -659,11 +669,11 @@ char *metrics_format_chunk(
     int32_t after = (int32_t)*at;
 
     while (i < count && page.len < want) {
-        after = write_metric(&metric_table[i], &cursor, metrics, after, want);
+        after = write_metric_for_all_groups(&metric_table[i], &cursor, metrics, after, want);
         i += after == 0;
     }
     if (i == count) {
-        metrics_write_process(&page, metrics->began_wall_ms);
+        metrics_write_process_stats(&page, metrics->began_wall_ms);
     }
     *at = i == count ? 0 : ((int64_t)i << 32) + after;
     *len = page.len;

@@ -82,7 +82,7 @@ static void hash_inline_style_for_csp(const struct page_asset *index, char *text
     snprintf(text, size, "sha256-%s", (const char *)base64);
 }
 
-const char *page_security_policy(void)
+const char *page_get_csp_header(void)
 {
     static char policy[400];
     char style[2 * EVP_MAX_MD_SIZE];

@@ -123,7 +123,8 @@ static void add_maintenance_keys(json_t *object, const struct group_node *node, 
     set_json_member(object, "maintenance_since", control_json_time(since_ms));
     set_json_integer(object, "maintenance_for_ms", wall_ms > since_ms ? wall_ms - since_ms : 0);
     set_json_member(object, "maintenance_until", control_json_optional_time(until_ms));
-    set_json_boolean(object, "maintenance_forgotten", group_is_maintenance_overdue(node, wall_ms));
+    set_json_boolean(
+        object, "maintenance_forgotten", group_is_open_ended_maintenance_too_long(node, wall_ms));
     if (until_ms != 0) {
         set_json_integer(
             object, "maintenance_left_ms", until_ms > wall_ms ? until_ms - wall_ms : 0);
@@ -150,7 +151,8 @@ static json_t *resources_to_json(
         }
         set_json_string(
             object, "detail",
-            known ? controller_resource_detail(controller, index, i) : resource->status.detail);
+            known ? controller_resource_status_text(controller, index, i)
+                  : resource->status.detail);
         json_array_append_new(array, object);
     }
     return array;
@@ -180,7 +182,7 @@ static json_t *awaited_step_to_json(
     struct node_view_wait wait;
     json_t *object;
 
-    if (!node_view_find_awaited_step(controller, &wait)) {
+    if (!node_view_find_step_group_awaits(controller, &wait)) {
         return json_null();
     }
     object = json_object();
@@ -197,7 +199,7 @@ static json_t *awaited_step_to_json(
 static json_t *node_to_json(
     const struct moment *moment, const struct controller *controller, int index)
 {
-    const struct site *site = policy_get_site_config(controller_policy(controller));
+    const struct site *site = policy_get_group_config(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct group_node copy;
     const struct group_node *node = node_view_get_node_for_display(controller, index, &copy);
@@ -219,7 +221,7 @@ static json_t *node_to_json(
     set_json_integer(object, "health_for_ms", compute_age_ms(moment, node->health_since_ms));
     set_json_string(object, "health_why", node->health_why);
     add_maintenance_keys(object, node, moment->wall_ms);
-    set_json_string(object, "status", node_view_status_name(node->running));
+    set_json_string(object, "status", node_view_running_status_name(node->running));
     set_json_string(object, "status_why", node->status_why);
     if (node->running_seen_ms != 0) {
         set_json_integer(object, "status_age_ms", compute_age_ms(moment, node->running_seen_ms));
@@ -234,7 +236,7 @@ static json_t *node_to_json(
         node->stop_fails > 0 ? text_to_json_string(node->stop_error) : json_null());
     set_json_member(object, "listener", control_json_optional_text(node->listener));
     set_json_boolean(object, "answers", group_is_node_reachable(group, index));
-    set_json_boolean(object, "clear", group_is_confirmed_stopped(node));
+    set_json_boolean(object, "clear", group_is_node_confirmed_stopped(node));
     if (group->peers != NULL) {
         set_json_boolean(object, "alive", node_view_is_peer_alive(controller, index));
         if (group->peers->blocked[index] != GROUP_BLOCKED_NONE) {
@@ -261,7 +263,8 @@ static void add_move_step_json_keys(
     set_json_string(object, "what", group_step_name(step->kind));
     set_json_string(object, "status", group_step_status_name(step->status));
     set_node_name_member(object, "node", group, step->node);
-    set_json_string(object, "action", group_step_action_name(group, step->kind, step->action));
+    set_json_string(
+        object, "action", group_step_resource_or_fence_name(group, step->kind, step->action));
     set_json_integer(object, "attempt", step->attempt);
     set_json_integer(object, "attempts", group_step_max_attempts(group, step->kind, step->action));
     if (step->status >= GROUP_STEP_DONE && step->ended_ms >= step->began_ms) {
@@ -352,7 +355,7 @@ static json_t *shadow_mode_move_to_json(const struct moment *moment, const struc
 static json_t *recent_failover_count_to_json(const struct moment *moment, const struct group *group)
 {
     json_t *moves = json_object();
-    int64_t damped_ms = group_move_damping_end_ms(group);
+    int64_t damped_ms = group_move_rate_limit_end_ms(group);
 
     set_json_integer(moves, "count", group_count_recent_failovers(group));
     set_json_integer(
@@ -362,7 +365,7 @@ static json_t *recent_failover_count_to_json(const struct moment *moment, const 
 
 static json_t *lua_resource_usage_to_json(const struct policy *policy)
 {
-    struct policy_usage usage = policy_usage(policy);
+    struct policy_usage usage = policy_get_lua_memory_and_cpu_usage(policy);
     json_t *object = json_object();
 
     set_json_string(object, "file", policy_file(policy));
@@ -374,8 +377,8 @@ static json_t *lua_resource_usage_to_json(const struct policy *policy)
     return object;
 }
 
-/* Returns a message about the etcd outage if the group's explanations of its decisions are based on
- * stale data, to be shown instead of them. Otherwise returns NULL. */
+/* Returns a message about the etcd outage, which the status shows instead of the reasons for the
+ * group's decisions while those rest on stale data. Returns NULL if etcd is reachable. */
 static const char *describe_effect_of_etcd_outage(const struct controller *controller)
 {
     struct controller_peer_visibility peer_view;
@@ -446,15 +449,16 @@ static json_t *floating_ips_to_json(const struct site *site)
 {
     json_t *array = json_array();
 
-    for (int i = 0; i < site_count_floating_ips(site); i++) {
-        json_array_append_new(array, text_to_json_string(site_get_floating_ip(site, i).ip));
+    for (int i = 0; i < site_count_group_floating_ips(site); i++) {
+        json_array_append_new(
+            array, text_to_json_string(site_get_floating_ip_by_index(site, i).ip));
     }
     return array;
 }
 
-json_t *control_json_group(const struct controller *controller, struct world *world)
+json_t *control_group_status_to_json(const struct controller *controller, struct world *world)
 {
-    const struct site *site = policy_get_site_config(controller_policy(controller));
+    const struct site *site = policy_get_group_config(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct moment moment = read_clocks(world);
     json_t *object = json_object(), *nodes = json_array();
@@ -466,8 +470,9 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_json_string(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
     set_node_name_member(object, "active_node", group, group->owner);
     set_json_integer(object, "epoch", group->epoch);
-    node_view_get_service_state(controller, &service);
-    set_json_string(object, "serves", group_yes_no_unsure_name(node_view_is_serving(controller)));
+    node_view_get_group_service_state(controller, &service);
+    set_json_string(
+        object, "serves", group_yes_no_unsure_name(node_view_is_group_serving(controller)));
     set_node_name_member(
         object, "served_by", group, service.level == SERVICE_UP ? service.node : GROUP_NOBODY);
     set_json_string(object, "serves_why", service.why);
@@ -485,7 +490,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     }
     set_json_member(object, "blocked", blocked_state_to_json(&moment, group));
     set_json_member(object, "moves", recent_failover_count_to_json(&moment, group));
-    set_json_member(object, "alerts", control_json_alerts(group));
+    set_json_member(object, "alerts", control_alert_state_to_json(group));
     set_json_member(object, "peers", control_peer_mode_status_to_json(controller, world));
     for (i = 0; i < group->n_nodes; i++) {
         json_array_append_new(nodes, node_to_json(&moment, controller, i));
@@ -500,9 +505,9 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_json_member(
         object, "readiness",
         controller_get_readiness_checks(controller) != NULL
-            ? control_json_readiness(controller_get_readiness_checks(controller), group, world)
+            ? control_readiness_to_json(controller_get_readiness_checks(controller), group, world)
             : json_null());
-    set_json_member(object, "drill", control_json_drill(controller, world));
+    set_json_member(object, "drill", control_drill_state_to_json(controller, world));
     set_json_member(object, "decision", failover_decision_to_json(controller));
     set_json_member(object, "why", transition_reasons_to_json(controller));
     set_json_member(object, "headline", verdict_to_json(object));
@@ -511,7 +516,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
 
 char *control_format_headline(const struct controller *controller, struct world *world)
 {
-    json_t *group = control_json_group(controller, world);
+    json_t *group = control_group_status_to_json(controller, world);
     struct verdict verdict;
     char *headline;
 
@@ -532,7 +537,7 @@ static json_t *create_event_json(
     return object;
 }
 
-json_t *control_json_move_event(
+json_t *control_move_start_event_to_json(
     const struct controller *controller, struct world *world, const struct group_move *move)
 {
     const struct group *group = controller_group(controller);
@@ -622,7 +627,7 @@ static json_t *readiness_check_to_json(
     return object;
 }
 
-json_t *control_json_readiness(
+json_t *control_readiness_to_json(
     const struct readiness *readiness, const struct group *group, struct world *world)
 {
     struct readiness_summary sum = readiness_summary(readiness);

@@ -65,7 +65,7 @@ static json_t *etcd_outage_mode_to_json(
         "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_is_serving_without_etcd(group), "requesting",
         lease->asks_peers, "consent_age_ms", age_to_json(now_ms, lease->consent_ms), "error",
         control_json_optional_text(lease->peers_error), "active_node",
-        control_json_node_name(group, peer_view->failsafe_owner), "asked_ago_ms",
+        control_json_node_name(group, peer_view->failsafe_owner), "requested_ago_ms",
         peer_view->failsafe_owner != GROUP_NOBODY ? json_integer(peer_view->asked_ago_ms)
                                                   : json_null());
 }
@@ -86,7 +86,7 @@ json_t *control_peer_mode_status_to_json(const struct controller *controller, st
     return json_pack(
         "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self",
         control_json_node_name(group, p->self), "owner", control_json_node_name(group, p->owner),
-        "has_snapshot", p->has_snapshot, "mine", p->mine, "unknown_owner",
+        "has_snapshot", p->has_snapshot, "is_owner", p->mine, "unknown_owner",
         p->owner == GROUP_UNKNOWN_OWNER, "alive", live_peers_to_json(controller),
         "consent_given_for_ms", time_left_to_json(now_ms, p->consent_given_ms), "lease",
         lease_to_json(p, &lease, now_ms), "guardian", guardian_status_to_json(&lease, now_ms),
@@ -144,9 +144,9 @@ static void poll_forwarded_move(struct control_client *client)
             completed ? "%s owns the group and is Active"
                       : "%s owns the group instead of the move's target",
             group_node_name(group, group->owner));
-        control_wait_send_result(client, completed, text);
+        control_wait_send_move_result(client, completed, text);
     } else if (world_now_ms(client->control->setup.world) >= wait->until_ms) {
-        control_wait_send_result(
+        control_wait_send_move_result(
             client, false,
             wait->accepted ? "the move began, but no node became active before its steps timed "
                              "out; see `baton status`"
@@ -169,8 +169,9 @@ static void start_polling_forwarded_move(struct control_client *client)
     json_t *line = build_forwarded_response(group);
 
     wait->forwarded = true;
-    wait->until_ms = world_now_ms(client->control->setup.world) +
-                     compute_move_timeout_ms(policy_table(controller_policy(wait->controller)));
+    wait->until_ms =
+        world_now_ms(client->control->setup.world) +
+        compute_move_timeout_ms(policy_get_parsed_definition(controller_policy(wait->controller)));
     if (wait->timer != NULL) {
         event_free(wait->timer);
     }
@@ -182,7 +183,7 @@ static void start_polling_forwarded_move(struct control_client *client)
     control_send_progress(client, line);
 }
 
-bool control_wait_for_peer_takeover(struct control_client *client)
+bool control_follow_move_on_other_peer(struct control_client *client)
 {
     const struct group_peers *peers = controller_group(client->wait.controller)->peers;
 
@@ -226,7 +227,7 @@ bool control_wait_for_etcd_write(
     return true;
 }
 
-void control_respond_after_etcd_write(
+void control_send_etcd_write_result(
     struct control_client *client, const struct group_record *record)
 {
     const struct controller *controller = client->wait.controller;
@@ -256,7 +257,7 @@ void control_on_forwarded_move_event(
     struct control_wait *wait = &client->wait;
 
     if (record->kind == GROUP_REC_ANSWER && record->outcome == GROUP_FAIL) {
-        control_wait_send_result(client, false, record->text);
+        control_wait_send_move_result(client, false, record->text);
         return;
     }
     wait->accepted = wait->accepted || record->kind == GROUP_REC_ANSWER;

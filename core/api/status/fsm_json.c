@@ -16,7 +16,7 @@ static json_t *state_set_to_json(unsigned set)
     return array;
 }
 
-static json_t *condition_bits_to_json(unsigned set)
+static json_t *fsm_condition_names_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned bit;
@@ -30,7 +30,7 @@ static json_t *condition_bits_to_json(unsigned set)
     return array;
 }
 
-json_t *control_json_state_machine(void)
+json_t *fsm_transitions_to_json(void)
 {
     json_t *array = json_array();
     const struct fsm_row *rows;
@@ -42,9 +42,9 @@ json_t *control_json_state_machine(void)
             array, json_pack(
                        "{s:i,s:o,s:s,s:o,s:o,s:s,s:s}", "id", rows[i].id, "from",
                        state_set_to_json(rows[i].from), "event", fsm_event_name(rows[i].on),
-                       "needs", condition_bits_to_json(rows[i].needs), "excludes",
-                       condition_bits_to_json(rows[i].excludes), "to", fsm_state_name(rows[i].to),
-                       "why", rows[i].why));
+                       "needs", fsm_condition_names_to_json(rows[i].needs), "excludes",
+                       fsm_condition_names_to_json(rows[i].excludes), "to",
+                       fsm_state_name(rows[i].to), "why", rows[i].why));
     }
     return array;
 }
@@ -73,7 +73,7 @@ static json_t *decision_table_row_to_json(const struct decision_row *row)
         row->why);
 }
 
-json_t *control_json_decision_table(void)
+json_t *decision_table_to_json(void)
 {
     json_t *facts = json_array(), *array = json_array();
     const struct decision_row *rows;

@@ -48,6 +48,7 @@ const struct group_node *node_view_get_node_for_display(
     copy->state = FSM_UNKNOWN;
     copy->healthy = copy->running = GROUP_UNSURE;
     copy->state_since_ms = copy->health_since_ms = peer_view.current_ms;
+    copy->maintenance_wall = last->maintenance_wall;
     snprintf(copy->name, sizeof copy->name, "%s", last->name);
     snprintf(copy->maintenance, sizeof copy->maintenance, "%s", last->maintenance);
     snprintf(
@@ -58,7 +59,7 @@ const struct group_node *node_view_get_node_for_display(
     return copy;
 }
 
-const char *node_view_status_name(enum group_answer running)
+const char *node_view_running_status_name(enum group_answer running)
 {
     return running == GROUP_YES ? "running" : running == GROUP_NO ? "stopped" : "unknown";
 }
@@ -73,7 +74,7 @@ bool node_view_is_peer_alive(const struct controller *controller, int node)
             !is_node_state_stale(controller, node, &peer_view));
 }
 
-void node_view_get_service_state(
+void node_view_get_group_service_state(
     const struct controller *controller, struct controller_service *out)
 {
     const struct group *group = controller_group(controller);
@@ -95,11 +96,11 @@ void node_view_get_service_state(
     }
 }
 
-enum group_answer node_view_is_serving(const struct controller *controller)
+enum group_answer node_view_is_group_serving(const struct controller *controller)
 {
     struct controller_service service;
 
-    node_view_get_service_state(controller, &service);
+    node_view_get_group_service_state(controller, &service);
     return service.level == SERVICE_UP     ? GROUP_YES
            : service.level == SERVICE_DOWN ? GROUP_NO
                                            : GROUP_UNSURE;
@@ -132,13 +133,15 @@ static bool find_running_step(const struct controller *controller, struct node_v
     resource = find_resource_in_transition(controller, step->node);
     wait->node = step->node;
     group_format_step(group, step->kind, step->action, wait->what, sizeof wait->what);
-    wait->detail = resource < 0 ? "" : controller_resource_detail(controller, step->node, resource);
+    wait->detail =
+        resource < 0 ? "" : controller_resource_status_text(controller, step->node, resource);
     wait->since_ms = step->began_ms;
     wait->due_ms = step->due_ms;
     return true;
 }
 
-bool node_view_find_awaited_step(const struct controller *controller, struct node_view_wait *wait)
+bool node_view_find_step_group_awaits(
+    const struct controller *controller, struct node_view_wait *wait)
 {
     const struct group *group = controller_group(controller);
 
@@ -156,7 +159,7 @@ bool node_view_find_awaited_step(const struct controller *controller, struct nod
                 wait->what, sizeof wait->what, "%s %s",
                 resource->shown == GROUP_RESOURCE_STARTING ? "start" : "stop",
                 group->rules.resource[i].name);
-            wait->detail = controller_resource_detail(controller, node, i);
+            wait->detail = controller_resource_status_text(controller, node, i);
             wait->since_ms = resource->since_ms;
             wait->due_ms = GROUP_NEVER_MS;
             return true;

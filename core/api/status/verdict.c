@@ -87,7 +87,8 @@ static void describe_service_state(const json_t *group, struct verdict *verdict)
     char names[256], span[64];
     int running = join_names_of_matching_items(nodes, "status", "running", names);
 
-    /* Peers' reports arrive with a delay, so in peer mode a move can look like two instances. */
+    /* In peer mode, don't report "runs TWICE": delayed reports make a normal move look like
+     * that. */
     if (running > 1 && is_resource_running_on_two_nodes(group) &&
         !json_is_object(json_object_get(group, "peers"))) {
         APPEND(verdict->state, "runs TWICE, on %s", names);
@@ -199,9 +200,10 @@ static void describe_node_problem(const json_t *group, const json_t *node, struc
     }
 }
 
-/* Lists the standbys whose health is `healthy`. A node stays Standby while its health is
- * unknown. */
-static int list_standbys_by_health(const json_t *group, const char *healthy, char names[256])
+/* Joins the names of the standby nodes whose health equals `healthy` ("yes", "unsure"), and returns
+ * their count. */
+static int join_standby_names_with_given_health(
+    const json_t *group, const char *healthy, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -218,11 +220,11 @@ static int list_standbys_by_health(const json_t *group, const char *healthy, cha
     return count;
 }
 
-static void describe_standbys(const json_t *group, struct verdict *verdict)
+static void describe_standby_readiness(const json_t *group, struct verdict *verdict)
 {
     char ready[256], unsure[256];
-    int n_ready = list_standbys_by_health(group, "yes", ready);
-    int n_unsure = list_standbys_by_health(group, "unsure", unsure);
+    int n_ready = join_standby_names_with_given_health(group, "yes", ready);
+    int n_unsure = join_standby_names_with_given_health(group, "unsure", unsure);
 
     if (n_ready > 0) {
         APPEND(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
@@ -286,7 +288,7 @@ static void describe_unconfirmed_stop(
         APPEND(verdict->text, "%s does not answer.", name);
     }
     if (!json_member_equals(group, "serves", "yes")) {
-        describe_standbys(group, verdict);
+        describe_standby_readiness(group, verdict);
     }
     if (json_is_object(json_object_get(group, "peers")) && get_integer(group, "epoch") == 0) {
         APPEND(
@@ -313,7 +315,7 @@ static void describe_unconfirmed_stop(
 }
 
 /* Reports that no server answers. The controller itself may then be cut off from the network. */
-static bool report_if_all_nodes_unreachable(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_no_node_answers(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
@@ -339,7 +341,7 @@ static bool report_if_all_nodes_unreachable(const json_t *group, struct verdict 
     return true;
 }
 
-static bool report_if_group_blocked(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_group_blocked(const json_t *group, struct verdict *verdict)
 {
     const json_t *blocked = json_object_get(group, "blocked");
     const json_t *cause = find_active_node(group) != NULL ? find_active_node(group)
@@ -357,7 +359,7 @@ static bool report_if_group_blocked(const json_t *group, struct verdict *verdict
         if (cause != NULL) {
             describe_node_problem(group, cause, verdict);
         }
-        describe_standbys(group, verdict);
+        describe_standby_readiness(group, verdict);
         APPEND(
             verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
             node,
@@ -410,7 +412,7 @@ static bool report_if_group_blocked(const json_t *group, struct verdict *verdict
 }
 
 /* Reports, in peer mode, that this node or the owner can't reach etcd. */
-static bool report_if_etcd_unreachable(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_etcd_unreachable(const json_t *group, struct verdict *verdict)
 {
     const json_t *peers = json_object_get(group, "peers");
     const json_t *failsafe = json_object_get(peers, "failsafe");
@@ -429,7 +431,7 @@ static bool report_if_etcd_unreachable(const json_t *group, struct verdict *verd
             verdict->text,
             "That node can't reach etcd, but keeps the group by its peers' consent (failsafe; last "
             "heard %lld s ago).",
-            (long long)get_integer(failsafe, "asked_ago_ms") / 1000);
+            (long long)get_integer(failsafe, "requested_ago_ms") / 1000);
     } else if (get_integer(peers, "stale_ms") == 0) {
         return false;
     } else if (json_member_is_true(peers, "service_unknown") && is_renewed) {
@@ -468,7 +470,7 @@ static bool report_if_etcd_unreachable(const json_t *group, struct verdict *verd
     return true;
 }
 
-static bool report_if_daemon_starting(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_daemon_starting(const json_t *group, struct verdict *verdict)
 {
     if (!json_member_equals(group, "phase", "settling")) {
         return false;
@@ -479,7 +481,7 @@ static bool report_if_daemon_starting(const json_t *group, struct verdict *verdi
     return true;
 }
 
-static bool report_if_move_running(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_move_running(const json_t *group, struct verdict *verdict)
 {
     const json_t *move = json_object_get(group, "move");
     bool planned =
@@ -527,7 +529,7 @@ static bool report_if_move_running(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-static bool report_if_group_paused(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_group_paused(const json_t *group, struct verdict *verdict)
 {
     if (!json_member_is_true(group, "paused")) {
         return false;
@@ -544,7 +546,7 @@ static bool report_if_group_paused(const json_t *group, struct verdict *verdict)
 }
 
 /* Reports a node in maintenance, preferring one whose maintenance may have been forgotten. */
-static bool report_if_node_in_maintenance(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_in_maintenance(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *out = NULL;
     char when[96] = "", span[64];
@@ -579,7 +581,7 @@ static bool report_if_node_in_maintenance(const json_t *group, struct verdict *v
     return true;
 }
 
-static bool report_if_service_down(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_service_down(const json_t *group, struct verdict *verdict)
 {
     const json_t *owner = find_active_node(group);
 
@@ -596,12 +598,12 @@ static bool report_if_service_down(const json_t *group, struct verdict *verdict)
     } else if (owner == NULL) {
         add_last_start_failure(group, verdict);
     }
-    if (report_if_group_paused(group, verdict) ||
+    if (set_headline_if_group_paused(group, verdict) ||
         (find_json_item_by_member(group, "nodes", "state", "Standby") == NULL &&
-         report_if_node_in_maintenance(group, verdict))) {
+         set_headline_if_in_maintenance(group, verdict))) {
         return true;
     }
-    describe_standbys(group, verdict);
+    describe_standby_readiness(group, verdict);
     if (find_json_item_by_member(group, "nodes", "blocked", "ask") != NULL) {
         APPEND(
             verdict->advice, "Shall another server take over? Then: baton failover %s",
@@ -615,7 +617,7 @@ static bool report_if_service_down(const json_t *group, struct verdict *verdict)
 }
 
 /* Reports that the owner is still Active, but it is not proven that clients are served. */
-static bool report_if_serving_unconfirmed(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_serving_unproven(const json_t *group, struct verdict *verdict)
 {
     if (!json_member_equals(group, "serves", "unsure")) {
         return false;
@@ -628,7 +630,7 @@ static bool report_if_serving_unconfirmed(const json_t *group, struct verdict *v
     return true;
 }
 
-static bool report_if_guardian_error(const json_t *peers, struct verdict *verdict)
+static bool set_headline_if_guardian_error(const json_t *peers, struct verdict *verdict)
 {
     const char *error = get_json_string_or_empty(json_object_get(peers, "guardian"), "error");
 
@@ -643,12 +645,12 @@ static bool report_if_guardian_error(const json_t *peers, struct verdict *verdic
 }
 
 /* Reports, in peer mode, that etcd rejects writes or that the guardian is unreachable. */
-static bool report_etcd_or_guardian_error(const json_t *group, struct verdict *verdict)
+static bool warn_if_etcd_or_guardian_error(const json_t *group, struct verdict *verdict)
 {
     const json_t *lease = json_object_get(json_object_get(group, "peers"), "lease");
 
     if (get_json_string_or_empty(lease, "refusal")[0] == '\0') {
-        return report_if_guardian_error(json_object_get(group, "peers"), verdict);
+        return set_headline_if_guardian_error(json_object_get(group, "peers"), verdict);
     }
     verdict->level = VERDICT_CRITICAL;
     APPEND(
@@ -658,7 +660,7 @@ static bool report_etcd_or_guardian_error(const json_t *group, struct verdict *v
     return true;
 }
 
-static bool report_if_standby_impaired(const json_t *group, struct verdict *verdict)
+static bool set_headline_if_standby_impaired(const json_t *group, struct verdict *verdict)
 {
     const json_t *node = find_impaired_non_active_node(group);
 
@@ -683,12 +685,12 @@ void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict)
 {
     /* The checks that produce the status headline, most severe first; the first match is used. */
     static bool (*const checks[])(const json_t *, struct verdict *) = {
-        report_if_all_nodes_unreachable, report_if_group_blocked,
-        report_if_etcd_unreachable,      report_if_daemon_starting,
-        report_if_move_running,          report_if_service_down,
-        report_etcd_or_guardian_error,   report_if_group_paused,
-        report_if_serving_unconfirmed,   report_if_standby_impaired,
-        report_if_node_in_maintenance,   verdict_warn_of_failover_risk,
+        set_headline_if_no_node_answers,  set_headline_if_group_blocked,
+        set_headline_if_etcd_unreachable, set_headline_if_daemon_starting,
+        set_headline_if_move_running,     set_headline_if_service_down,
+        warn_if_etcd_or_guardian_error,   set_headline_if_group_paused,
+        set_headline_if_serving_unproven, set_headline_if_standby_impaired,
+        set_headline_if_in_maintenance,   verdict_warn_of_failover_risk,
     };
     size_t i = 0;
 
@@ -700,7 +702,7 @@ void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict)
     if (verdict->level == VERDICT_OK && json_member_is_true(group, "shadow")) {
         APPEND(verdict->text, "This batond runs in shadow mode, and moves nothing.");
     } else if (verdict->level == VERDICT_OK) {
-        describe_standbys(group, verdict);
+        describe_standby_readiness(group, verdict);
     }
     verdict_warn_active_on_controller(group, verdict);
     verdict_warn_certificate_expiry(group, verdict);

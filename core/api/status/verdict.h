@@ -21,7 +21,7 @@ enum verdict_level { /* the values are the exit codes of Nagios plugins */
     VERDICT_UNKNOWN,
 };
 
-/* The topic that the status headline covers, so that the detailed status does not repeat it. */
+/* What a group's one-line status summary is about, so that `baton status` does not repeat it. */
 enum verdict_topic {
     VERDICT_OTHER = 0,
     VERDICT_PAUSE,
@@ -44,7 +44,8 @@ enum verdict_format {
     VERDICT_JSON,       /* {"level","text","groups":[{"name","level","text",…}]} */
 };
 
-/* Computes a group's status headline and severity from the JSON that control_json_group returns. */
+/* Computes a group's status headline and severity from the JSON that control_group_status_to_json
+ * returns. */
 void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict);
 
 /* Formats a verdict as one line: "mail is DOWN for 10 s. server01 does not answer. …". The caller

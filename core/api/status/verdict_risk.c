@@ -1,4 +1,4 @@
-/* Headlines for a service that is running, but whose next failover is at risk. */
+/* Warnings in a group's status summary: the service runs, but its next failover is at risk. */
 #include "api/status/verdict_internal.h"
 
 #include "base/date.h"

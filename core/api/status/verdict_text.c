@@ -225,7 +225,8 @@ static void write_json_line(FILE *out, json_t *object)
 }
 
 /* Returns the Nagios summary line as a JSON string, for the PRTG sensor's message. */
-static json_t *summary_to_json(const json_t *groups, const struct verdict *verdict, size_t count)
+static json_t *headlines_to_json_string(
+    const json_t *groups, const struct verdict *verdict, size_t count)
 {
     char *text;
     size_t len;
@@ -256,7 +257,7 @@ static void write_prtg_output(
     write_json_line(
         out, json_pack(
                  "{s:{s:o,s:o}}", "prtg", "result", result, "text",
-                 summary_to_json(groups, verdict, count)));
+                 headlines_to_json_string(groups, verdict, count)));
 }
 
 /* ---- JSON, and public functions -------------------------------------------------------------- */
@@ -282,7 +283,7 @@ static void write_json_output(
     write_json_line(
         out, json_pack(
                  "{s:s,s:o,s:o}", "level", level_names[level], "text",
-                 summary_to_json(groups, verdict, count), "groups", list));
+                 headlines_to_json_string(groups, verdict, count), "groups", list));
 }
 
 bool verdict_parse_output_format(const char *name, enum verdict_format *format)

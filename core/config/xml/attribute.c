@@ -22,7 +22,7 @@ void attribute_report_invalid(
 
 char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name)
 {
-    return config_take_string_ownership(r->config, xml_attribute(node, name));
+    return config_take_string_ownership(r->config, xml_dup_attribute_value(node, name));
 }
 
 char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name)
@@ -124,7 +124,7 @@ size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node)
 
 int attribute_get_choice(const xmlNode *node, const char *name, const char *const *words, int count)
 {
-    char *value = xml_attribute(node, name);
+    char *value = xml_dup_attribute_value(node, name);
     int i, found = -1;
 
     for (i = 0; value != NULL && i < count; i++) {

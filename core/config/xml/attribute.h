@@ -5,7 +5,7 @@
 
 #include "config/read.h"
 
-/* A validator from value.h. */
+/* Type of the value_is_ functions: checks an attribute's text, and describes a valid one. */
 typedef bool value_validator_fn(const char *text, const char **expected);
 
 /* Reports that an attribute has an invalid value; `expected` describes a valid one. */
@@ -13,8 +13,8 @@ void attribute_report_invalid(
     const struct reader *r, const xmlNode *node, const char *name, const char *value,
     const char *expected);
 
-/* These five getters return an XML attribute's value, which the configuration owns, or NULL if it
- * is missing or invalid; the first accepts any text. The schema check reports a missing one. */
+/* The string getters below return an XML attribute's value, owned by the configuration, or NULL if
+ * it is missing or invalid. Only attribute_get_raw accepts empty text and control characters. */
 char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name);
 char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name);
 char *attribute_get_validated_text(
@@ -29,14 +29,14 @@ void attribute_get_duration(
 int64_t attribute_get_number(
     const struct reader *r, const xmlNode *node, const char *name, int64_t min, int64_t max,
     int64_t fallback);
-/* returns a size in bytes; 0: use the default */
+/* Returns the attribute memory= (a policy's memory limit) in bytes; 0 if missing or invalid. */
 size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node);
 
 /* Returns the index of the attribute's value in `words`, or -1 if it is missing or unknown. The
  * schema check reports unknown values. */
 int attribute_get_choice(
     const xmlNode *node, const char *name, const char *const *words, int count);
-/* parses "yes" or "no" */
+/* Returns an XML attribute "yes" or "no" as a bool; `fallback` for any other value or none. */
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback);
 
 /* Sets `*field` to `value`, unless `value` is NULL. */

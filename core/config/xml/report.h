@@ -17,7 +17,8 @@ struct report {
     struct report_item item[REPORT_MAX];
     int count, more;
     enum baton_err code; /* code of the first error */
-    /* the configuration is for a daemon: check parent directories too (trust.h) */
+    /* True if a daemon will use the configuration: its files' parent directories are checked
+     * too. */
     bool check_trust;
 };
 

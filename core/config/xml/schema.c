@@ -63,7 +63,7 @@ static const xmlNode *find_relaxng_define(const xmlNode *ref)
     return node;
 }
 
-static void add_allowed_xml_name(
+static void add_to_allowed_xml_name_list(
     const xmlNode *node, bool required, bool many, struct content *content)
 {
     for (int i = 0; i < content->count; i++) {
@@ -81,7 +81,7 @@ static void collect_allowed_children(
 {
     for (const xmlNode *node = pattern->children; node != NULL; node = node->next) {
         if (xml_is_element(node, "element") || xml_is_element(node, "attribute")) {
-            add_allowed_xml_name(node, required, many, content);
+            add_to_allowed_xml_name_list(node, required, many, content);
         } else if (xml_is_element(node, "ref")) {
             collect_allowed_children(find_relaxng_define(node), required, many, content);
         } else if (xml_is_element(node, "optional") || xml_is_element(node, "choice")) {
@@ -96,7 +96,7 @@ static void collect_allowed_children(
     }
 }
 
-static const struct allowed *find_allowed_xml_name(
+static const struct allowed *find_schema_element_or_attribute(
     const struct content *content, bool element, const xmlChar *name)
 {
     int i;
@@ -160,10 +160,10 @@ static int list_allowed_values(
     return count;
 }
 
-static void check_attribute(
+static void check_attribute_against_schema(
     const struct walk *w, const xmlNode *node, const xmlAttr *attr, const struct content *content)
 {
-    const struct allowed *allowed = find_allowed_xml_name(content, false, attr->name);
+    const struct allowed *allowed = find_schema_element_or_attribute(content, false, attr->name);
     char text[512], *value;
     bool found;
 
@@ -174,7 +174,7 @@ static void check_attribute(
             format_allowed_names(content, false, text, sizeof text));
         return;
     }
-    value = xml_attribute(node, (const char *)attr->name);
+    value = xml_dup_attribute_value(node, (const char *)attr->name);
     if (value != NULL &&
         list_allowed_values(allowed->schema_node, value, &found, text, sizeof text) > 0 && !found) {
         report_add_error(
@@ -184,14 +184,14 @@ static void check_attribute(
     free(value);
 }
 
-static void check_element(
+static void check_element_against_schema(
     const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth);
 
-static void check_child_element(
+static void check_child_against_schema(
     const struct walk *w, const xmlNode *node, const xmlNode *child, const struct content *content,
     bool seen[ALLOWED_MAX], int depth)
 {
-    const struct allowed *allowed = find_allowed_xml_name(content, true, child->name);
+    const struct allowed *allowed = find_schema_element_or_attribute(content, true, child->name);
     char text[512];
 
     if (allowed == NULL || child->ns != NULL) {
@@ -207,10 +207,10 @@ static void check_child_element(
             "<%s> appears twice in <%s>: keep one", child->name, node->name);
     }
     seen[allowed - content->item] = true;
-    check_element(w, child, allowed->schema_node, depth + 1);
+    check_element_against_schema(w, child, allowed->schema_node, depth + 1);
 }
 
-static void check_required_xml_names(
+static void report_missing_required_xml(
     const struct walk *w, const xmlNode *node, const struct content *content,
     const bool seen[ALLOWED_MAX])
 {
@@ -234,8 +234,9 @@ static void check_required_xml_names(
     }
 }
 
-/* Reports text between XML elements. libxml2 gives its last line, so newlines are subtracted. */
-static void report_stray_text(const struct walk *w, const xmlNode *node, const xmlNode *text)
+/* Reports text between XML elements. libxml2 gives the text's last line, so this counts back. */
+static void report_text_between_elements(
+    const struct walk *w, const xmlNode *node, const xmlNode *text)
 {
     const char *content = text->content != NULL ? (const char *)text->content : "", *at;
     int line = xml_line(text);
@@ -250,7 +251,7 @@ static void report_stray_text(const struct walk *w, const xmlNode *node, const x
         (int)(strcspn(content, "\n") < 40 ? strcspn(content, "\n") : 40), content);
 }
 
-static void check_element(
+static void check_element_against_schema(
     const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth)
 {
     struct content content = {0};
@@ -261,18 +262,18 @@ static void check_element(
     assert(depth < 8); /* the schema limits the nesting depth */
     collect_allowed_children(schema_node, true, false, &content);
     for (attr = node->properties; attr != NULL; attr = attr->next) {
-        check_attribute(w, node, attr, &content);
+        check_attribute_against_schema(w, node, attr, &content);
     }
     for (child = node->children; child != NULL; child = child->next) {
         if (child->type == XML_ELEMENT_NODE) {
-            check_child_element(w, node, child, &content, seen, depth);
+            check_child_against_schema(w, node, child, &content, seen, depth);
         } else if (
             child->type != XML_COMMENT_NODE && child->type != XML_PI_NODE &&
             !xmlIsBlankNode(child)) {
-            report_stray_text(w, node, child);
+            report_text_between_elements(w, node, child);
         }
     }
-    check_required_xml_names(w, node, &content, seen);
+    report_missing_required_xml(w, node, &content, seen);
 }
 
 void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struct report *report)
@@ -286,14 +287,15 @@ void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struc
 
     start = xml_next_child(xmlDocGetRootElement(schema), NULL, "start");
     collect_allowed_children(start, true, false, &content);
-    if (find_allowed_xml_name(&content, true, root->name) == NULL || root->ns != NULL) {
+    if (find_schema_element_or_attribute(&content, true, root->name) == NULL || root->ns != NULL) {
         report_add_error(
             report, BATON_INVALID, file, xml_line(root),
             "the outermost element is <%s>%s, not <baton>: is this Baton's configuration?",
             root->name, root->ns != NULL ? " of a namespace" : "");
     } else {
-        check_element(
-            &walk, root, find_allowed_xml_name(&content, true, root->name)->schema_node, 0);
+        check_element_against_schema(
+            &walk, root, find_schema_element_or_attribute(&content, true, root->name)->schema_node,
+            0);
     }
     xmlFreeDoc(schema);
 }

@@ -71,7 +71,7 @@ static bool matches_charset(const char *text, const char *first, const char *res
     return len > 0 && len <= max && strchr(first, text[0]) != NULL && strspn(text, rest) == len;
 }
 
-bool value_is_name(const char *text, const char **expected)
+bool value_is_valid_name(const char *text, const char **expected)
 {
     *expected =
         "a name of at most 63 letters, digits, '.', '_' and '-', beginning with a letter or digit";
@@ -107,7 +107,8 @@ bool value_is_interface_name(const char *text, const char **expected)
 }
 
 /* Parses an IP address with an optional prefix length; `*prefix` is -1 if there is none. */
-static bool parse_address(const char *text, int *family, unsigned char bytes[16], int *prefix)
+static bool parse_ip_and_optional_prefix(
+    const char *text, int *family, unsigned char bytes[16], int *prefix)
 {
     char host[INET6_ADDRSTRLEN];
     size_t len = strcspn(text, "/");
@@ -149,18 +150,18 @@ bool value_is_unicast_ip_address(const char *text, const char **expected)
     int family, prefix;
 
     *expected = "an IPv4 or IPv6 address of a host, like 10.9.0.1 or fd00::1";
-    return parse_address(text, &family, bytes, &prefix) && prefix < 0 &&
+    return parse_ip_and_optional_prefix(text, &family, bytes, &prefix) && prefix < 0 &&
            is_usable_unicast_address(family, bytes);
 }
 
-bool value_is_listen_address(const char *text, const char **expected)
+bool value_is_unicast_or_wildcard_ip(const char *text, const char **expected)
 {
     static const unsigned char all[16];
     unsigned char bytes[16];
     int family, prefix;
 
     *expected = "an IPv4 or IPv6 address of this host, or 0.0.0.0 or :: for all its addresses";
-    return parse_address(text, &family, bytes, &prefix) && prefix < 0 &&
+    return parse_ip_and_optional_prefix(text, &family, bytes, &prefix) && prefix < 0 &&
            (is_usable_unicast_address(family, bytes) || memcmp(bytes, all, 16) == 0);
 }
 
@@ -182,7 +183,7 @@ bool value_is_host_ip_with_prefix(const char *text, const char **expected)
     int family, prefix;
 
     *expected = "an address with its prefix length, like 10.9.0.100/24 or fd00::100/64";
-    if (!parse_address(text, &family, bytes, &prefix) || prefix < 0 ||
+    if (!parse_ip_and_optional_prefix(text, &family, bytes, &prefix) || prefix < 0 ||
         !is_usable_unicast_address(family, bytes)) {
         return false;
     }
@@ -196,7 +197,7 @@ char *value_canonicalise_cidr(const char *text)
     char host[INET6_ADDRSTRLEN];
     int family, prefix;
 
-    if (!parse_address(text, &family, bytes, &prefix)) {
+    if (!parse_ip_and_optional_prefix(text, &family, bytes, &prefix)) {
         return strdup(text);
     }
     return text_format_alloc("%s/%d", inet_ntop(family, bytes, host, sizeof host), prefix);
@@ -208,7 +209,7 @@ static bool parse_address_unmap_ipv4(const char *text, int *family, unsigned cha
     static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
     int prefix;
 
-    if (!parse_address(text, family, bytes, &prefix)) {
+    if (!parse_ip_and_optional_prefix(text, family, bytes, &prefix)) {
         return false;
     }
     if (*family == AF_INET6 && memcmp(bytes, mapped, sizeof mapped) == 0) {

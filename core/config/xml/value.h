@@ -10,7 +10,8 @@ bool value_parse_duration(const char *text, int64_t *ms, const char **expected);
 bool value_parse_size(const char *text, int64_t *bytes, const char **expected);
 bool value_parse_number(const char *text, int64_t min, int64_t max, int64_t *number);
 
-bool value_is_name(const char *text, const char **expected); /* name of a group, node or secret */
+bool value_is_valid_name(
+    const char *text, const char **expected); /* name of a group, node or secret */
 bool value_is_identifier(const char *text, const char **expected); /* name of a policy setting */
 bool value_is_user_name(const char *text, const char **expected);  /* UNIX user name */
 /* Returns true for a host name or IP address that does not begin with '-'. */
@@ -18,7 +19,7 @@ bool value_is_host_name_or_ip(const char *text, const char **expected);
 bool value_is_interface_name(const char *text, const char **expected);
 bool value_is_unicast_ip_address(
     const char *text, const char **expected); /* IPv4 or IPv6 host address */
-bool value_is_listen_address(
+bool value_is_unicast_or_wildcard_ip(
     const char *text, const char **expected); /* host address, 0.0.0.0 or :: */
 bool value_is_host_ip_with_prefix(
     const char *text, const char **expected); /* host address with a prefix length */

@@ -86,7 +86,7 @@ xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report 
     parser->_private = &reading;
     parser->sax->serror = on_parse_error;
     parser->sax->internalSubset = reject_doctype;
-    /* encoding errors are raised without a parser context */
+    /* libxml2 reports encoding errors only to the global error handler, so set that too. */
     xmlSetStructuredErrorFunc(parser, on_parse_error);
     doc = xmlCtxtReadMemory(
         parser, text, (int)len, NULL, NULL, XML_PARSE_NONET | XML_PARSE_BIG_LINES);
@@ -127,7 +127,7 @@ static char *read_whole_file(int fd, const char *file, size_t *len, struct repor
     return NULL;
 }
 
-xmlDoc *xml_read(const char *file, struct report *report)
+xmlDoc *xml_parse_file(const char *file, struct report *report)
 {
     xmlDoc *doc = NULL;
     struct stat st;
@@ -154,7 +154,7 @@ xmlDoc *xml_read(const char *file, struct report *report)
     return doc;
 }
 
-char *xml_attribute(const xmlNode *node, const char *name)
+char *xml_dup_attribute_value(const xmlNode *node, const char *name)
 {
     xmlChar *value = xmlGetNoNsProp((xmlNode *)(uintptr_t)node, (const xmlChar *)name);
     char *copy = value != NULL ? strdup((char *)value) : NULL;
@@ -184,7 +184,7 @@ const xmlNode *xml_next_child(const xmlNode *parent, const xmlNode *previous, co
     return node;
 }
 
-uint64_t xml_hash(uint64_t hash, const xmlNode *node)
+uint64_t xml_hash_element(uint64_t hash, const xmlNode *node)
 {
     xmlBuffer *text = xmlBufferCreate();
 

@@ -16,7 +16,7 @@ const char *controller_alert_result_name(enum controller_alert_result end)
     return names[end];
 }
 
-/* Returns true if a monitoring alarm affects `node`; an all-clear only if no alarm remains. */
+/* Returns true if an alarm or all-clear applies to `node`. An all-clear needs all alarms closed. */
 static bool alarm_affects_node(
     const struct controller *c, const struct controller_alert *alert, int about, int node)
 {
@@ -30,11 +30,11 @@ static bool alarm_affects_node(
            group_find_open_alert(c->group, node) == NULL;
 }
 
-/* Reports the alarm to all alert probes, and returns their number. */
+/* Reports an external alarm to the probes that such alarms feed. Returns the number of probes. */
 static int report_alarm_to_probes(
     struct controller *c, const struct controller_alert *alert, int about)
 {
-    const struct policy_table *table = policy_table(c->policy);
+    const struct policy_table *table = policy_get_parsed_definition(c->policy);
     struct controller_observation result = {.outcome = alert->down ? GROUP_FAIL : GROUP_OK};
     char detail[GROUP_TEXT_MAX];
     int count = 0;
@@ -75,7 +75,7 @@ static void explain_pending_move(const struct controller *c, struct controller_a
                 "a %s to %s is pending, for %d minutes at most: %s%s",
                 back ? "failback" : "failover", group_node_name(c->group, why->node),
                 (int)(GROUP_WANTED_MS / 60000),
-                other != NULL ? "the target node is also reported down by " : "",
+                other != NULL ? "the node that would take over has an alarm too, from " : "",
                 other != NULL           ? other->by
                 : why->legal[0] != '\0' ? why->legal
                                         : why->why);
@@ -145,7 +145,7 @@ void controller_handle_external_alarm(
                              : event.now_ms - (c->world->ops->wall_ms(c->world) - alert->since_ms);
     controller_pass_event_to_group(c, &event, NULL);
     listeners = report_alarm_to_probes(c, alert, result.about);
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
     build_alarm_reply(c, previous_move_id, listeners, &result, answer);
     controller_log(
         c, WORLD_INFO, alert->node, "alert", "%s by %s%s%.*s: %s",

@@ -9,32 +9,23 @@
 #include <stdio.h>
 #include <string.h>
 
-static int find_resource(const struct group *g, int node, enum group_resource_state state)
-{
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->node[node].resource[i].status.state == state) {
-            return i;
-        }
-    }
-    return -1;
-}
-
 int controller_failed_or_busy_resource(const struct group *group, int node)
 {
-    int i = find_resource(group, node, GROUP_RESOURCE_FAILED);
+    int i = group_find_resource_in_state(group, node, GROUP_RESOURCE_FAILED);
 
-    i = i >= 0 ? i : find_resource(group, node, GROUP_RESOURCE_STARTING);
-    return i >= 0 ? i : find_resource(group, node, GROUP_RESOURCE_STOPPING);
+    i = i >= 0 ? i : group_find_resource_in_state(group, node, GROUP_RESOURCE_STARTING);
+    return i >= 0 ? i : group_find_resource_in_state(group, node, GROUP_RESOURCE_STOPPING);
 }
 
-const char *controller_resource_detail(const struct controller *controller, int node, int resource)
+const char *controller_resource_status_text(
+    const struct controller *controller, int node, int resource)
 {
     const struct group_member *member;
 
     if (controller_is_probing_node(controller, node)) {
         return controller->group->node[node].resource[resource].status.detail;
     }
-    member = lease_keeper_get_peer_state(controller, node);
+    member = lease_keeper_get_state_of_other_node(controller, node);
     return member != NULL && resource == controller_failed_or_busy_resource(controller->group, node)
                ? member->resource_detail
                : "";
@@ -46,7 +37,7 @@ const struct group_start_failure *controller_last_failed_start(
     const struct group_start_failure *failure = &controller->availability.start_failure[node];
 
     if (!controller_is_probing_node(controller, node)) {
-        const struct group_member *member = lease_keeper_get_peer_state(controller, node);
+        const struct group_member *member = lease_keeper_get_state_of_other_node(controller, node);
 
         failure = member != NULL ? &member->start_failure : NULL;
     }
@@ -58,7 +49,7 @@ int64_t controller_last_served_ms(const struct controller *controller)
     return controller->availability.served_ms;
 }
 
-/* Returns true if a planned move may have caused the outage. A standby node must assume so. */
+/* Returns true if a planned move may have caused the outage. A standby peer can't tell: true. */
 static bool may_be_planned_outage(const struct controller *c)
 {
     enum group_move_kind kind = c->group->move.kind;
@@ -80,14 +71,15 @@ static void send_availability_event(
     controller_log_and_dispatch_record(c, &record);
 }
 
-/* Reports that a stray service instance has stopped. hooks/lib/common.sh matches this text. */
-static void report_stray_services_have_stopped(struct controller *c)
+/* Notifies that a service instance on a standby has stopped. hooks/lib/common.sh matches the
+ * text. */
+static void notify_extra_instances_stopped(struct controller *c)
 {
     for (int i = 0; i < c->group->n_nodes; i++) {
         const struct group_node *n = &c->group->node[i];
         char text[GROUP_TEXT_MAX];
 
-        if (c->availability.unexpected[i] && group_is_confirmed_stopped(n) &&
+        if (c->availability.unexpected[i] && group_is_node_confirmed_stopped(n) &&
             n->running != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
             send_availability_event(c, GROUP_NOTICE_UNEXPECTED, i, text);
@@ -103,7 +95,7 @@ void availability_report_up_or_down(struct controller *c)
     struct controller_service service;
     char text[GROUP_TEXT_MAX], span[64];
 
-    report_stray_services_have_stopped(c);
+    notify_extra_instances_stopped(c);
     controller_assess_service_health(c, &service);
     if (a->level == SERVICE_UP) {
         a->served_ms = g->now_ms;
@@ -132,7 +124,7 @@ void availability_report_up_or_down(struct controller *c)
     }
 }
 
-void availability_track_journal_record(struct controller *c, const struct group_record *record)
+void availability_note_move_or_bad_start(struct controller *c, const struct group_record *record)
 {
     struct availability *a = &c->availability;
     enum group_move_kind kind = (enum group_move_kind)record->move_kind;

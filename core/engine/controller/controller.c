@@ -110,7 +110,7 @@ static enum baton_err run_group_state_machine(
     return err;
 }
 
-static void journal_started_resources(struct controller *c, int64_t now_ms)
+static void journal_changed_start_commands(struct controller *c, int64_t now_ms)
 {
     if (c->start_record.changed) {
         struct group_event event = controller_make_event(c, GROUP_EV_START_RECORD);
@@ -123,19 +123,19 @@ static void journal_started_resources(struct controller *c, int64_t now_ms)
     }
 }
 
-/* Passes an event to the group's state machine and executes the resulting actions. A changed record
- * of the started resources is queued first, so that the journal has it before a running service is
- * adopted on its basis. */
+/* Passes an event to the group's state machine and executes the resulting actions. If the saved
+ * start commands of the resources have changed, they are queued for the journal first, because
+ * adopting a running service relies on them. */
 enum baton_err controller_pass_event_to_group(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    journal_started_resources(c, event->now_ms);
+    journal_changed_start_commands(c, event->now_ms);
     return run_group_state_machine(c, event, error);
 }
 
 /* Runs the follow-up work after events: reports steps that could not start, evaluates the policy,
  * and sets the wake-up timer. Nested calls do nothing. */
-void controller_run_post_event_work(struct controller *c)
+void controller_rerun_policy_after_event(struct controller *c)
 {
     if (c->settling) {
         return;
@@ -148,10 +148,10 @@ void controller_run_post_event_work(struct controller *c)
             controller_pass_event_to_group(c, &next, NULL);
         }
         drill_advance(c);
-        evaluate_policy(c);
+        evaluate_health_repairs_and_moves(c);
         lease_keeper_sync_peers_and_guardian(c);
         fencing_token_schedule_due_checks(c);
-        journal_started_resources(c, world_now_ms(c->world));
+        journal_changed_start_commands(c, world_now_ms(c->world));
     } while (c->n_pending > 0);
     availability_report_up_or_down(c);
     c->settling = false;
@@ -163,7 +163,7 @@ enum baton_err controller_handle_event(
 {
     enum baton_err err = controller_pass_event_to_group(c, event, error);
 
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
     return err;
 }
 
@@ -203,8 +203,8 @@ static void schedule_immediate_wakeup(void *arg)
     arm_wakeup_timer(c);
 }
 
-/* Attaches the policy to the group. Shadow mode starts nothing, so it uses the configured resources
- * instead of the record of the started ones. */
+/* Attaches the policy to the group. Shadow mode (observe only) starts nothing, so it gets no saved
+ * start commands and uses the configured resources. */
 static void attach_policy_to_group(struct controller *c, struct policy *policy)
 {
     c->policy = policy;
@@ -217,7 +217,7 @@ static void attach_policy_to_group(struct controller *c, struct policy *policy)
 struct controller *controller_new(const struct controller_setup *setup)
 {
     struct controller *c = memory_calloc(1, sizeof *c);
-    struct group_setup group = {.site = policy_get_site_config(setup->policy)};
+    struct group_setup group = {.site = policy_get_group_config(setup->policy)};
 
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
@@ -228,12 +228,12 @@ struct controller *controller_new(const struct controller_setup *setup)
     availability_start_tracking(c, &setup->memory, group.site->n_nodes);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     c->step.controller = c;
-    group.rules = &policy_table(setup->policy)->rules;
+    group.rules = &policy_get_parsed_definition(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;
     group.fencing_tokens = setup->fencing_tokens;
     group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
-    lease_keeper_copy_peer_settings(setup, &group);
+    lease_keeper_copy_settings_to_group(setup, &group);
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
     c->group = group_new(&group);
@@ -242,7 +242,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     attach_policy_to_group(c, setup->policy);
     c->end_node = c->group->n_nodes;
     lease_keeper_start(c, setup);
-    evaluate_allocate_verdicts(c);
+    evaluator_allocate_guard_results(c);
     schedule_start_probes(c);
     readiness_loop_copy_settings(c, setup);
     readiness_loop_start(c);
@@ -314,12 +314,13 @@ enum baton_err controller_start_maintenance(
     return submit_operator_command(controller, &event, node, by, reason, error);
 }
 
-enum baton_err controller_reload(
+enum baton_err controller_reload_policy(
     struct controller *controller, struct policy *policy, struct baton_error *error)
 {
     struct controller *c = controller;
     struct group_event event;
-    enum baton_err err = group_set_rules(c->group, &policy_table(policy)->rules, error);
+    enum baton_err err =
+        group_set_rules(c->group, &policy_get_parsed_definition(policy)->rules, error);
 
     if (err != BATON_OK) {
         return err;
@@ -328,8 +329,8 @@ enum baton_err controller_reload(
     readiness_loop_stop(c);
     policy_free(c->policy);
     attach_policy_to_group(c, policy);
-    lease_keeper_reload(c);
-    evaluate_allocate_verdicts(c);
+    lease_keeper_load_group_config(c);
+    evaluator_allocate_guard_results(c);
     schedule_start_probes(c);
     readiness_loop_start(c);
     event = controller_make_event(c, GROUP_EV_TICK);

@@ -19,12 +19,12 @@
 #include "engine/policy/policy.h"
 #include "engine/world.h"
 
-#define CONTROLLER_STATUS_NAME "status" /* reserved: nodes have a field of this name */
+#define CONTROLLER_STATUS_NAME "status" /* name of the status check; no probe may have it */
 #define CONTROLLER_HOOK_MS     60000    /* total timeout for the hooks of one event */
 
 struct controller;
 
-/* Callback for group events. It receives every record that is not journaled, and also transitions,
+/* Callback for a group's records: all that are not journaled, and also state transitions, ownership
  * grants and step results. `record` is valid only during the call. */
 typedef void controller_record_fn(
     void *arg, const struct controller *controller, const struct group_record *record);
@@ -47,7 +47,7 @@ struct controller_setup {
     struct lease_times times;   /* peer mode only */
     uint32_t machine;           /* peer mode: hash of this machine and boot */
     bool peer_consent;          /* peer mode: keep serving without etcd if all peers agree */
-    bool guardian;              /* peer mode: this node has a guardian, which must be armed */
+    bool guardian;              /* peer mode: baton-guardian stops the service if batond fails */
     int64_t delay_ms;           /* delay before the first probes and status checks */
     /* Fraction (0 to 1) of its interval by which each probe is advanced once, so that the probes of
      * many groups don't coincide. */
@@ -56,8 +56,8 @@ struct controller_setup {
     int64_t drilled_ms;      /* wall time of the last successful planned move; 0: none */
     readiness_fact_fn *fact; /* runs the group-wide readiness checks; may be NULL */
     void *fact_arg;
-    bool certificates;               /* `fact` also checks certificate expiry */
-    bool etcd;                       /* `fact` also checks etcd's health */
+    bool certificates;               /* the `fact` callback also checks certificate expiry */
+    bool etcd;                       /* the `fact` callback also checks etcd's health */
     controller_record_fn *on_record; /* callback for group events; may be NULL */
     void *record_arg;
     /* Returns a one-line group status for hooks, which the caller frees. May be NULL. */
@@ -76,16 +76,16 @@ void controller_free(struct controller *controller);
 enum baton_err controller_announce_address(
     struct controller *controller, struct baton_error *error);
 
-/* Updates how the group reaches `node`, from the configuration; see group_set_endpoint. */
-void controller_update_node_endpoint(
+/* Updates the connection endpoint and fencing token directory of `node` from the configuration. */
+void controller_store_node_address_hash(
     struct controller *controller, int node, const struct site *site);
 
 /* Executes an operator's command. `node` may be GROUP_NOBODY. `by` names the requester ("root via
  * socket"); `reason` may be NULL if the command needs none. May return BATON_REFUSED.
  *
- * In peer mode, pause and resume go through the store, as do moves and maintenance that another
- * node must execute. BATON_OK then means only that the command was submitted; the result arrives as
- * a GROUP_REC_ANSWER record. */
+ * In peer mode, pause and resume go through etcd, as do moves and maintenance that another node
+ * must execute. BATON_OK then means only that the command was submitted; the result arrives as a
+ * GROUP_REC_ANSWER record. */
 enum baton_err controller_run_operator_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error);
@@ -94,9 +94,9 @@ enum baton_err controller_run_operator_command(
 enum baton_err controller_start_maintenance(
     struct controller *controller, int node, int64_t until_wall_ms, const char *by,
     const char *reason, struct baton_error *error);
-/* Peer mode only: marks `server` as permanently removed, so that a new configuration can be agreed
- * without it. It need not be in this node's configuration. Goes through the store like a pause;
- * returns BATON_REFUSED if another command is pending. */
+/* Peer mode only: records in etcd that `server` is permanently removed, so that a new configuration
+ * can be agreed without it. The server need not be in this node's configuration. Returns
+ * BATON_REFUSED if another command is pending. */
 enum baton_err controller_mark_server_removed(
     struct controller *controller, const char *server, const char *by, const char *reason,
     struct baton_error *error);
@@ -110,13 +110,13 @@ bool controller_is_command_pending(const struct controller *controller, enum gro
 enum baton_err controller_schedule_drill(
     struct controller *controller, int64_t at_ms, const char *by, const char *reason,
     struct baton_error *error);
-enum baton_err controller_cancel_drill(
+enum baton_err controller_cancel_scheduled_drill(
     struct controller *controller, const char *by, const char *reason, struct baton_error *error);
 
-/* Returns the reason why GROUP_CMD_FENCE_DRILL would be refused, or writes the warning that the
- * operator must see first; changes nothing. That command is a drill whose first move uses the
- * fence. Its node is the one whose reset the operator accepts, or GROUP_NOBODY for the active
- * one. */
+/* Returns the reason why a fence drill (a test failover that fences the active node) would be
+ * refused, or writes the warning that the operator must see first; changes nothing.
+ * GROUP_CMD_FENCE_DRILL takes the node whose reset the operator accepts, or GROUP_NOBODY for the
+ * active one. */
 #define CONTROLLER_WARNING_MAX 640
 enum baton_err controller_preview_fence_drill(
     const struct controller *controller, char warning[CONTROLLER_WARNING_MAX],
@@ -126,7 +126,7 @@ enum controller_drill_phase {
     CONTROLLER_DRILL_NONE = 0,
     CONTROLLER_DRILL_CHECKING, /* checking that the standby responds, before anything stops */
     CONTROLLER_DRILL_OUTBOUND, /* moving to the standby */
-    CONTROLLER_DRILL_WAITING,  /* on the standby, waiting until it can move back */
+    CONTROLLER_DRILL_WAITING,  /* drill: on the standby, waiting to move back */
     CONTROLLER_DRILL_BACK,     /* moving back to the original node */
 };
 struct controller_drill {
@@ -173,7 +173,7 @@ void controller_handle_external_alarm(
 /* Replaces the policy, for the same nodes, and keeps the group's state. On BATON_OK the controller
  * frees the old policy and owns the new one; otherwise the caller still owns the new one. Returns
  * BATON_REFUSED during a move. */
-enum baton_err controller_reload(
+enum baton_err controller_reload_policy(
     struct controller *controller, struct policy *policy, struct baton_error *error);
 
 /* A probe's latest result. It is ignored if the probe is disabled in that node's role. */
@@ -190,11 +190,10 @@ void controller_report_probe_result(
 const struct group *controller_group(const struct controller *controller);
 const struct policy *controller_policy(const struct controller *controller);
 
-/* State of the lease for status output; all zero except in peer mode. Times are by the world's
- * clock; 0: never. The owner according to the store is in struct group. */
+/* State of this node's etcd lease, for status output; all zero except in peer mode. Times are by
+ * the monotonic clock; 0: never. The owner according to etcd is in struct group. */
 struct controller_lease {
     int64_t sent_ms;       /* when the last successful lease renewal was sent */
-    int64_t answered_ms;   /* when etcd last replied, successfully or not */
     int64_t renewals;      /* number of successful lease renewals since the start */
     int64_t failures;      /* number of failed lease renewals since the start */
     char store[128];       /* the etcd endpoint that answered the last lease renewal */
@@ -203,7 +202,7 @@ struct controller_lease {
     bool asks_peers;       /* this node asks its peers to let it serve without etcd */
     int64_t consent_ms;    /* when all peers last agreed that it may serve without etcd */
     char peers_error[256]; /* why a peer did not let it serve without etcd, or "" */
-    int64_t guard_ms;      /* when the guardian will stop the service; 0: not armed */
+    int64_t guard_ms;      /* when baton-guardian will stop the service; 0: not armed */
     char guard_error[256]; /* the last error from the guardian; "" if it responds */
 };
 void controller_get_etcd_lease_status(
@@ -245,9 +244,10 @@ void controller_assess_service_health(
 int64_t controller_last_served_ms(const struct controller *controller);
 /* Returns the first resource on `node` that has failed, else is starting, else stopping; or -1. */
 int controller_failed_or_busy_resource(const struct group *group, int node);
-/* Returns a resource's message from the last status check. For another peer, only that of its
- * controller_failed_or_busy_resource is known; the others are "". */
-const char *controller_resource_detail(const struct controller *controller, int node, int resource);
+/* Returns a resource's message from the last status check. A peer publishes the message of only one
+ * resource (see controller_failed_or_busy_resource); the others are "". */
+const char *controller_resource_status_text(
+    const struct controller *controller, int node, int resource);
 /* Returns the last failed start on `node`; NULL if there was none, or a start has since succeeded
  * on that node. The result is valid until the next event. */
 const struct group_start_failure *controller_last_failed_start(
@@ -258,11 +258,11 @@ const struct lease_client *controller_lease_client(
 
 /* Returns the readiness checks, which run in rotation except during a move; NULL if disabled. */
 const struct readiness *controller_get_readiness_checks(const struct controller *controller);
-/* Changes the setup's ready_every_ms, and restarts the readiness checks if it differs. */
+/* Sets the period of one round of readiness checks, and restarts the checks if it has changed. */
 void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms);
 
-/* The last verdict on one transition for one node, which explains why the group does not move.
- * controller_get_failover_verdicts copies at most `max` of them, and returns the total number. */
+/* The last result of the policy's guard for one transition and node; it explains why no move
+ * begins. controller_get_failover_verdicts copies at most `max`, and returns the total number. */
 struct controller_verdict {
     int node;
     enum fsm_state from, to;

@@ -14,7 +14,7 @@
 
 static void on_drill_timer(void *arg, uint64_t request, const struct world_result *result);
 
-void drill_arm_timer(struct controller *c, int64_t delay_ms)
+void drill_set_timer_for_next_step(struct controller *c, int64_t delay_ms)
 {
     controller_restart_timer(c, &c->drill.timer, delay_ms, on_drill_timer);
 }
@@ -25,7 +25,7 @@ void drill_report_event(
     struct group_event event = controller_make_event(c, GROUP_EV_DRILL);
     struct controller_drill *state = &c->drill.state;
 
-    if (what < GROUP_DRILL_DONE) { /* the later kinds are logged elsewhere */
+    if (what < GROUP_DRILL_DONE) { /* the end of a drill is logged as a notification */
         controller_log(c, WORLD_INFO, node, "drill", "%s: %s", group_drill_phase_name(what), text);
     }
     event.u.drill.value[0] = value != NULL ? value[0] : -1;
@@ -48,7 +48,7 @@ static void drill_end(struct controller *c, enum group_drill what, const char *t
         c, what, node, what == GROUP_DRILL_DONE ? c->drill.state.outage_ms : NULL, text);
 }
 
-void drill_fail_to_start(struct controller *c, const char *why)
+void drill_fail_before_first_move(struct controller *c, const char *why)
 {
     char text[GROUP_TEXT_MAX];
 
@@ -129,7 +129,7 @@ static enum group_answer poll_target_node_status_check(struct controller *c, int
     if (n->running_seen_ms > c->drill.target_check_ms || now >= until) {
         return GROUP_NO;
     }
-    drill_arm_timer(c, until - now);
+    drill_set_timer_for_next_step(c, until - now);
     return GROUP_UNSURE;
 }
 
@@ -149,7 +149,7 @@ static enum baton_err start_drill_move(struct controller *c, int node, struct ba
     outage_probe_begin(c); /* start measuring before anything is stopped */
     err = controller_handle_event(c, &event, error);
     if (err != BATON_OK) {
-        outage_probe_end(c);
+        outage_probe_stop_measuring(c);
         return err;
     }
     d->move_id = c->group->move_id;
@@ -175,10 +175,10 @@ static bool is_drill_move_finished(struct controller *c)
     }
     if (d->outage_probe.on && d->outage_probe.good_began_ms < d->ended_ms &&
         now < d->ended_ms + DRILL_ANSWER_MS) {
-        drill_arm_timer(c, d->ended_ms + DRILL_ANSWER_MS - now);
+        drill_set_timer_for_next_step(c, d->ended_ms + DRILL_ANSWER_MS - now);
         return false;
     }
-    outage_probe_end(c);
+    outage_probe_stop_measuring(c);
     d->state.outage_ms[half] = d->outage_probe.answered ? d->outage_probe.longest_ms : -1;
     return true;
 }
@@ -270,7 +270,7 @@ static void wait_until_drill_can_move_back(struct controller *c)
         return;
     }
     if (d->timer == 0) {
-        drill_arm_timer(c, DRILL_POLL_MS);
+        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
     }
 }
 
@@ -295,7 +295,7 @@ static void start_drill_move_to_standby(struct controller *c)
         d->state.phase = CONTROLLER_DRILL_OUTBOUND;
         return;
     }
-    drill_fail_to_start(c, error.text);
+    drill_fail_before_first_move(c, error.text);
 }
 
 void drill_advance(struct controller *c)
@@ -358,14 +358,14 @@ enum baton_err drill_check_supported(const struct controller *c, struct baton_er
     return BATON_OK;
 }
 
-/* Refuses a drill if a readiness check has failed. The group-wide checks (fence, exploration, last
- * drill) are ignored, because they don't affect a move between two healthy nodes. */
+/* Refuses a drill if a readiness check has failed. The built-in checks (fence configured, policy
+ * simulated, recent drill) are ignored: they don't affect a move between two healthy nodes. */
 static enum baton_err check_drill_readiness(const struct controller *c, struct baton_error *error)
 {
     const struct readiness *checks = c->ready.checks;
     int i;
 
-    for (i = 0; checks != NULL && i < readiness_count_checks(checks); i++) {
+    for (i = 0; checks != NULL && i < readiness_get_total_check_count(checks); i++) {
         const struct readiness_item *item = readiness_get_check_result(checks, i);
 
         if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin_group_check(item)) {
@@ -465,7 +465,7 @@ static void fail_interrupted_drill(struct controller *c)
     char text[GROUP_TEXT_MAX];
 
     if (c->group->phase == GROUP_SETTLING || c->group->move.kind != GROUP_MOVE_NONE) {
-        drill_arm_timer(c, DRILL_POLL_MS);
+        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
         return;
     }
     snprintf(
@@ -482,7 +482,7 @@ static void on_drill_timer(void *arg, uint64_t request, const struct world_resul
     (void)result;
     c->drill.timer = 0;
     if (c->drill.state.phase != CONTROLLER_DRILL_NONE) {
-        controller_run_post_event_work(c);
+        controller_rerun_policy_after_event(c);
     } else if (c->drill.state.kept.open) {
         fail_interrupted_drill(c);
     } else if (c->drill.state.kept.at_ms != 0) {
@@ -500,12 +500,12 @@ void drill_init(struct controller *c, const struct group_drills *kept)
     c->drill.state.kept = *kept;
     c->drill.state.home = c->drill.state.away = GROUP_NOBODY;
     if (drill_check_supported(c, NULL) == BATON_OK && (kept->at_ms != 0 || kept->open)) {
-        drill_arm_timer(c, DRILL_POLL_MS);
+        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
     }
 }
 
 void drill_stop_timer_and_probe(struct controller *c)
 {
     controller_cancel_request(c, &c->drill.timer);
-    outage_probe_end(c);
+    outage_probe_stop_measuring(c);
 }

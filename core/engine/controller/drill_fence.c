@@ -13,13 +13,13 @@ static bool drill_uses_self_fence(const struct group *g)
 /* Returns true if fencing is done by a Windows node itself, which kills services but stays up. */
 static bool fence_only_kills_services(const struct controller *c, int node)
 {
-    const char *transport = policy_get_site_config(c->policy)->node[node].transport;
+    const char *transport = policy_get_group_config(c->policy)->node[node].transport;
 
     return drill_uses_self_fence(c->group) && strcmp(transport, "ssh") != 0;
 }
 
-/* Checks that self-fencing is armed. The value of the probe "watcher" (lua/fences/fence_self.lua)
- * is the length of the armed lease. */
+/* Checks that the active node is set to fence itself when its lease expires. The value of the probe
+ * "watcher" (lua/fences/fence_self.lua) is the length of that lease. */
 static enum baton_err require_armed_self_fence(const struct group *g, struct baton_error *error)
 {
     const char *detail = "";
@@ -60,7 +60,7 @@ enum baton_err drill_fence_check_preconditions(
             error, BATON_REFUSED, "a drill fences only the active node, and that is %s now",
             group_node_name(g, g->owner));
     }
-    if (policy_get_site_config(c->policy)->is_controller[g->owner]) {
+    if (policy_get_group_config(c->policy)->is_controller[g->owner]) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s is the controller's own machine, and nobody would take over after its reset: first "

@@ -16,7 +16,7 @@ static int64_t current_wall_ms(const struct controller *c)
 static void fail_scheduled_drill(struct controller *c, const char *why)
 {
     c->drill.state.away = GROUP_NOBODY;
-    drill_fail_to_start(c, why);
+    drill_fail_before_first_move(c, why);
 }
 
 /* Starts the scheduled drill if it is due, fails it if it was missed, or keeps waiting. */
@@ -28,7 +28,7 @@ void drill_schedule_run_if_due(struct controller *c)
     char why[GROUP_TEXT_MAX], at[DATE_SIZE];
 
     if (late_ms < 0) {
-        drill_arm_timer(c, -late_ms < SCHEDULE_POLL_MS ? -late_ms : SCHEDULE_POLL_MS);
+        drill_set_timer_for_next_step(c, -late_ms < SCHEDULE_POLL_MS ? -late_ms : SCHEDULE_POLL_MS);
         return;
     }
     if (late_ms > SCHEDULE_LATE_MS) {
@@ -38,7 +38,7 @@ void drill_schedule_run_if_due(struct controller *c)
         return;
     }
     if (c->group->phase == GROUP_SETTLING) {
-        drill_arm_timer(c, DRILL_POLL_MS);
+        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
         return;
     }
     snprintf(why, sizeof why, "planned %.*s", GROUP_TEXT_MAX - 16, kept->why);
@@ -79,11 +79,11 @@ enum baton_err controller_schedule_drill(
         text, sizeof text, "%s by %.100s%s%.100s", at, by, reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
     drill_report_event(c, GROUP_DRILL_PLANNED, GROUP_NOBODY, (int64_t[2]){at_ms, -1}, text);
-    drill_arm_timer(c, ahead_ms < SCHEDULE_POLL_MS ? ahead_ms : SCHEDULE_POLL_MS);
+    drill_set_timer_for_next_step(c, ahead_ms < SCHEDULE_POLL_MS ? ahead_ms : SCHEDULE_POLL_MS);
     return BATON_OK;
 }
 
-enum baton_err controller_cancel_drill(
+enum baton_err controller_cancel_scheduled_drill(
     struct controller *controller, const char *by, const char *reason, struct baton_error *error)
 {
     struct controller *c = controller;

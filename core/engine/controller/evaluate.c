@@ -11,16 +11,16 @@
 #define BROKEN_MS      1000  /* minimum interval between logged policy errors */
 #define BROKEN_SAME_MS 60000 /* minimum interval for logging the same policy error again */
 
-void evaluate_allocate_verdicts(struct controller *c)
+void evaluator_allocate_guard_results(struct controller *c)
 {
-    int count = c->group->n_nodes * policy_table(c->policy)->n_transitions;
+    int count = c->group->n_nodes * policy_get_parsed_definition(c->policy)->n_transitions;
 
     c->n_why = 0;
     memory_free(c->why);
     c->why = memory_calloc((size_t)count + 1, sizeof c->why[0]);
 }
 
-void evaluate_report_policy_error(struct controller *c, int node, const char *why)
+void evaluator_report_policy_error(struct controller *c, int node, const char *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_POLICY_BROKEN);
     bool same = strncmp(c->broken_why, why, sizeof c->broken_why - 1) == 0;
@@ -49,7 +49,7 @@ static bool evaluate_node_health(struct controller *c)
         struct policy_verdict verdict;
 
         if (policy_evaluate_health(c->policy, node, &verdict, &error) != BATON_OK) {
-            evaluate_report_policy_error(c, node, error.text);
+            evaluator_report_policy_error(c, node, error.text);
             return false;
         }
         schedule_reevaluation(c, &verdict);
@@ -81,7 +81,7 @@ static bool start_remediation_if_due(struct controller *c)
             }
             if (policy_evaluate_repair_condition(c->policy, remediation, node, &verdict, &error) !=
                 BATON_OK) {
-                evaluate_report_policy_error(c, node, error.text);
+                evaluator_report_policy_error(c, node, error.text);
                 return true;
             }
             schedule_reevaluation(c, &verdict);
@@ -119,7 +119,7 @@ static bool propose_move(
 
 static void evaluate_and_propose_moves(struct controller *c)
 {
-    const struct policy_table *table = policy_table(c->policy);
+    const struct policy_table *table = policy_get_parsed_definition(c->policy);
     struct baton_error error;
     int node, t;
 
@@ -133,7 +133,7 @@ static void evaluate_and_propose_moves(struct controller *c)
                 continue;
             }
             if (policy_evaluate_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
-                evaluate_report_policy_error(c, node, error.text);
+                evaluator_report_policy_error(c, node, error.text);
                 return;
             }
             schedule_reevaluation(c, &verdict);
@@ -153,15 +153,15 @@ static void evaluate_and_propose_moves(struct controller *c)
     }
 }
 
-void evaluate_policy(struct controller *c)
+void evaluate_health_repairs_and_moves(struct controller *c)
 {
     c->again_ms = GROUP_NEVER_MS;
     if (c->group->blocked == GROUP_BLOCKED_POLICY || c->group->blocked == GROUP_BLOCKED_FROZEN) {
         return;
     }
-    policy_begin_or_end_cpu_batch(c->policy, true);
+    policy_set_shared_cpu_budget(c->policy, true);
     if (evaluate_node_health(c) && !start_remediation_if_due(c)) {
         evaluate_and_propose_moves(c);
     }
-    policy_begin_or_end_cpu_batch(c->policy, false);
+    policy_set_shared_cpu_budget(c->policy, false);
 }

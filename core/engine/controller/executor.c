@@ -108,7 +108,7 @@ static void begin_operation_step(struct controller *c, const struct group_effect
     step->busy = true;
     report_operation_step_start(c, effect);
     if (step->kind == GROUP_STEP_STOP) {
-        schedule_close_watch_connections(c, effect->u.run.node);
+        schedule_end_service_exit_watches(c, effect->u.run.node);
     }
     if (!fencing_token_check_before_step(c, effect)) {
         executor_run_operation_step(c, effect);
@@ -128,7 +128,7 @@ void executor_run_operation_step(struct controller *c, const struct group_effect
         return;
     }
     if (step->kind == GROUP_STEP_PREPARE) {
-        prepare_ask_target_to_take_over(c, step, effect->u.run.node);
+        prepare_step_ask_peer_to_take_over(c, step, effect->u.run.node);
         return;
     }
     if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
@@ -154,15 +154,15 @@ void executor_cancel_step(struct controller *c)
         policy_cancel_task(c->step.task);
     }
     controller_cancel_request(c, &c->step.request);
-    prepare_cancel_takeover_request(c);
+    prepare_step_cancel_takeover(c);
     grant_cancel_ownership_change(c);
     c->fencing_tokens.step.waits = false;
     c->step.busy = false;
     c->step.task = NULL;
 }
 
-/* Reports a notification as part of the move that has just ended on its node (`ended`, may be
- * NULL), or else of the current move. */
+/* Logs and dispatches a notification. It is labelled with the kind of the move that has just ended
+ * on its node (`ended`, may be NULL), or else with that of the current move. */
 static void report_group_notification(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
@@ -172,7 +172,7 @@ static void report_group_notification(
         ended != NULL && ended->node == record->node ? ended->move_kind : (int)c->group->move.kind;
     controller_log_and_dispatch_record(c, &notice);
     if (notice.notice == GROUP_NOTICE_CANCELLED) {
-        forward_queue_move_cancelled_reply(c, notice.text);
+        forwarding_queue_cancellation_reply(c, notice.text);
     }
 }
 
@@ -180,8 +180,8 @@ static void journal_and_report_event(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
     record_queue_add(c, record);
-    readiness_loop_note_planned_move(c, record);
-    availability_track_journal_record(c, record);
+    readiness_loop_count_move_as_drill(c, record);
+    availability_note_move_or_bad_start(c, record);
     if (record->kind == GROUP_REC_TRANSITION) {
         report_group_notification(c, record, ended);
     } else if (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_GRANT) {

@@ -1,12 +1,12 @@
-/* Stores the epoch of each grant on the nodes as a fencing token, and passes the tokens that are
- * read back to the group. Tokens are checked at startup, with each new epoch, every 30 s, and
- * before any start or eviction, so that a recent action of another controller is not undone. In a
- * planned move the check precedes the stop of the old node, so that it adds no downtime. */
+/* Stores the epoch (the count of ownership changes) on the nodes as a fencing token, and passes the
+ * tokens read back to the group. Tokens are checked at startup, with each new epoch, every 30 s,
+ * and before a start or the stop of an extra instance, so that another controller's action is not
+ * undone. In a planned move the check precedes the old node's stop, and so adds no downtime. */
 #include "internal.h"
 
 #include <string.h>
 
-static void send_token_request(struct controller *c, int node, bool write);
+static void read_or_write_node_token(struct controller *c, int node, bool write);
 
 static void resume_step_after_token_check(struct controller *c, int node)
 {
@@ -63,15 +63,16 @@ static void on_token_reply(void *arg, uint64_t request, const struct world_resul
     }
     if ((m->done_epoch[node] != c->group->epoch || write_due) &&
         c->group->blocked != GROUP_BLOCKED_EPOCH) {
-        send_token_request(c, node, write_due); /* the epoch has risen, or a write was deferred */
+        read_or_write_node_token(
+            c, node, write_due); /* the epoch has risen, or a write was deferred */
     }
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
 }
 
 /* Writes the current fencing token to the node if `write` is set, else only reads it (faster). An
  * epoch that is not yet in the journal is written later: after a restart it would look like another
  * controller's. */
-static void send_token_request(struct controller *c, int node, bool write)
+static void read_or_write_node_token(struct controller *c, int node, bool write)
 {
     struct fencing_tokens *m = &c->fencing_tokens;
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
@@ -104,16 +105,16 @@ static void on_token_check_timer(void *arg, uint64_t request, const struct world
     (void)request;
     (void)result;
     for (i = 0; i < c->group->n_nodes; i++) {
-        send_token_request(c, i, m->reported_epoch[i] != c->group->epoch);
+        read_or_write_node_token(c, i, m->reported_epoch[i] != c->group->epoch);
     }
     m->timer = controller_start_timer(c, m->every_ms, on_token_check_timer, c);
     m->every_ms = m->every_ms * 2 < TOKENS_EVERY_MS ? m->every_ms * 2 : TOKENS_EVERY_MS;
 }
 
-void controller_update_node_endpoint(
+void controller_store_node_address_hash(
     struct controller *controller, int node, const struct site *site)
 {
-    group_update_node_endpoint(controller->group, node, site);
+    group_store_node_address_hash(controller->group, node, site);
 }
 
 void fencing_token_start_checks(struct controller *c)
@@ -140,7 +141,7 @@ void fencing_token_schedule_due_checks(struct controller *c)
     }
     for (int i = 0; c->group->fencing_tokens && i < c->group->n_nodes; i++) {
         if (!c->group->token_asked[i]) {
-            send_token_request(c, i, false);
+            read_or_write_node_token(c, i, false);
         }
     }
 }
@@ -193,7 +194,7 @@ bool fencing_token_check_before_step(struct controller *c, const struct group_ef
         c->fencing_tokens.step.node = node;
         c->fencing_tokens.step.effect = *effect;
     }
-    send_token_request(c, node, false);
+    read_or_write_node_token(c, node, false);
     return c->fencing_tokens.step.waits;
 }
 

@@ -37,7 +37,7 @@
 #define CONTROLLER_BATCH_MS         5    /* batching delay for journal writes that nothing awaits */
 #define CONTROLLER_HOOKS_MAX        64   /* maximum number of events queued for hooks */
 #define CONTROLLER_PENDING_MAX      16
-#define CONTROLLER_URGENT_MS        2     /* interval between urgent repeats of a probe */
+#define CONTROLLER_URGENT_MS        2     /* interval between rapid repeats of a probe */
 #define CONTROLLER_HEARTBEAT_SAMPLE 10    /* one in this many good heartbeats is reported */
 #define CONTROLLER_SAMPLE_MS        10000 /* journal interval for unchanged probe results */
 #define CONTROLLER_STALL_MS         2000  /* a timer this late means that the process stalled */
@@ -55,8 +55,8 @@ struct schedule_slot {
     int64_t expected_ms; /* when the timer is expected to fire */
     int64_t began_ms;
     bool busy, again;
-    /* The result that is suspected: the probe is repeated immediately until that result is
-     * confirmed or refuted. GROUP_UNKNOWN: the probe runs at its usual interval. */
+    /* While a probe is repeated rapidly: the outcome that the repeats are to confirm or refute.
+     * GROUP_UNKNOWN: the probe runs at its usual interval. */
     enum group_outcome urgent;
     bool asked;       /* the probe has run since its rapid repeats began */
     uint64_t wire;    /* id of the request that watches for the service's exit; 0: none */
@@ -143,10 +143,10 @@ struct store_watch {
     int64_t began_ms, revision; /* start of the etcd watch; last etcd revision that was read */
     int owner;
     bool received, mine, paused,
-        waits; /* waits: an ownership change is held back until the guardian replies */
+        waits; /* waits: an owner change is held back until baton-guardian replies */
     bool silent;
     int64_t current_ms;        /* when our copy of etcd's keys was last known to be current */
-    int64_t restored_until_ms; /* until then, a lease may be one that etcd revived; 0: none */
+    int64_t restored_until_ms; /* until then, etcd may have revived a dead owner's lease */
     struct group_member *member[GROUP_NODES_MAX]; /* each peer's state, owned; NULL: no lease */
     int64_t epoch, granted_at;
     enum group_move_kind how;
@@ -170,10 +170,10 @@ struct member_publication {
 struct guardian_control {
     uint64_t request;
     bool asked;        /* the guardian's state was queried at startup */
-    int64_t until_ms;  /* the guardian's acknowledged deadline; 0: not armed */
+    int64_t until_ms;  /* stop deadline that baton-guardian confirmed; 0: not armed */
     int64_t wanted_ms; /* the deadline in the last request to the guardian */
     int64_t next_ms;   /* earliest retry after a failed request */
-    bool doubtful;     /* the guardian may be armed, although it did not acknowledge */
+    bool doubtful;     /* baton-guardian may be armed, although it did not confirm */
     bool refused;      /* the guardian explicitly refused the last request to arm it */
     bool silent;
     char detail[256]; /* error of the last failed request to the guardian; "": none */
@@ -201,7 +201,7 @@ struct prepare_state {
     int target;
     struct group_prepare_request request;
     /* Used on the target of the move: */
-    int64_t received_id; /* id of the request that this node prepare to take over; 0: none */
+    int64_t received_id; /* id of the takeover request that this node received; 0: none */
     uint64_t guardian_check;
     char guardian_error[GROUP_TEXT_MAX]; /* why the guardian is not ready, or "" */
     struct group_prepare_reply reply;
@@ -285,7 +285,7 @@ struct ready {
     readiness_fact_fn *fact;
     void *fact_arg;
     bool certificates;
-    bool etcd; /* `fact` also checks etcd's health */
+    bool etcd; /* the `fact` callback also checks etcd's health */
     uint64_t timer, fact_timer;
     int next;        /* index of the next readiness check to run */
     int unconfirmed; /* index of a readiness check to repeat, to confirm a change; -1: none */
@@ -359,7 +359,7 @@ struct controller {
     int64_t awoke_ms; /* end of the last stall of this process; 0: never */
     uint64_t wake;    /* id of the wake-up timer */
     int64_t wake_ms, again_ms;
-    struct controller_verdict *why; /* [nodes * transitions] */
+    struct controller_verdict *why; /* results of the policy's guards, per node and transition */
     int n_why;
     int64_t broken_ms; /* when a policy error was last logged; 0: never */
     char broken_why[GROUP_TEXT_MAX];
@@ -376,11 +376,11 @@ static inline bool controller_is_probing_all_nodes(const struct controller *c)
 }
 
 /* controller.c: controller_pass_event_to_group passes an event to the group and executes the
- * effects, controller_run_post_event_work runs the follow-up work, and controller_handle_event does
- * both. */
+ * effects, controller_rerun_policy_after_event runs the follow-up work, and controller_handle_event
+ * does both. */
 enum baton_err controller_pass_event_to_group(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void controller_run_post_event_work(struct controller *c);
+void controller_rerun_policy_after_event(struct controller *c);
 enum baton_err controller_handle_event(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 struct group_event controller_make_event(struct controller *c, enum group_event_kind kind);
@@ -402,7 +402,7 @@ void controller_cancel_request(struct controller *c, uint64_t *request);
 /* schedule.c */
 void schedule_start_probes(struct controller *c);
 void schedule_stop_probes(struct controller *c);
-void schedule_close_watch_connections(struct controller *c, int node); /* else they delay a stop */
+void schedule_end_service_exit_watches(struct controller *c, int node); /* before a stop */
 void schedule_status_check_now(struct controller *c, int node);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
 void schedule_repeat_probe_rapidly(struct schedule_slot *slot);
@@ -410,14 +410,14 @@ void schedule_repeat_probe_rapidly(struct schedule_slot *slot);
 void schedule_alert_expiry(struct controller *c, int node, int probe);
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
-void tripwire_start_or_stop_watch(struct schedule_slot *slot, enum group_outcome seen);
+void tripwire_update_service_exit_watch(struct schedule_slot *slot, enum group_outcome seen);
 
-/* evaluate.c: evaluate_allocate_verdicts allocates the results of the policy's guards; also after a
+/* evaluate.c: the array of guard results is allocated at startup, and again after each policy
  * reload. */
-void evaluate_allocate_verdicts(struct controller *c);
-void evaluate_policy(struct controller *c);
+void evaluator_allocate_guard_results(struct controller *c);
+void evaluate_health_repairs_and_moves(struct controller *c);
 /* Reports a policy error in a probe or verdict to the group, and logs it with a rate limit. */
-void evaluate_report_policy_error(struct controller *c, int node, const char *why);
+void evaluator_report_policy_error(struct controller *c, int node, const char *why);
 
 /* executor.c */
 void executor_run_group_actions(struct controller *c, const struct group_effects *effects);
@@ -440,7 +440,7 @@ void fencing_token_stop_checks(struct controller *c);
 void readiness_loop_copy_settings(struct controller *c, const struct controller_setup *setup);
 void readiness_loop_start(struct controller *c);
 void readiness_loop_stop(struct controller *c);
-void readiness_loop_note_planned_move(struct controller *c, const struct group_record *record);
+void readiness_loop_count_move_as_drill(struct controller *c, const struct group_record *record);
 
 /* drill.c */
 void drill_init(struct controller *c, const struct group_drills *kept);
@@ -450,11 +450,11 @@ enum baton_err drill_begin(
     struct baton_error *error);
 void drill_advance(struct controller *c); /* called after every event */
 void drill_remember_move_error(struct controller *c, enum group_notice notice, const char *text);
-/* Continues or starts a drill after the delay. */
-void drill_arm_timer(struct controller *c, int64_t delay_ms);
+/* Sets the timer that continues the running drill, or starts the scheduled one. */
+void drill_set_timer_for_next_step(struct controller *c, int64_t delay_ms);
 /* Reports that a drill has failed before its first move. */
-void drill_fail_to_start(struct controller *c, const char *why);
-/* Reports a drill event to the group. `value` is as in struct group_record, or NULL. */
+void drill_fail_before_first_move(struct controller *c, const char *why);
+/* Reports a drill's new phase to the group. `value`: planned time, the two outages, or NULL. */
 void drill_report_event(
     struct controller *c, enum group_drill what, int node, const int64_t *value, const char *text);
 /* Checks that the group's mode and size allow drills at all. */
@@ -474,9 +474,9 @@ const char *drill_fence_describe_reset_result(const struct controller *c);
 /* drill_schedule.c */
 void drill_schedule_run_if_due(struct controller *c);
 
-/* outage_probe.c: the measurements remain valid after outage_probe_end. */
+/* outage_probe.c: the measurements remain valid after outage_probe_stop_measuring. */
 void outage_probe_begin(struct controller *c);
-void outage_probe_end(struct controller *c);
+void outage_probe_stop_measuring(struct controller *c);
 
 /* record_queue.c */
 void record_queue_init(struct controller *c);
@@ -489,7 +489,7 @@ void record_queue_flush_and_free(struct controller *c);
 void availability_start_tracking(
     struct controller *c, const struct group_memory *memory, int n_nodes);
 /* Must be called with each journal record of the group, before notifications are sent. */
-void availability_track_journal_record(struct controller *c, const struct group_record *record);
+void availability_note_move_or_bad_start(struct controller *c, const struct group_record *record);
 /* Sends the event "down" or "up" if the availability of the service has changed. */
 void availability_report_up_or_down(struct controller *c);
 /* Returns the old and the new node of a move or outage event, or GROUP_NOBODY. */
@@ -503,15 +503,16 @@ uint64_t hook_run_before_move(
     void *arg);
 void hook_queue_stop(struct controller *c);
 
-/* lease_keeper.c: the `update` functions run after every event, and act on the group's state. */
+/* lease_keeper.c */
 /* Fills in the peer mode settings of a group that is about to be created. */
-void lease_keeper_copy_peer_settings(
+void lease_keeper_copy_settings_to_group(
     const struct controller_setup *setup, struct group_setup *group);
 /* Returns the state that another peer has published, or NULL. Not for this daemon's own node. */
-const struct group_member *lease_keeper_get_peer_state(const struct controller *c, int node);
+const struct group_member *lease_keeper_get_state_of_other_node(
+    const struct controller *c, int node);
 void lease_keeper_start(struct controller *c, const struct controller_setup *setup);
 void lease_keeper_start_renewing(struct controller *c);
-void lease_keeper_reload(struct controller *c); /* at startup, and after a reload */
+void lease_keeper_load_group_config(struct controller *c); /* at startup, and after a reload */
 void lease_keeper_sync_peers_and_guardian(struct controller *c);
 void lease_keeper_stop(struct controller *c);
 struct world_request lease_keeper_init_io_request(
@@ -524,50 +525,52 @@ const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, 
 
 /* snapshot.c */
 void snapshot_start_etcd_watch(struct controller *c);
-void snapshot_refresh_after_renewal(struct controller *c); /* called after each lease renewal */
+void snapshot_redeliver_peer_states(struct controller *c); /* called after each lease renewal */
 void snapshot_restart_etcd_watch(
     struct controller *c); /* discards a pending etcd read, which may be outdated */
-void snapshot_send_etcd_owner_event(struct controller *c);
+void snapshot_report_owner_to_group(struct controller *c);
 void snapshot_apply_pause_from_etcd(struct controller *c);
 
 /* publish.c */
 void publish_node_state_if_changed(struct controller *c);
 void publish_verify_state_in_etcd(struct controller *c); /* called after each lease renewal */
-void publish_schedule_state_rewrite(struct controller *c);
+void publish_schedule_node_state_rewrite(struct controller *c);
 
 /* guardian_control.c */
 void guardian_control_query_state(struct controller *c);
 void guardian_control_rearm_or_disarm(struct controller *c);
 bool guardian_control_is_armed(const struct controller *c);
-/* Returns true if this node may be running the service, and any guardian is armed to stop it. */
+/* Returns true if the service may be running here, and baton-guardian (if used) is armed. */
 bool guardian_control_guards_service(const struct controller *c);
 bool guardian_control_arm(struct controller *c); /* false: this node has no right to serve */
 void guardian_control_load_stop_commands(struct controller *c); /* at startup, and after a reload */
 
 /* peer_consent.c */
-void peer_consent_update_timer(struct controller *c);
-void peer_consent_listen_for_requests(struct controller *c);
+void peer_consent_schedule_next_request(struct controller *c);
+void peer_consent_await_keep_serving_request(struct controller *c);
 
 /* grant.c */
 void grant_start_ownership_change(struct controller *c, struct running_step *step);
 void grant_resume_after_guardian_reply(struct controller *c, const char *failed);
-bool grant_is_changing_owner(const struct controller *c);
+bool grant_step_is_changing_owner(const struct controller *c);
 void grant_cancel_ownership_change(struct controller *c);
 
 /* prepare.c: asks the target of a move whether it can take over, and answers such requests.
  * Requests and replies are part of the node state that publish.c writes to etcd. */
-void prepare_ask_target_to_take_over(struct controller *c, struct running_step *step, int target);
-void prepare_cancel_takeover_request(struct controller *c);
-void prepare_handle_takeover_messages(struct controller *c, const struct store_snapshot *snapshot);
-void prepare_answer_takeover_request(struct controller *c);
+void prepare_step_ask_peer_to_take_over(
+    struct controller *c, struct running_step *step, int target);
+void prepare_step_cancel_takeover(struct controller *c);
+void prepare_step_read_takeover_request_or_ack(
+    struct controller *c, const struct store_snapshot *snapshot);
+void prepare_step_answer_takeover(struct controller *c);
 
 /* forward.c */
 enum baton_err forward_or_execute_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void forward_process_commands_in_etcd(
+void forwarding_handle_commands_in_etcd(
     struct controller *c, const struct store_snapshot *snapshot, bool first);
 /* Reports a cancelled move to the peer that forwarded its command, if any. */
-void forward_queue_move_cancelled_reply(struct controller *c, const char *why);
-void forward_send_pending_reply(struct controller *c);
+void forwarding_queue_cancellation_reply(struct controller *c, const char *why);
+void forwarding_write_result_to_etcd(struct controller *c);
 
 #endif

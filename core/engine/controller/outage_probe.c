@@ -44,7 +44,7 @@ static void on_probe_connection_done(void *arg, uint64_t request, const struct w
     connection->ended_ms = world_now_ms(c->world);
     update_longest_outage(&c->drill.outage_probe);
     if (c->drill.outage_probe.good_began_ms != good_ms && c->drill.ended_ms != 0) {
-        controller_run_post_event_work(c); /* the drill waits for a reply after its move */
+        controller_rerun_policy_after_event(c); /* the drill waits for a reply after its move */
     }
 }
 
@@ -83,7 +83,7 @@ void outage_probe_begin(struct controller *c)
     const struct policy_client_endpoint *front = policy_client_endpoint(c->policy);
     struct outage_probe *m = &c->drill.outage_probe;
 
-    outage_probe_end(c);
+    outage_probe_stop_measuring(c);
     memset(m, 0, sizeof *m);
     m->good_ms = world_now_ms(c->world);
     if (front != NULL) {
@@ -95,7 +95,7 @@ void outage_probe_begin(struct controller *c)
 
 /* Stops measuring the outage. Pending connections to the service are cancelled, because they either
  * began before the last evaluated one or will get no reply. */
-void outage_probe_end(struct controller *c)
+void outage_probe_stop_measuring(struct controller *c)
 {
     struct outage_probe *m = &c->drill.outage_probe;
     int i;

@@ -15,7 +15,7 @@ struct entry {
     struct readiness *readiness;
     struct readiness_item item;
     int check; /* index of a policy check, CHECK_FENCING_TOKENS, or -1 - enum readiness_fact */
-    bool due;  /* run this check once fewer than the maximum run on its node */
+    bool due;  /* the check is queued until its node runs fewer than `at_once` */
     struct policy_task *task;
     uint64_t timer; /* timer that makes a group-wide check complete asynchronously */
 };
@@ -39,7 +39,7 @@ static const struct {
     [READINESS_CERTIFICATES] = {"certificates", "no certificate expires within 30 days"},
 };
 
-static void start_due_checks(struct readiness *readiness);
+static void start_queued_checks_up_to_limit(struct readiness *readiness);
 
 bool readiness_is_builtin_group_check(const struct readiness_item *item)
 {
@@ -76,7 +76,7 @@ static void store_check_result(
     item->outcome = outcome;
     copy_as_single_line(item->detail, sizeof item->detail, detail);
     copy_as_single_line(item->advice, sizeof item->advice, outcome == GROUP_OK ? "" : advice);
-    start_due_checks(readiness);
+    start_queued_checks_up_to_limit(readiness);
     if (readiness->setup.on_change != NULL) {
         readiness->setup.on_change(readiness->setup.arg, item, &before);
     }
@@ -100,7 +100,8 @@ static void on_lua_readiness_check_done(void *arg, const struct policy_result *r
         entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
 }
 
-static void on_builtin_check_timer(void *arg, uint64_t request, const struct world_result *result)
+static void run_builtin_check_on_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
     struct readiness_fact_result fact_result = {.outcome = GROUP_UNKNOWN};
@@ -114,7 +115,8 @@ static void on_builtin_check_timer(void *arg, uint64_t request, const struct wor
     store_check_result(entry, fact_result.outcome, fact_result.detail, fact_result.advice);
 }
 
-static void on_check_not_started(void *arg, uint64_t request, const struct world_result *result)
+static void on_readiness_check_start_failed(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
 
@@ -149,13 +151,13 @@ static void on_fencing_token_test_done(
 static void test_fencing_token_write(struct entry *entry)
 {
     struct world *world = entry->readiness->setup.world;
-    const struct site *site = policy_get_site_config(entry->readiness->setup.policy);
+    const struct site *site = policy_get_group_config(entry->readiness->setup.policy);
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_TRY_MS, .group = site->group};
 
     request.u.fencing_token.op = WORLD_FENCING_TOKEN_TRY;
     request.u.fencing_token.node = site->node[entry->item.node].name;
-    request.u.fencing_token.epoch = world->ops->wall_ms(world); /* must rise with each test */
+    request.u.fencing_token.epoch = world->ops->wall_ms(world); /* each test needs a higher one */
     entry->timer = world_start_io_request(world, &request, on_fencing_token_test_done, entry);
 }
 
@@ -174,8 +176,8 @@ static void start_readiness_check(struct entry *entry)
         return;
     }
     if (entry->check < 0) {
-        entry->timer =
-            world_start_io_request(readiness->setup.world, &moment, on_builtin_check_timer, entry);
+        entry->timer = world_start_io_request(
+            readiness->setup.world, &moment, run_builtin_check_on_timer, entry);
         return;
     }
     if (node == GROUP_NOBODY) {
@@ -186,8 +188,8 @@ static void start_readiness_check(struct entry *entry)
         world_now_ms(readiness->setup.world) + checks[entry->check].timeout_ms,
         on_lua_readiness_check_done, entry, &error);
     if (entry->task == NULL) {
-        entry->timer =
-            world_start_io_request(readiness->setup.world, &moment, on_check_not_started, entry);
+        entry->timer = world_start_io_request(
+            readiness->setup.world, &moment, on_readiness_check_start_failed, entry);
     }
 }
 
@@ -201,7 +203,7 @@ static int count_running_checks(const struct readiness *readiness, int node)
     return busy;
 }
 
-static void start_due_checks(struct readiness *readiness)
+static void start_queued_checks_up_to_limit(struct readiness *readiness)
 {
     int i;
 
@@ -233,7 +235,7 @@ void readiness_run_all_checks(struct readiness *readiness, int at_once)
     for (i = 0; i < readiness->count; i++) {
         readiness->entry[i].due = true;
     }
-    start_due_checks(readiness);
+    start_queued_checks_up_to_limit(readiness);
 }
 
 void readiness_check_last_drill_age(
@@ -346,7 +348,7 @@ void readiness_free(struct readiness *readiness)
     memory_free(readiness);
 }
 
-int readiness_count_checks(const struct readiness *readiness)
+int readiness_get_total_check_count(const struct readiness *readiness)
 {
     return readiness->count;
 }

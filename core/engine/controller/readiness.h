@@ -26,7 +26,7 @@ struct readiness_item {       /* the result of a readiness check for one node or
     enum group_outcome outcome;
     int64_t since_ms; /* when the check's outcome last changed (monotonic) */
     int64_t at_ms;    /* when the check last completed */
-    int64_t ends_ms;  /* certificate expiry; see struct readiness_fact_result */
+    int64_t ends_ms;  /* wall time at which the first certificate expires; 0: none */
     char detail[GROUP_TEXT_MAX];
     char advice[READINESS_ADVICE_MAX]; /* "" if the check passed or has no advice */
 };
@@ -65,8 +65,8 @@ struct readiness_setup {
     int n_nodes;
     bool fencing_tokens;            /* also check that each node can store a fencing token */
     bool preflight;                 /* include the checks that batond does not repeat */
-    bool certificates;              /* `fact` also checks certificate expiry */
-    bool etcd;                      /* `fact` also checks etcd's health */
+    bool certificates;              /* the `fact` callback also checks certificate expiry */
+    bool etcd;                      /* the `fact` callback also checks etcd's health */
     int self;                       /* peer mode: the only node to check; else GROUP_NOBODY */
     readiness_fact_fn *fact;        /* runs the built-in group-wide checks; NULL: none */
     readiness_change_fn *on_change; /* may be NULL */
@@ -78,7 +78,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup);
  * NULL. */
 void readiness_free(struct readiness *readiness);
 
-int readiness_count_checks(const struct readiness *readiness);
+int readiness_get_total_check_count(const struct readiness *readiness);
 const struct readiness_item *readiness_get_check_result(
     const struct readiness *readiness, int index);
 
@@ -97,7 +97,7 @@ void readiness_check_last_drill_age(
 struct readiness_summary {
     int count, asked, ok, fail, unknown; /* numbers of checks: all, run, and run by outcome */
     int first;       /* index of the first failed check, else of the first unknown one; -1: none */
-    int64_t ends_ms; /* certificate expiry; see struct readiness_fact_result */
+    int64_t ends_ms; /* wall time at which the first certificate expires; 0: none */
 };
 struct readiness_summary readiness_summary(const struct readiness *readiness);
 

@@ -4,9 +4,9 @@
  * A changed result is accepted only after a second run confirms it, to ignore network glitches. No
  * checks run during a move, so that they don't load the nodes.
  *
- * A fact needs no confirmation, and is rechecked frequently until it passes, so that the result of
- * `baton explore` shows soon. So is a check that did not pass, once its node has recovered. The
- * etcd facts are always rechecked at that rate, since all groups share one query. */
+ * A built-in check of the whole group needs no confirmation, and is repeated every 15 s until it
+ * passes. So is a node's failed check, once that node has recovered. The etcd checks are always
+ * repeated at that rate, since all groups share one query. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -104,7 +104,7 @@ static void confirm_and_report_check_result(
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
-    int count = readiness_count_checks(ready->checks),
+    int count = readiness_get_total_check_count(ready->checks),
         index = find_check_index(ready->checks, item);
     bool sure = ready->unconfirmed == index || readiness_is_builtin_group_check(item);
 
@@ -147,7 +147,7 @@ static bool is_group_busy_or_starting_up(const struct controller *c)
 
 static int64_t readiness_interval_ms(const struct controller *c)
 {
-    int64_t pause = c->ready.every_ms / readiness_count_checks(c->ready.checks);
+    int64_t pause = c->ready.every_ms / readiness_get_total_check_count(c->ready.checks);
 
     if (!c->ready.reported) {
         return pause < READY_FIRST_MS ? pause : READY_FIRST_MS;
@@ -173,12 +173,13 @@ static void on_readiness_timer(void *arg, uint64_t request, const struct world_r
         return;
     }
     readiness_run_check(ready->checks, ready->next);
-    ready->next = (ready->next + 1) % readiness_count_checks(ready->checks);
+    ready->next = (ready->next + 1) % readiness_get_total_check_count(ready->checks);
 }
 
 /* Returns true if the check's node is healthy, and recovered or became reachable after the
  * check. */
-static bool is_check_result_outdated(const struct controller *c, const struct readiness_item *item)
+static bool has_node_recovered_since_check(
+    const struct controller *c, const struct readiness_item *item)
 {
     const struct group_node *node = item->node != GROUP_NOBODY ? &c->group->node[item->node] : NULL;
 
@@ -186,29 +187,31 @@ static bool is_check_result_outdated(const struct controller *c, const struct re
            (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms);
 }
 
-static void on_recheck_timer(void *arg, uint64_t request, const struct world_result *result)
+static void rerun_failed_checks_on_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     int i;
 
     (void)request;
     (void)result;
-    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_recheck_timer, c);
-    for (i = 0; i < readiness_count_checks(c->ready.checks) && !is_group_busy_or_starting_up(c);
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, rerun_failed_checks_on_timer, c);
+    for (i = 0;
+         i < readiness_get_total_check_count(c->ready.checks) && !is_group_busy_or_starting_up(c);
          i++) {
         const struct readiness_item *item = readiness_get_check_result(c->ready.checks, i);
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
         if (item->asked &&
             (of_etcd || (item->outcome != GROUP_OK && (readiness_is_builtin_group_check(item) ||
-                                                       is_check_result_outdated(c, item))))) {
+                                                       has_node_recovered_since_check(c, item))))) {
             readiness_run_check(c->ready.checks, i);
         }
     }
 }
 
-/* After a successful planned move, runs the "drill" check next instead of in its turn. */
-void readiness_loop_note_planned_move(struct controller *c, const struct group_record *record)
+/* Counts a successful planned move as a drill, and makes the check for a recent drill run next. */
+void readiness_loop_count_move_as_drill(struct controller *c, const struct group_record *record)
 {
     int i;
 
@@ -216,7 +219,8 @@ void readiness_loop_note_planned_move(struct controller *c, const struct group_r
         (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
          record->move_kind == (int)GROUP_MOVE_MANUAL)) {
         c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
-        for (i = 0; c->ready.checks != NULL && i < readiness_count_checks(c->ready.checks); i++) {
+        for (i = 0; c->ready.checks != NULL && i < readiness_get_total_check_count(c->ready.checks);
+             i++) {
             if (strcmp(readiness_get_check_result(c->ready.checks, i)->name, "drill") == 0) {
                 c->ready.next = i;
             }
@@ -244,15 +248,15 @@ void readiness_loop_start(struct controller *c)
     }
     c->ready.checks = readiness_new(&setup);
     c->ready.confirmed = memory_calloc(
-        (size_t)readiness_count_checks(c->ready.checks), sizeof c->ready.confirmed[0]);
+        (size_t)readiness_get_total_check_count(c->ready.checks), sizeof c->ready.confirmed[0]);
     c->ready.next = 0;
     c->ready.unconfirmed = -1;
     c->ready.reported = false;
     arm_readiness_timer(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
-    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_recheck_timer, c);
-    /* Check certificates now: an expired one may be why the group never finishes settling. */
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, rerun_failed_checks_on_timer, c);
+    /* Check certificates now: an expired one may be why the group never finishes starting up. */
     if (c->ready.certificates) {
-        readiness_run_check(c->ready.checks, readiness_count_checks(c->ready.checks) - 1);
+        readiness_run_check(c->ready.checks, readiness_get_total_check_count(c->ready.checks) - 1);
     }
 }
 

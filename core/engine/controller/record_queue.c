@@ -14,7 +14,7 @@ void record_queue_init(struct controller *c)
     c->journal_queue.ticket->controller = c;
 }
 
-static bool is_record_of_started_resources(const struct group_record *record)
+static bool is_record_of_service_start_commands(const struct group_record *record)
 {
     return record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_START_RECORD) == 0;
 }
@@ -25,7 +25,8 @@ static void submit_records_to_journal(struct controller *c, int first)
 
     for (int i = first; i < journal_queue->count; i++) {
         journal_queue->record[i].start_record =
-            is_record_of_started_resources(&journal_queue->record[i]) ? c->start_record.data : NULL;
+            is_record_of_service_start_commands(&journal_queue->record[i]) ? c->start_record.data
+                                                                           : NULL;
     }
     journal_queue->writing = journal_queue->count;
     journal_queue->ticket->n_pending_writes++;
@@ -74,7 +75,7 @@ void record_queue_add(struct controller *c, const struct group_record *record)
     if (journal_queue->count == journal_queue->size) {
         int size = journal_queue->size == 0 ? 16 : journal_queue->size * 2;
 
-        if (size > CONTROLLER_RECORDS_MAX && !is_record_of_started_resources(record)) {
+        if (size > CONTROLLER_RECORDS_MAX && !is_record_of_service_start_commands(record)) {
             controller_log(
                 c, WORLD_ALERT, record->node, "journal",
                 "a journal record was dropped because %d are already queued: %s: %s",
@@ -86,12 +87,12 @@ void record_queue_add(struct controller *c, const struct group_record *record)
         journal_queue->size = size;
     }
     journal_queue->record[journal_queue->count++] = *record;
-    if (is_record_of_started_resources(record)) {
+    if (is_record_of_service_start_commands(record)) {
         c->start_record.seq = record->seq;
     }
 }
 
-static void report_journal_write(struct controller *c, const char *why)
+static void announce_journal_write_result(struct controller *c, const char *why)
 {
     struct group_record report = {
         .kind = GROUP_REC_WRITTEN,
@@ -115,7 +116,7 @@ static void handle_journal_write_error(struct controller *c, const struct baton_
         c, &c->journal_queue.timer, CONTROLLER_REWRITE_MS, on_record_write_timer);
     event.u.recorded.why = failed->text;
     controller_handle_event(c, &event, NULL);
-    report_journal_write(c, failed->text);
+    announce_journal_write_result(c, failed->text);
 }
 
 static void on_records_written(void *arg, int64_t seq, const struct baton_error *failed)
@@ -147,7 +148,7 @@ static void on_records_written(void *arg, int64_t seq, const struct baton_error 
     event.u.recorded.seq = seq;
     controller_handle_event(c, &event, NULL);
     record_queue_flush_or_schedule(c);
-    report_journal_write(c, NULL);
+    announce_journal_write_result(c, NULL);
 }
 
 /* Submits the remaining records, which the journal writes before it closes, and frees the queue. */

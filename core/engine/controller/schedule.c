@@ -13,7 +13,7 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
 
 static int64_t probe_or_check_interval_ms(const struct schedule_slot *slot)
 {
-    const struct policy_table *table = policy_table(slot->controller->policy);
+    const struct policy_table *table = policy_get_parsed_definition(slot->controller->policy);
 
     return slot->probe == CONTROLLER_STATUS_CHECK ? table->status_every_ms
                                                   : table->probe[slot->probe].every_ms;
@@ -25,7 +25,7 @@ static void arm_probe_timer(struct schedule_slot *slot, int64_t delay_ms)
     slot->timer = controller_start_timer(slot->controller, delay_ms, on_probe_timer, slot);
 }
 
-/* Arms the timer for a probe's next regular run, or for an immediate repeat if it is urgent. */
+/* Arms the timer for a probe's next regular run, or for a rapid repeat that confirms a result. */
 static void schedule_next_probe_run(struct schedule_slot *slot)
 {
     int64_t now = world_now_ms(slot->controller->world);
@@ -102,7 +102,7 @@ void controller_report_probe_result(
     if (health->status != before) {
         report_probe_change(c, node, probe, before, health);
     }
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
 }
 
 static bool is_probe_fed_by_alerts(const struct schedule_slot *slot)
@@ -134,7 +134,7 @@ static void run_other_probes_of_node_now(const struct schedule_slot *slot)
     }
 }
 
-static void handle_probe_result(
+static void report_finished_probe_to_group(
     struct schedule_slot *slot, enum group_outcome outcome, int64_t latency_us, double value,
     const char *detail)
 {
@@ -148,7 +148,7 @@ static void handle_probe_result(
     slot->busy = false;
     slot->request = 0;
     slot->task = NULL;
-    tripwire_start_or_stop_watch(slot, outcome);
+    tripwire_update_service_exit_watch(slot, outcome);
     if (missed) {
         run_other_probes_of_node_now(slot);
     }
@@ -162,7 +162,7 @@ static const char *service_running_state_name(const struct group_node *n)
 
 /* Logs when a node's status becomes unknown or known again. A node with an unknown status can't be
  * confirmed stopped, so a failover would be blocked. */
-static void log_unknown_status_change(struct controller *c, int node, const char *before)
+static void log_node_status_lost_or_regained(struct controller *c, int node, const char *before)
 {
     const struct group_node *n = &c->group->node[node];
     const char *unsure = group_yes_no_unsure_name(GROUP_UNSURE),
@@ -175,7 +175,7 @@ static void log_unknown_status_change(struct controller *c, int node, const char
     }
 }
 
-static void send_status_event(
+static void report_status_check_to_group(
     struct controller *c, int node, int64_t began_ms, const struct policy_result *result)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_STATUS);
@@ -186,8 +186,8 @@ static void send_status_event(
     event.u.status.status = result->status;
     event.u.status.detail = result->detail;
     controller_pass_event_to_group(c, &event, NULL);
-    log_unknown_status_change(c, node, before);
-    controller_run_post_event_work(c);
+    log_node_status_lost_or_regained(c, node, before);
+    controller_rerun_policy_after_event(c);
 }
 
 /* Journals the result of a status check, but only if its outcome has changed. */
@@ -215,24 +215,24 @@ static void handle_status_check_result(
     slot->request = 0;
     slot->task = NULL;
     journal_status_change(slot, result);
-    send_status_event(c, slot->node, slot->began_ms, result);
+    report_status_check_to_group(c, slot->node, slot->began_ms, result);
     if (again) {
         schedule_status_check_now(c, slot->node);
     }
 }
 
-static void on_lua_probe_or_check_done(void *arg, const struct policy_result *result)
+static void on_probe_or_status_check_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
     struct controller *c = slot->controller;
 
     if (result->broken) {
-        evaluate_report_policy_error(c, slot->node, result->detail);
+        evaluator_report_policy_error(c, slot->node, result->detail);
     }
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
         handle_status_check_result(slot, result);
     } else {
-        handle_probe_result(
+        report_finished_probe_to_group(
             slot, result->outcome, result->latency_us, result->value, result->detail);
     }
 }
@@ -279,7 +279,7 @@ static void track_latency_and_retry_slow_probe(
     struct schedule_slot *slot, const struct world_result *result)
 {
     struct controller *c = slot->controller;
-    int64_t timeout_ms = policy_table(c->policy)->probe[slot->probe].timeout_ms;
+    int64_t timeout_ms = policy_get_parsed_definition(c->policy)->probe[slot->probe].timeout_ms;
     /* A real timer may fire a millisecond early. */
     bool timed_out =
         result->outcome == WORLD_FAIL && world_now_ms(c->world) - slot->began_ms >= timeout_ms - 1;
@@ -287,7 +287,7 @@ static void track_latency_and_retry_slow_probe(
 
     slot->latency_ms = result->outcome == WORLD_OK ? result->latency_us / 1000 : 0;
     if (!timed_out) {
-        controller_cancel_request(c, &slot->slow_request); /* the slow repeat is now outdated */
+        controller_cancel_request(c, &slot->slow_request); /* cancel the long-timeout retry */
     } else if (
         slot->slow_request == 0 && health->last != GROUP_FAIL &&
         timeout_for_slow_server_ms(slot) > timeout_ms) {
@@ -301,7 +301,7 @@ static void track_latency_and_retry_slow_probe(
 
 static void on_probe_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
-    /* a probe's exit code is reported only above 1, which is just a generic failure */
+    /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
     bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
@@ -317,13 +317,13 @@ static void on_probe_request_done(void *arg, uint64_t request, const struct worl
     if (timeout_for_slow_server_ms(arg) > 0) {
         track_latency_and_retry_slow_probe(arg, result);
     }
-    on_lua_probe_or_check_done(arg, &seen);
+    on_probe_or_status_check_done(arg, &seen);
 }
 
-static void schedule_run_probe_or_check(struct schedule_slot *slot, bool periodic)
+static void start_probe_or_status_check(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
-    const struct policy_table *table = policy_table(c->policy);
+    const struct policy_table *table = policy_get_parsed_definition(c->policy);
     bool is_status_check = slot->probe == CONTROLLER_STATUS_CHECK;
     struct world_request request;
     int64_t timeout_ms =
@@ -341,14 +341,15 @@ static void schedule_run_probe_or_check(struct schedule_slot *slot, bool periodi
     slot->task = policy_start_task(
         c->policy, is_status_check ? POLICY_STATUS : POLICY_PROBE,
         is_status_check ? periodic : slot->probe, slot->node, slot->began_ms + timeout_ms,
-        on_lua_probe_or_check_done, slot, &error);
+        on_probe_or_status_check_done, slot, &error);
     if (slot->task == NULL) {
         slot->busy = false;
         controller_log(c, WORLD_WARNING, slot->node, "probe", "%s", error.text);
     }
 }
 
-/* Expires a probe result that came from an external alarm, or at startup restores the alarm. */
+/* Expires a probe result that an external alarm has set. After a restart, sets it from an open
+ * alarm. */
 static void expire_or_restore_alert_result(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
@@ -356,11 +357,11 @@ static void expire_or_restore_alert_result(struct schedule_slot *slot)
 
     if (health->last == GROUP_UNKNOWN && group_find_open_alert(c->group, slot->node) != NULL) {
         schedule_alert_expiry(c, slot->node, slot->probe);
-        handle_probe_result(
+        report_finished_probe_to_group(
             slot, GROUP_FAIL, 0, 0,
             "an alarm from before batond's restart reports this node as down");
     } else if (health->last != GROUP_UNKNOWN) {
-        handle_probe_result(
+        report_finished_probe_to_group(
             slot, GROUP_UNKNOWN, 0, 0, "the last report from the monitoring system has expired");
     }
 }
@@ -379,8 +380,8 @@ static void detect_process_stall(struct schedule_slot *slot)
     }
 }
 
-/* Returns true if urgent repeats can stop: the outcome is confirmed or refuted, or the probe is
- * inactive. */
+/* Returns true if a probe's rapid repeats can stop: its suspected outcome is confirmed or refuted,
+ * or the probe no longer applies to the node's role. */
 static bool can_stop_rapid_probe_repeats(const struct schedule_slot *slot)
 {
     const struct group *group = slot->controller->group;
@@ -410,7 +411,7 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
     }
     schedule_next_probe_run(slot);
     if (!slot->busy && !is_probe_inactive(slot)) {
-        schedule_run_probe_or_check(slot, true);
+        start_probe_or_status_check(slot, true);
     }
 }
 
@@ -418,7 +419,7 @@ void schedule_repeat_probe_rapidly(struct schedule_slot *slot)
 {
     controller_cancel_request(slot->controller, &slot->timer);
     if (slot->urgent == GROUP_UNKNOWN) {
-        /* keep the probe's cancelled regular run due */
+        /* Step back one interval, so that the regular run just cancelled is not skipped. */
         slot->due_ms -= probe_or_check_interval_ms(slot);
     }
     slot->urgent = GROUP_FAIL;
@@ -469,7 +470,7 @@ void schedule_status_check_now(struct controller *c, int node)
         if (slot->busy) {
             slot->again = true; /* the running check may predate this request, so repeat it */
         } else {
-            schedule_run_probe_or_check(slot, false);
+            start_probe_or_status_check(slot, false);
         }
     }
 }
@@ -483,7 +484,7 @@ void schedule_alert_expiry(struct controller *c, int node, int probe)
 
         if (slot->node == node && slot->probe == probe) {
             controller_cancel_request(c, &slot->timer);
-            arm_probe_timer(slot, policy_table(c->policy)->probe[probe].expires_ms);
+            arm_probe_timer(slot, policy_get_parsed_definition(c->policy)->probe[probe].expires_ms);
         }
     }
 }
@@ -508,9 +509,10 @@ void schedule_start_probes(struct controller *c)
             if (is_probe_fed_by_alerts(slot) &&
                 c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
                 /* expiry timer for an alarm from before the reload */
-                arm_probe_timer(slot, policy_table(c->policy)->probe[probe].expires_ms);
+                arm_probe_timer(
+                    slot, policy_get_parsed_definition(c->policy)->probe[probe].expires_ms);
             } else {
-                /* Confirm a passing probe quickly; a failing one keeps its interval. */
+                /* A probe that passes is repeated rapidly until it counts as OK. */
                 slot->urgent = probe != CONTROLLER_STATUS_CHECK ? GROUP_OK : GROUP_UNKNOWN;
                 arm_probe_timer(slot, c->delay_ms);
             }
@@ -520,7 +522,7 @@ void schedule_start_probes(struct controller *c)
 }
 
 /* Closes the idle connections that watch a node's service: a stopping server waits for them. */
-void schedule_close_watch_connections(struct controller *c, int node)
+void schedule_end_service_exit_watches(struct controller *c, int node)
 {
     int i;
 

@@ -15,7 +15,7 @@
 
 #define OVERDUE_MS 6000 /* a probe that has not passed for this long is no evidence of service */
 
-/* Records a problem of the service if it is the worst so far; so check causes before effects. */
+/* Records a problem of the service if it is the worst so far. Of equal ones the first is kept. */
 __attribute__((format(printf, 3, 4))) static void add_finding(
     struct controller_service *service, enum controller_service_level level, const char *format,
     ...)
@@ -49,11 +49,12 @@ static bool do_client_probes_pass(const struct group *g, const struct group_node
 }
 
 /* Returns for how long the probe has been running or retried without passing. */
-static int64_t probe_overdue_ms(const struct controller *c, int node, int probe)
+static int64_t probe_time_without_success_ms(const struct controller *c, int node, int probe)
 {
     const struct group_health *health = &c->group->node[node].health[probe];
-    int64_t ms =
-        health->last == GROUP_OK ? 0 : health->run * policy_table(c->policy)->probe[probe].every_ms;
+    int64_t ms = health->last == GROUP_OK
+                     ? 0
+                     : health->run * policy_get_parsed_definition(c->policy)->probe[probe].every_ms;
 
     for (int i = 0; i < c->n_slots; i++) {
         if (c->slot[i].busy && c->slot[i].node == node && c->slot[i].probe == probe) {
@@ -71,7 +72,7 @@ static void assess_probe_result(
     const struct group_probe_rules *rules = &g->rules.probe[probe];
     const struct group_health *health = &n->health[probe];
     const char *kind = rules->needed ? "requirement" : "probe";
-    bool overdue = probe_overdue_ms(c, service->node, probe) >= OVERDUE_MS;
+    bool overdue = probe_time_without_success_ms(c, service->node, probe) >= OVERDUE_MS;
 
     if (health->status == GROUP_FAIL
             ? health->last != GROUP_OK
@@ -150,14 +151,14 @@ static bool may_serve_without_resource(
     return false;
 }
 
-static void assess_resource_state(
+static void report_why_resource_is_not_running(
     const struct controller *c, int i, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
     const struct group_start_failure *failure = controller_last_failed_start(c, service->node);
     const char *name = g->rules.resource[i].name;
-    const char *detail = controller_resource_detail(c, service->node, i);
+    const char *detail = controller_resource_status_text(c, service->node, i);
     const char *colon = detail[0] != '\0' ? ": " : "";
     enum group_resource_state state = n->resource[i].shown;
     enum controller_service_level level =
@@ -198,7 +199,7 @@ static void assess_service_on_node(
             n->name);
         return;
     }
-    if (n->running == GROUP_UNSURE && n->managed && group_is_confirmed_stopped(n)) {
+    if (n->running == GROUP_UNSURE && n->managed && group_is_node_confirmed_stopped(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
     } else if (n->running == GROUP_UNSURE && !do_client_probes_pass(g, n)) {
         if (n->state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
@@ -213,7 +214,7 @@ static void assess_service_on_node(
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (n->resource[i].shown != GROUP_RESOURCE_RUNNING &&
             n->resource[i].shown != GROUP_RESOURCE_PENDING) {
-            assess_resource_state(c, i, service);
+            report_why_resource_is_not_running(c, i, service);
         }
     }
     assess_probe_results(c, false, service);
@@ -229,7 +230,8 @@ void controller_assess_service_health(
     if (g->owner >= 0) {
         assess_service_on_node(controller, g->owner, out);
     } else {
-        /* batond pauses a group whose active node was removed from the configuration. */
+        /* Without an owner, a paused group may still run on a node removed from the
+         * configuration. */
         *out = (struct controller_service){g->paused ? SERVICE_UNREACHABLE : SERVICE_DOWN,
                                            GROUP_NOBODY, "There is no active node"};
     }
@@ -241,8 +243,8 @@ void controller_assess_service_health(
             *out = other.level < out->level ? other : *out;
         } else if (
             i != g->owner && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
-            (g->paused || !group_is_confirmed_stopped(&g->node[i]))) {
-            out->level = SERVICE_UNREACHABLE; /* an operator may have started it on this node */
+            (g->paused || !group_is_node_confirmed_stopped(&g->node[i]))) {
+            out->level = SERVICE_UNREACHABLE; /* the service may have been started here by hand */
         }
     }
 }

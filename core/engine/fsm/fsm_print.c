@@ -20,7 +20,7 @@ static void append_transition_conditions(
         unsigned bit = 1u << i;
 
         if (((row->needs | row->excludes) & bit) != 0) {
-            text_append(
+            text_appendf_truncating(
                 out, "%s%s%s", before, (row->excludes & bit) != 0 ? "not " : "", fact_words[i]);
             before = separator;
         }
@@ -35,18 +35,19 @@ size_t fsm_print_text(char *buffer, size_t size)
     int state;
 
     rows = fsm_transition_table(&count);
-    text_append(&out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "if");
+    text_appendf_truncating(
+        &out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "if");
     for (i = 0; i < count; i++) {
         for (state = 0; state < FSM_STATES; state++) {
             if ((rows[i].from & FSM_BIT(state)) == 0) {
                 continue;
             }
-            text_append(
+            text_appendf_truncating(
                 &out, "%3d  %-12s %-10s %-*s", rows[i].id, fsm_state_name((enum fsm_state)state),
                 fsm_event_name(rows[i].on), (rows[i].needs | rows[i].excludes) != 0 ? 13 : 0,
                 fsm_state_name(rows[i].to));
             append_transition_conditions(&out, &rows[i], ", ");
-            text_append(&out, "\n     %s\n", rows[i].why);
+            text_appendf_truncating(&out, "\n     %s\n", rows[i].why);
         }
     }
     return out.len;
@@ -62,12 +63,12 @@ size_t fsm_print_dot(char *buffer, size_t size)
     int state;
 
     rows = fsm_transition_table(&count);
-    text_append(
+    text_appendf_truncating(
         &out, "digraph baton {\n  rankdir=LR;\n"
               "  node [shape=box, style=\"rounded,filled\", fontname=\"sans-serif\"];\n"
               "  edge [fontname=\"sans-serif\", fontsize=10];\n");
     for (state = 0; state < FSM_STATES; state++) {
-        text_append(
+        text_appendf_truncating(
             &out, "  %s [fillcolor=\"%s\"%s];\n", fsm_state_name((enum fsm_state)state),
             fill[state], state == FSM_UNKNOWN ? ", style=\"rounded,dashed\"" : "");
     }
@@ -76,13 +77,13 @@ size_t fsm_print_dot(char *buffer, size_t size)
             if ((rows[i].from & FSM_BIT(state)) == 0) {
                 continue;
             }
-            text_append(
+            text_appendf_truncating(
                 &out, "  %s -> %s [label=\"%s\", tooltip=\"%d: %s\"%s];\n",
                 fsm_state_name((enum fsm_state)state), fsm_state_name(rows[i].to),
                 fsm_event_name(rows[i].on), rows[i].id, rows[i].why,
                 rows[i].on == FSM_PROMOTE || rows[i].on == FSM_RECLAIM ? ", penwidth=2" : "");
         }
     }
-    text_append(&out, "}\n");
+    text_appendf_truncating(&out, "}\n");
     return out.len;
 }

@@ -1,6 +1,6 @@
-/* Tracks the state of each resource on each node, and whether the node is clear (proven to run
- * nothing). No other file writes either. Evidence is dated by the time of its request, and a
- * missing response changes nothing. */
+/* Tracks the state of each resource on each node, and whether the node is proven to run nothing
+ * ("clear"). No other file writes these fields. A status counts as of the time it was requested,
+ * and a missing response proves nothing. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -38,9 +38,9 @@ static uint32_t count_exclusive_resources(const struct group_rules *list)
     return count;
 }
 
-/* Withdraws the proof that the node is stopped, and returns true, if the proof covers fewer
- * resources than `list` has. It does not cover a resource added later, except a replacement. */
-static bool reset_outdated_stop_proof(struct group_node *n, const struct group_rules *list)
+/* Withdraws the proof that the node is stopped, and returns true, if `list` has more exclusive
+ * resources than were proven stopped: one added since then may be running. */
+static bool withdraw_outdated_stop_proof(struct group_node *n, const struct group_rules *list)
 {
     if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
         n->belief_scope >= count_exclusive_resources(list)) {
@@ -50,19 +50,19 @@ static bool reset_outdated_stop_proof(struct group_node *n, const struct group_r
     return true;
 }
 
-void belief_restore_node_states(struct group *g, const struct group_memory *memory)
+void belief_restore_stop_proofs(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].resource =
             memory_calloc((size_t)g->rules.n_resources, sizeof(struct group_resource));
         g->node[i].belief = memory->belief[i];
         g->node[i].belief_scope = memory->belief_scope[i];
-        reset_outdated_stop_proof(&g->node[i], &g->rules);
+        withdraw_outdated_stop_proof(&g->node[i], &g->rules);
     }
 }
 
-/* A start is recorded without a boot ID: the node may have rebooted since its last status. */
-void belief_update_stopped_or_running(
+/* Updates whether the node may run the service. A start has no boot ID: a reboot may precede it. */
+void belief_apply_stop_or_run_evidence(
     struct group *g, struct group_effects *fx, int node, enum evidence evidence)
 {
     struct group_node *n = &g->node[node];
@@ -85,7 +85,7 @@ void belief_update_stopped_or_running(
     record->node = node;
     record->value[0] = n->belief;
     record->value[1] = scope;
-    if (group_is_confirmed_stopped(n)) {
+    if (group_is_node_confirmed_stopped(n)) {
         n->listener[0] = '\0';
         n->stop_fails = 0;
         n->failing_ms = 0;
@@ -93,7 +93,7 @@ void belief_update_stopped_or_running(
     }
 }
 
-int belief_find_resource_in_state(const struct group *g, int node, enum group_resource_state state)
+int group_find_resource_in_state(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->node[node].resource[i].status.state == state) {
@@ -220,7 +220,8 @@ void belief_set_resource_state(
     set_node_running_status(g, node, is_any_resource_running(g, n), detail);
 }
 
-void belief_remap_resource_states(struct group *g, int node, const struct group_rules *new_rules)
+void belief_remap_resources_on_reload(
+    struct group *g, int node, const struct group_rules *new_rules)
 {
     struct group_node *n = &g->node[node];
     struct group_resource *list = memory_calloc((size_t)new_rules->n_resources, sizeof *list);
@@ -234,9 +235,9 @@ void belief_remap_resource_states(struct group *g, int node, const struct group_
         }
     }
     if (!n->managed && n->belief_scope != 0) {
-        n->belief = GROUP_CLEAR; /* The peer's "all stopped" may also cover the new resources. */
-        reset_outdated_stop_proof(n, new_rules);
-    } else if (reset_outdated_stop_proof(n, new_rules)) {
+        n->belief = GROUP_CLEAR; /* Assume the peer stopped, then check that its proof suffices. */
+        withdraw_outdated_stop_proof(n, new_rules);
+    } else if (withdraw_outdated_stop_proof(n, new_rules)) {
         belief_invalidate_node_status(g, node, "no status since a resource was added");
     } else if (
         new_rules->n_resources < g->rules.n_resources && n->running == GROUP_YES && !n->whole) {
@@ -256,7 +257,7 @@ void belief_invalidate_node_status(struct group *g, int node, const char *why)
 
 void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node)
 {
-    belief_update_stopped_or_running(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_PAUSE_ENDED);
     belief_invalidate_node_status(g, node, "no answer yet");
     g->node[node].met = false;
     g->node[node].failing_ms = 0;
@@ -271,7 +272,7 @@ void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, in
     if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_is_unverified(g, node) &&
         (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE) ||
          (n->shutting_down && !step_is_starting_resource(g)))) {
-        belief_update_stopped_or_running(
+        belief_apply_stop_or_run_evidence(
             g, fx, node,
             n->shutting_down ? EVIDENCE_STOPPED
             : rebooted       ? EVIDENCE_REBOOTED
@@ -287,7 +288,7 @@ static void apply_node_status_reply(
                         ? 0
                         : (uint32_t)(text_hash(TEXT_HASH, status->boot) % UINT32_MAX) + 1;
     bool was_up =
-        n->met && n->whole && belief_find_resource_in_state(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
+        n->met && n->whole && group_find_resource_in_state(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
     if (n->boot != 0 && boot != 0 && boot != n->boot) {
         fencing_token_mark_for_recheck(g, node);
@@ -329,7 +330,7 @@ void belief_apply_status_check(
     n->evidence_ms = requested_ms;
     apply_node_status_reply(g, node, status, detail);
     if (n->running == GROUP_YES || n->listener[0] != '\0') {
-        belief_update_stopped_or_running(
+        belief_apply_stop_or_run_evidence(
             g, fx, node,
             operation_is_on_node(g, node) && step_is_starting_resource(g) ? EVIDENCE_START
                                                                           : EVIDENCE_SEEN);
@@ -341,7 +342,7 @@ void belief_apply_status_check(
     }
     belief_mark_stopped_if_proven(g, fx, node);
     for (int i = 0; node == g->owner && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
-        belief_update_stopped_or_running(g, fx, i, EVIDENCE_NOT_MOVED);
+        belief_apply_stop_or_run_evidence(g, fx, i, EVIDENCE_NOT_MOVED);
     }
     node_clear_failures_if_responding(g, node, requested_ms);
     node_update_health(g, node);
@@ -360,5 +361,5 @@ void belief_copy_peer_resource_states(struct group *g, int node, const struct gr
     n->met = n->met || (n->alive && n->running != GROUP_UNSURE);
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
     n->belief_scope = member->may_run ? 0 : member->belief_scope;
-    reset_outdated_stop_proof(n, &g->rules);
+    withdraw_outdated_stop_proof(n, &g->rules);
 }

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Ranks the reasons for blocking a group. One that needs an operator or a new policy is never
- * replaced by one that ends by itself. A journal failure hides lesser ones, which may recur. */
+/* Ranks the reasons for blocking a group; a lower rank never replaces a higher one. Reasons that
+ * need an operator or a new policy rank highest, then a journal failure, then all others. */
 static int get_blocking_reason_priority(enum group_blocked blocked)
 {
     static const int ranks[] = {
@@ -56,7 +56,7 @@ void blocked_block_group(
     effects_add_notice(fx, GROUP_NOTICE_BLOCKED, node, "%s", why);
 }
 
-/* Blocks the group until `node` is confirmed stopped. The reason is truncated, never the advice. */
+/* Blocks the group until `node` is confirmed stopped. A long message keeps its advice intact. */
 static void block_group_until_node_stopped(
     struct group *g, struct group_effects *fx, int node, bool seen)
 {
@@ -113,8 +113,8 @@ static int find_blocking_node(
     return GROUP_NOBODY;
 }
 
-/* Conditions that may end in a moment do not block the group. A pending approval (failover="ask")
- * remains pending while the service is only restarted on the same node. */
+/* Blocks the group only for lasting problems. A failover that waits for an operator's approval
+ * keeps waiting while the service is only restarted on the same node. */
 void blocked_block_or_unblock_group(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
@@ -144,7 +144,8 @@ void blocked_block_or_unblock_group(
     } else if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
         blocked_unblock_group(
             g, fx,
-            group_is_confirmed_stopped(&g->node[blocking_node]) ? "the node is confirmed stopped"
+            group_is_node_confirmed_stopped(&g->node[blocking_node])
+                ? "the node is confirmed stopped"
             : facts_is_reachable(g, blocking_node)
                 ? "the node answers and no longer blocks the group"
                 : row->why);

@@ -27,8 +27,8 @@ static bool is_node_unresponsive(const struct group *g, int node)
             g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
 }
 
-/* Returns true if the running fence step is a self-fence that can be cancelled. Revoking the
- * self-fencing watcher stops the service, so only a later status check proves that it runs. */
+/* Returns true if the running fence only waits for the node to fence itself, and can be cancelled.
+ * That wait may stop the service, so a reachable node needs a status newer than the fence. */
 static bool can_cancel_fence(const struct group *g)
 {
     const struct group_operation *op = &g->operation;
@@ -40,7 +40,7 @@ static bool can_cancel_fence(const struct group *g)
 }
 
 /* Cancels a fence operation that the decision table no longer selects. A fence request that was
- * sent runs to its end, unless it only waits for the self-fencing watcher's lease to expire. */
+ * sent runs to its end, unless it only waits for the node to fence itself. */
 static void cancel_unneeded_fence(struct group *g, struct group_effects *fx, bool selected)
 {
     const struct group_operation *op = &g->operation;
@@ -90,7 +90,7 @@ static bool is_operation_preempted(
     return (row->needs & ~op->row->needs & DECISION_OTHER) != 0 ||
            (row->server == DECISION_OTHER_ONE && other->running == GROUP_YES &&
             !other->instance_reported &&
-            belief_find_resource_in_state(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
+            group_find_resource_in_state(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
 }
 
 static void interrupt_obsolete_operation(struct group *g, struct group_effects *fx)
@@ -116,7 +116,8 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
         cancel_unneeded_fence(g, fx, same);
     } else if (facts_is_paused(g) && (op->row->excludes & DECISION_PAUSED) != 0) {
         operation_abort(g, fx, g->paused_why);
-    } else if (g->node[op->node].shutting_down && group_is_confirmed_stopped(&g->node[op->node])) {
+    } else if (
+        g->node[op->node].shutting_down && group_is_node_confirmed_stopped(&g->node[op->node])) {
         operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
     } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].running == GROUP_YES) {
         operation_interrupt(
@@ -143,9 +144,9 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
     }
 }
 
-/* Returns the kind of move to show for an operation that nobody requested, or NONE to show only its
- * steps. Retries of a failed stop are not announced as failovers. */
-static enum group_move_kind find_move_kind(
+/* Returns the kind of move to show to users for an operation that neither the policy nor an
+ * operator requested; NONE: show only its steps. Retries of a failed stop are not failovers. */
+static enum group_move_kind get_move_kind_for_decision(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
     bool on_owner = facts->server[row->server] == g->owner;
@@ -181,11 +182,11 @@ static void increment_remediation_attempts(struct group *g)
     n->remediation_tries[i]++;
 }
 
-static void begin_move(
+static void begin_move_for_decision(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
-    enum group_move_kind kind = find_move_kind(g, row, facts);
+    enum group_move_kind kind = get_move_kind_for_decision(g, row, facts);
     int node = facts->server[row->server];
     char why[GROUP_TEXT_MAX];
 
@@ -227,7 +228,7 @@ static void report_unexpected_instance(
         row->why);
 }
 
-/* Returns the next decision table row. Shadow mode treats a reported operation as running. */
+/* Returns the next decision table row. Shadow mode waits if it has already reported that action. */
 static const struct decision_row *find_next_decision(
     const struct group *g, struct situation_facts *facts)
 {
@@ -235,7 +236,9 @@ static const struct decision_row *find_next_decision(
 
     if (g->shadow && decision_begins_operation(row) &&
         shadow_is_already_reported(
-            g, g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind : find_move_kind(g, row, facts),
+            g,
+            g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind
+                                              : get_move_kind_for_decision(g, row, facts),
             facts->server[row->server], g->repair.remediation)) {
         facts->set |= DECISION_BUSY;
         row = decision_find_row(facts->set);
@@ -266,7 +269,7 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
         return false;
     }
     if (g->intent.kind == GROUP_MOVE_NONE) {
-        begin_move(g, fx, row, &facts);
+        begin_move_for_decision(g, fx, row, &facts);
     }
     operation_begin(g, row, &facts);
     return true;
@@ -277,7 +280,8 @@ void decide_and_run_operations(struct group *g, struct group_effects *fx)
     if (g->operation.row != NULL) {
         interrupt_obsolete_operation(g, fx);
     }
-    while (g->operation.row != NULL ? step_advance(g, fx) : execute_next_decision(g, fx)) {
+    while (g->operation.row != NULL ? step_begin_run_or_time_out_if_due(g, fx)
+                                    : execute_next_decision(g, fx)) {
         if (g->operation.row == NULL) {
             g->ownership->follow(g, fx);
         }

@@ -27,10 +27,10 @@ enum group_event_kind {
     GROUP_EV_START_RECORD,  /* the saved resource start commands changed; only journalled */
     /* The following events occur only in peer mode. */
     GROUP_EV_STORE,  /* a new snapshot of the group's keys in etcd has arrived */
-    GROUP_EV_PROVEN, /* the etcd lease was renewed or lost, or peers let this node serve on */
+    GROUP_EV_PROVEN, /* the lease was renewed or lost, or peers allow serving without etcd */
     GROUP_EV_MEMBER, /* a peer has published its state, or its lease has expired */
-    /* The owner asks this node to promise not to take over for a while. BATON_OK: promised.
-     * BATON_REFUSED: this node serves, owns the group or is about to own it. */
+    /* The owner, cut off from etcd, asks this node to promise not to take over for a while.
+     * BATON_OK: promised. BATON_REFUSED: this node serves, owns the group or is about to own it. */
     GROUP_EV_CONSENT,
     GROUP_EV_PREPARE, /* the active node requests a takeover by this node; only recorded */
 };
@@ -194,11 +194,11 @@ enum group_notice {
     GROUP_NOTICE_RESUMED,        /* the group is no longer paused or blocked */
     GROUP_NOTICE_ADOPTED,        /* a node was adopted as the owner, without a start */
     GROUP_NOTICE_STALE,          /* a late result or outdated probe results were dropped */
-    GROUP_NOTICE_LEASE,          /* the lease was lost, passed or regained; or failsafe began */
-    GROUP_NOTICE_UNREADY,        /* a readiness check fails */
-    GROUP_NOTICE_READY,          /* all readiness checks pass again */
-    GROUP_NOTICE_DRILLED,        /* a drill succeeded; reports the clients' downtime */
-    GROUP_NOTICE_DRILL_FAILED,   /* a drill could not be started or completed */
+    GROUP_NOTICE_LEASE,   /* the etcd lease or the owner changed, or serving without etcd began */
+    GROUP_NOTICE_UNREADY, /* a readiness check fails */
+    GROUP_NOTICE_READY,   /* all readiness checks pass again */
+    GROUP_NOTICE_DRILLED, /* a drill succeeded; reports the clients' downtime */
+    GROUP_NOTICE_DRILL_FAILED, /* a drill could not be started or completed */
 
     GROUP_NOTICE_MAINTENANCE,          /* maintenance begins, or has a new end: `value[0]` */
     GROUP_NOTICE_MAINTENANCE_END,      /* the maintenance of a node has ended */
@@ -224,14 +224,14 @@ enum group_record_kind {
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
     GROUP_REC_BLOCKED,
-    GROUP_REC_BELIEF, /* whether `node` may run resources: see group_belief, belief_scope */
+    GROUP_REC_BELIEF, /* `node` is now confirmed stopped, or may be running resources */
     GROUP_REC_NOTE,   /* any other event that is useful for troubleshooting */
     GROUP_REC_DRILL,  /* a drill changed its phase, which `name` gives */
     /* The following kinds are published but not stored. The group creates GROUP_REC_NOTICE, and the
      * controller creates the others. */
     GROUP_REC_NOTICE,
     GROUP_REC_STEP_RUNS, /* a step is journalled and now runs; `text` names the step */
-    GROUP_REC_OBSERVED,  /* a probe result, stored in the node's `health`; thousands per second */
+    GROUP_REC_OBSERVED,  /* a probe result (see the node's `health`); very frequent */
     GROUP_REC_PROBE,     /* the status of the probe `name` has changed */
     GROUP_REC_ANSWER,    /* peer mode: the result of a forwarded command */
     GROUP_REC_WRITTEN,   /* the journal is written up to recorded_seq; FAIL: error in `text` */

@@ -33,7 +33,7 @@ bool facts_has_unmet_required_probe(const struct group *g, int node)
 }
 
 /* Returns whether the service's own probes pass on the node; GROUP_UNSURE if none has a result. */
-enum group_answer facts_service_probe_status(const struct group *g, int node)
+enum group_answer facts_do_service_health_probes_pass(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
 
@@ -65,7 +65,7 @@ static bool has_service_restart_failed(const struct group *g, int node)
             return true;
         }
     }
-    return belief_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0 &&
+    return group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0 &&
            n->start_fails == 0;
 }
 
@@ -85,9 +85,9 @@ bool facts_is_node_unresponsive(const struct group *g, int node)
 static bool do_only_probes_show_node_serving(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    enum group_answer own = facts_service_probe_status(g, node);
+    enum group_answer own = facts_do_service_health_probes_pass(g, node);
 
-    return n->running == GROUP_UNSURE && node == g->owner && !group_is_confirmed_stopped(n) &&
+    return n->running == GROUP_UNSURE && node == g->owner && !group_is_node_confirmed_stopped(n) &&
            n->whole && responds_to_probe(g, node) &&
            (own == GROUP_YES || (own == GROUP_UNSURE && n->healthy == GROUP_YES));
 }
@@ -110,7 +110,7 @@ static bool is_failing_owner_in_grace_period(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->owner || group_is_confirmed_stopped(n) || n->listener[0] != '\0' ||
+    if (node != g->owner || group_is_node_confirmed_stopped(n) || n->listener[0] != '\0' ||
         !operation_is_preemptible(g)) {
         return false;
     }
@@ -133,10 +133,10 @@ static int64_t get_start_deadline_ms(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     int i = n->whole || node != g->owner
                 ? -1
-                : belief_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING);
+                : group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING);
 
     if (i < 0 || n->start_fails > 0 ||
-        belief_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0) {
+        group_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
     }
     return n->resource[i].since_ms + step_start_timeout_ms(g, node, i);
@@ -171,24 +171,24 @@ bool facts_is_in_failed_stop_backoff(const struct group *g, int node)
 int facts_find_possibly_running_node(const struct group *g, int node)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != node && g->node[i].managed && !group_is_confirmed_stopped(&g->node[i])) {
+        if (i != node && g->node[i].managed && !group_is_node_confirmed_stopped(&g->node[i])) {
             return i;
         }
     }
     return GROUP_NOBODY;
 }
 
-/* Returns true if a start on the node needs a stop first, which is not allowed soon after a probe
- * of a start prerequisite has failed on all nodes. */
-static bool is_stop_delayed_for_recovery(const struct group *g, int node)
+/* Returns true if a start on the node needs a stop first, and stops are suspended because a
+ * prerequisite of the service, such as shared storage, has recently failed on all nodes. */
+static bool is_stop_barred_by_common_failure(const struct group *g, int node)
 {
     return g->now_ms < g->recovery_ms && g->owner != GROUP_NOBODY &&
-           !group_is_confirmed_stopped(&g->node[g->owner]) &&
-           (node != g->owner || belief_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0);
+           !group_is_node_confirmed_stopped(&g->node[g->owner]) &&
+           (node != g->owner || group_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0);
 }
 
-/* A node with a foreign process on a service port counts as unseen but is never fenced. The same
- * applies to a node of unverified identity, where a fence might hit the wrong machine. */
+/* Describes a node to the decision table. A node with a foreign process on a service port counts as
+ * unreachable, but is never fenced; nor is a node that may be a different machine. */
 static void fill_server_decision_inputs(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
@@ -198,7 +198,7 @@ static void fill_server_decision_inputs(
 
     s->seen = seen && (n->listener[0] == '\0' || (!owns && n->running == GROUP_YES));
     s->silent = !seen && !n->stranger;
-    s->clear = group_is_confirmed_stopped(n);
+    s->clear = group_is_node_confirmed_stopped(n);
     s->stopped = n->running == GROUP_NO;
     s->serves = node_runs_all_resources(g, node) || do_only_probes_show_node_serving(g, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_failing_owner_in_grace_period(g, node);
@@ -209,7 +209,7 @@ static void fill_server_decision_inputs(
     s->newcomer = n->managed && n->running == GROUP_YES && !n->instance_reported;
     s->maintenance = n->maintenance[0] != '\0' && !owns;
     s->lacks = n->shutting_down || (!commanded && (facts_has_unmet_required_probe(g, node) ||
-                                                   is_stop_delayed_for_recovery(g, node)));
+                                                   is_stop_barred_by_common_failure(g, node)));
     s->starting = g->now_ms < get_start_deadline_ms(g, node) && !s->lacks &&
                   (!intent->by_operator || commanded);
     s->fails = n->start_fails + has_service_restart_failed(g, node) + (n->forgetful && !owns);
@@ -285,18 +285,19 @@ void facts_gather_decision_inputs(
 /* Returns the next time at which an expiring timer may change an input of the decision table. */
 int64_t facts_next_wakeup_ms(const struct group *g)
 {
-    int64_t at = pick_earliest_ms(g, GROUP_NEVER_MS, g->fence_ms);
+    int64_t at = pick_earliest_future_ms(g, GROUP_NEVER_MS, g->fence_ms);
 
-    at = pick_earliest_ms(g, at, g->recovery_ms);
-    at = pick_earliest_ms(g, at, g->pause_at_ms);
+    at = pick_earliest_future_ms(g, at, g->recovery_ms);
+    at = pick_earliest_future_ms(g, at, g->pause_at_ms);
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        at = pick_earliest_ms(g, at, get_failed_stop_retry_time_ms(g, i));
-        at = pick_earliest_ms(g, at, get_start_deadline_ms(g, i));
-        at = pick_earliest_ms(g, at, n->start_backoff_ms);
-        at = pick_earliest_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
-        at = pick_earliest_ms(
+        at = pick_earliest_future_ms(g, at, get_failed_stop_retry_time_ms(g, i));
+        at = pick_earliest_future_ms(g, at, get_start_deadline_ms(g, i));
+        at = pick_earliest_future_ms(g, at, n->start_backoff_ms);
+        at =
+            pick_earliest_future_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
+        at = pick_earliest_future_ms(
             g, at,
             n->running == GROUP_UNSURE ? node_unreachable_since_ms(g, i) + GROUP_SILENT_MS : 0);
     }

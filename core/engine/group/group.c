@@ -12,7 +12,7 @@ static void create_nodes(struct group *g, const struct group_setup *setup)
 
         SET_TEXT(n->name, setup->site->node[i].name);
         n->priority = setup->site->node[i].priority;
-        group_update_node_endpoint(g, i, setup->site);
+        group_store_node_address_hash(g, i, setup->site);
         n->state_since_ms = n->health_since_ms = setup->now_ms;
         FORMAT_TEXT(n->health_why, "health not evaluated yet");
         FORMAT_TEXT(n->verdict_why, "health not evaluated yet");
@@ -43,7 +43,7 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
                                                                        : memory->paused_why);
     g->move_id = memory->move_id_max;
     g->seq = g->recorded_seq = memory->seq_max;
-    /* In shadow mode the recorded moves never happened, so they are not counted. */
+    /* Restore the times of recent failovers, except in shadow mode, where they never happened. */
     for (int i = 0; i < memory->n_moves && !g->shadow; i++) {
         if (setup->wall_ms - memory->move_wall_ms[i] < GROUP_DAY_MS) {
             g->move_ms[g->n_moves++] =
@@ -53,10 +53,10 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_restore(g, memory, i);
     }
-    belief_restore_node_states(g, memory);
+    belief_restore_stop_proofs(g, memory);
     intent_restore_unfinished_move(g, &memory->open);
     override_restore_forced_node(g, memory);
-    alert_restore(g, setup);
+    alert_restore_open_alarms(g, setup);
 }
 
 struct group *group_new(const struct group_setup *setup)
@@ -74,7 +74,7 @@ struct group *group_new(const struct group_setup *setup)
     }
     create_nodes(g, setup);
     rules_allocate_move_steps(g);
-    owner_init(g, setup);
+    owner_init_journal_or_lease_mode(g, setup);
     restore_from_journal(g, setup);
     rules_mark_inactive_probes(g);
     return g;
@@ -93,7 +93,7 @@ void group_free(struct group *group)
     memory_free(group->node);
     memory_free(group->would);
     memory_free(group->alerts.alert);
-    owner_free(group);
+    owner_free_peer_state(group);
     memory_free(group);
 }
 
@@ -114,7 +114,8 @@ static void apply_health_verdict(struct group *g, const struct group_event *ev)
     node_update_health(g, ev->u.verdict.node);
 }
 
-static void on_process_resumed(struct group *g, struct group_effects *fx, int64_t stalled_ms)
+static void reprobe_nodes_after_suspend(
+    struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
 
@@ -149,7 +150,7 @@ static enum baton_err dispatch_event(
     case GROUP_EV_TICK:
         break;
     case GROUP_EV_AWOKE:
-        on_process_resumed(g, fx, ev->u.awoke.stalled_ms);
+        reprobe_nodes_after_suspend(g, fx, ev->u.awoke.stalled_ms);
         break;
     case GROUP_EV_OBSERVED:
         if (g->node[ev->u.observed.node].managed) { /* Peers report their own probe results. */
@@ -171,7 +172,7 @@ static enum baton_err dispatch_event(
     case GROUP_EV_PROPOSE:
         return commands_handle_proposed_move(g, fx, ev, error);
     case GROUP_EV_REMEDIATION:
-        return commands_handle_remediation(g, ev, error);
+        return commands_queue_policy_repair_if_safe(g, ev, error);
     case GROUP_EV_RECORDED:
         on_journal_written(g, fx, ev->u.recorded.seq);
         break;
@@ -199,7 +200,7 @@ static enum baton_err dispatch_event(
         journal_and_notify_readiness(g, fx, ev);
         break;
     case GROUP_EV_DRILL:
-        drill_record_event(g, fx, ev);
+        drill_journal_and_notify_phase(g, fx, ev);
         break;
     case GROUP_EV_START_RECORD:
         effects_add_journal_note(g, fx, GROUP_NOBODY, GROUP_NOTE_START_RECORD, "");
@@ -241,12 +242,12 @@ static void update_state_and_run_decisions(struct group *g, struct group_effects
         intent_resume_move(g, fx);
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        node_update_state(g, fx, i);
+        node_update_state_from_health(g, fx, i);
     }
     decide_and_run_operations(g, fx);
     for (int i = 0; i < g->n_nodes; i++) {
-        maintenance_resolve_pending_request(g, fx, i);
-        node_update_state(g, fx, i);
+        maintenance_begin_or_cancel_deferred(g, fx, i);
+        node_update_state_from_health(g, fx, i);
     }
 }
 
@@ -292,7 +293,7 @@ int64_t group_next_wakeup_ms(const struct group *group)
     if (group->move_ended) {
         return group->now_ms;
     }
-    at = pick_earliest_ms(group, at, group_move_damping_end_ms(group));
+    at = pick_earliest_future_ms(group, at, group_move_rate_limit_end_ms(group));
     at = min_time_ms(at, maintenance_next_wakeup_ms(group));
     return min_time_ms(at, min_time_ms(facts_next_wakeup_ms(group), alert_next_wakeup_ms(group)));
 }

@@ -45,12 +45,12 @@
 #include "engine/group/decision/decision.h"
 #include "engine/group/events.h"
 
-/* Creates a group in phase GROUP_SETTLING with all nodes in FSM_UNKNOWN. The site must come from a
- * validated configuration, and the rules from a loaded policy. */
+/* Creates a group in its start-up phase, with all nodes in state Unknown. The setup's site must
+ * come from a validated configuration, and its rules from a loaded policy. */
 struct group *group_new(const struct group_setup *setup);
 void group_free(struct group *group);
 
-/* Validates the rules of a group. Returns BATON_INVALID with a description of what is missing. */
+/* Returns BATON_INVALID unless some resource must run on only one node at a time. */
 enum baton_err group_require_exclusive_resource(
     const struct group_rules *rules, struct baton_error *error);
 
@@ -78,17 +78,17 @@ bool group_should_let_lease_expire(const struct group *group);
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
 
 /* Peer mode: returns the kind of move to store in etcd when ownership is granted. */
-enum group_move_kind group_get_move_kind_for_new_owner(const struct group *group);
+enum group_move_kind group_get_move_kind_to_store_in_etcd(const struct group *group);
 
 bool group_is_serving_without_etcd(const struct group *group);
 
-/* Peer mode: returns true if clients should connect to this node: it owns the group, its lease or
- * the peers' consent lasts beyond `now_ms`, and the service runs and responds. The caller passes
- * the time, because the group's clock is stale after the daemon was suspended. */
+/* Peer mode: returns true if clients should connect to this node: it owns the group, its right to
+ * serve lasts beyond `now_ms`, and the service runs and responds. The caller passes the time,
+ * because the group's clock is stale after the daemon was suspended. */
 bool group_is_serving_locally(const struct group *group, int64_t now_ms);
 
 /* Updates a node's connection endpoint and fencing token directory from the configuration. */
-void group_update_node_endpoint(struct group *group, int node, const struct site *site);
+void group_store_node_address_hash(struct group *group, int node, const struct site *site);
 
 /* Checks whether the policy may be reloaded. Returns BATON_REFUSED during an operation. */
 enum baton_err group_check_reload_allowed(const struct group *group, struct baton_error *error);
@@ -100,7 +100,7 @@ enum baton_err group_set_rules(
 
 /* Checks whether `node` may take over now by `event` (FSM_PROMOTE or FSM_RECLAIM). Returns
  * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
-enum baton_err group_check_takeover_allowed(
+enum baton_err group_check_node_may_take_over(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error);
 
 /* Returns the decision row that applies now, or the row that began the running operation. */
@@ -126,7 +126,8 @@ enum group_answer group_parse_alarm_journal_note(const char *name, bool *all);
 int64_t group_start_backoff_ms(int fails);
 
 /* Checks whether a move may begin. Returns BATON_REFUSED with the reason if the group is paused,
- * blocked, starting up or busy. Some blocks that are not faults still allow a move. */
+ * starting up, busy, or blocked by a fault, a split brain or (for the policy) a pending
+ * approval. */
 enum baton_err group_check_move_allowed(
     const struct group *g, bool by_operator, struct baton_error *error);
 
@@ -137,16 +138,16 @@ bool group_is_node_reachable(const struct group *group, int node);
 
 /* Returns the earliest time at which the policy may move the service off a serving owner. The delay
  * grows with the number of automatic failovers within the last 24 hours. */
-int64_t group_move_damping_end_ms(const struct group *group);
+int64_t group_move_rate_limit_end_ms(const struct group *group);
 
 /* Returns true if the probe does not run on the node in its current role (enum group_probe_on). */
 bool group_is_probe_inactive(const struct group *group, int node, int probe);
 
 /* Returns true if the node has been in maintenance for hours at `wall_ms`, with no end time. */
-bool group_is_maintenance_overdue(const struct group_node *node, int64_t wall_ms);
+bool group_is_open_ended_maintenance_too_long(const struct group_node *node, int64_t wall_ms);
 
 /* Returns the name of a step's resource, fence level or remediation, or "" if it has none. */
-const char *group_step_action_name(
+const char *group_step_resource_or_fence_name(
     const struct group *group, enum group_step_kind kind, int action);
 
 int group_step_max_attempts(const struct group *group, enum group_step_kind kind, int action);
@@ -159,8 +160,10 @@ bool group_is_waiting_for_journal(const struct group *group);
 
 /* Returns the index of the node with this name, or GROUP_NOBODY. */
 int group_find_node(const struct group *group, const char *name);
+/* Returns the index of the node's first resource in `state`, or -1. */
+int group_find_resource_in_state(const struct group *g, int node, enum group_resource_state state);
 
-/* Parses the fencing token in the name of a GRANT journal record. Returns 0 if there is none. */
+/* Parses the hex fencing token from the name of an ownership record. Returns 0 if there is none. */
 uint64_t group_parse_fencing_token(const char *name);
 
 /* Updates `drills` from the `value` and `text` of a drill record that was written at `wall_ms`.

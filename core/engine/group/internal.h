@@ -45,7 +45,8 @@
 #define GROUP_ADOPT_RETRY_MS     60000  /* retry delay after a serving node was denied ownership */
 
 /* Returns `at_ms` if it is in the future and earlier than `first_ms`, otherwise `first_ms`. */
-static inline int64_t pick_earliest_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
+static inline int64_t pick_earliest_future_ms(
+    const struct group *g, int64_t first_ms, int64_t at_ms)
 {
     return at_ms > g->now_ms && at_ms < first_ms ? at_ms : first_ms;
 }
@@ -92,8 +93,8 @@ enum evidence {
     EVIDENCE_PAUSE_ENDED,
     EVIDENCE_NOT_MOVED, /* the active node still serves after a pause */
 };
-void belief_restore_node_states(struct group *g, const struct group_memory *memory);
-void belief_update_stopped_or_running(
+void belief_restore_stop_proofs(struct group *g, const struct group_memory *memory);
+void belief_apply_stop_or_run_evidence(
     struct group *g, struct group_effects *fx, int node, enum evidence evidence);
 /* Applies the result of a status check sent at `requested_ms`. `status` is NULL on a timeout. */
 void belief_apply_status_check(
@@ -107,9 +108,7 @@ void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, in
 void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node);
 void belief_copy_peer_resource_states(struct group *g, int node, const struct group_member *member);
 /* Adapts the node's resource list to new `rules`. Call it before the group's rules are replaced. */
-void belief_remap_resource_states(struct group *g, int node, const struct group_rules *rules);
-/* Returns the index of the node's first resource in `state`, or -1. */
-int belief_find_resource_in_state(const struct group *g, int node, enum group_resource_state state);
+void belief_remap_resources_on_reload(struct group *g, int node, const struct group_rules *rules);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
 
 /* node.c */
@@ -124,7 +123,7 @@ void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, co
 void node_reset_failed_probes(struct group *g, int node);
 void node_reset_probes(struct group *g, int node);
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_reset_probes_failed_at_start(struct group *g, int node, bool all, int64_t health_ms);
+void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, int64_t health_ms);
 void node_apply_probe_result(
     struct group *g, struct group_effects *fx, const struct group_event *ev);
 void node_clear_failures_if_responding(struct group *g, int node, int64_t requested_ms);
@@ -136,7 +135,7 @@ bool node_runs_all_resources(const struct group *g, int node);
 bool node_is_serving_clients(const struct group *g, int node);
 void node_update_health(struct group *g, int node);
 bool node_has_probe_starting_to_fail(const struct group *g, int node);
-void node_update_state(struct group *g, struct group_effects *fx, int node);
+void node_update_state_from_health(struct group *g, struct group_effects *fx, int node);
 
 /* intent.c */
 void intent_restore_unfinished_move(struct group *g, const struct group_open_move *open);
@@ -153,9 +152,9 @@ bool intent_is_planned_move(const struct group *g);
 bool intent_move_involves_node(const struct group *g, int node);
 
 /* alert.c */
-void alert_restore(struct group *g, const struct group_setup *setup);
+void alert_restore_open_alarms(struct group *g, const struct group_setup *setup);
 void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void alert_reset_request_on_new_owner(struct group *g);
+void alert_cancel_move_if_owner_changed(struct group *g);
 void alert_expire_move_request(struct group *g, struct group_effects *fx);
 void alert_cancel_move_request(struct group *g);
 int64_t alert_next_wakeup_ms(const struct group *g);
@@ -166,18 +165,18 @@ enum baton_err alert_refuse_failback_if_alarm_open(
 void override_pin_forced_node(struct group *g, struct group_effects *fx, int node);
 void override_restore_forced_node(struct group *g, const struct group_memory *memory);
 void override_remap_tolerated_probes(struct group *g, const struct group_rules *rules);
-bool override_is_node_forced(const struct group *g);
+bool override_is_owner_pinned(const struct group *g);
 void override_unpin_node_if_obsolete(struct group *g, struct group_effects *fx);
 
 /* facts.c */
 bool facts_is_node_unresponsive(const struct group *g, int node);
 bool facts_is_reachable(const struct group *g, int node);
 bool facts_has_unmet_required_probe(const struct group *g, int node);
-enum group_answer facts_service_probe_status(const struct group *g, int node);
+enum group_answer facts_do_service_health_probes_pass(const struct group *g, int node);
 bool facts_is_approval_required(const struct group *g);
 bool facts_is_paused(const struct group *g);
 bool facts_is_in_failed_stop_backoff(const struct group *g, int node);
-/* Returns the first managed node besides `node` that may run the service, or GROUP_NOBODY. */
+/* Returns a node besides `node` that may run the service and is not a peer, or GROUP_NOBODY. */
 int facts_find_possibly_running_node(const struct group *g, int node);
 /* Builds the decision table's input for the move request `intent`, as if no operation ran. */
 void facts_gather_decision_inputs(
@@ -202,12 +201,12 @@ void operation_interrupt(struct group *g, struct group_effects *fx, const char *
 void operation_abort(struct group *g, struct group_effects *fx, const char *why);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
 bool operation_is_on_node(const struct group *g, int node);
-/* Returns true if no operation is running, or only a remediation that any other may preempt. */
+/* Returns true if no operation runs, or only a background remediation that may be interrupted. */
 bool operation_is_preemptible(const struct group *g);
 
 /* step.c */
 /* Advances the operation's current step (journal, run, retry). Returns false if it has to wait. */
-bool step_advance(struct group *g, struct group_effects *fx);
+bool step_begin_run_or_time_out_if_due(struct group *g, struct group_effects *fx);
 void step_handle_result(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void step_cancel(struct group *g, struct group_effects *fx, const char *why);
 bool step_is_starting_resource(const struct group *g);
@@ -243,7 +242,7 @@ void group_record_failover_time(
 /* admission.c */
 int admission_find_best_target(const struct group *g, int except);
 /* Checks whether the decision table would act on this move request. BATON_REFUSED says why not. */
-enum baton_err admission_check_move_request(
+enum baton_err admission_check_move_is_feasible(
     const struct group *g, struct group_intent intent, struct baton_error *error);
 /* Checks whether the decision table would run the remediation in g->repair. */
 enum baton_err admission_check_repair_is_safe(const struct group *g, struct baton_error *error);
@@ -254,7 +253,7 @@ enum baton_err admission_check_group_can_move(
 enum baton_err commands_handle_proposed_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err commands_handle_remediation(
+enum baton_err commands_queue_policy_repair_if_safe(
     struct group *g, const struct group_event *ev, struct baton_error *error);
 enum baton_err commands_handle_operator_command(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
@@ -266,17 +265,17 @@ void shadow_rearm_reports_on_change(struct group *g);
 bool shadow_is_already_reported(
     const struct group *g, enum group_move_kind kind, int node, int action);
 /* Shadow mode: reports what the move would have done. `end` names the step that was skipped. */
-void shadow_report_move(struct group *g, struct group_effects *fx, const char *end);
+void shadow_report_suppressed_move(struct group *g, struct group_effects *fx, const char *end);
 void shadow_infer_stopped_servers(const struct group *g, struct situation *now);
 void shadow_forget_reported_actions(struct group *g);
 
 /* maintenance.c. `until_ms` is the wall time of the end, or 0 for none. If the node is already in
- * maintenance, maintenance_request only changes the end time. */
+ * maintenance, maintenance_begin_or_defer only changes the end time. */
 enum baton_err maintenance_check_request(
     const struct group *g, int node, int64_t until_ms, struct baton_error *error);
-void maintenance_request(
+void maintenance_begin_or_defer(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why);
-void maintenance_resolve_pending_request(struct group *g, struct group_effects *fx, int node);
+void maintenance_begin_or_cancel_deferred(struct group *g, struct group_effects *fx, int node);
 void maintenance_expire_or_send_reminder(struct group *g, struct group_effects *fx);
 int64_t maintenance_next_wakeup_ms(const struct group *g);
 void maintenance_restore(struct group *g, const struct group_memory *memory, int node);
@@ -288,8 +287,9 @@ enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why,
     struct baton_error *error);
 
-/* memory.c: drills */
-void drill_record_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
+/* memory.c */
+void drill_journal_and_notify_phase(
+    struct group *g, struct group_effects *fx, const struct group_event *ev);
 
 /* fencing_token.c */
 void fencing_token_restore(struct group *g, const struct group_memory *memory, int node);

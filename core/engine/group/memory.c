@@ -137,7 +137,8 @@ void group_memory_replay_journal_record(
     }
     switch (record->kind) {
     case GROUP_REC_MOVE_BEGIN:
-        /* An interrupted restart, remediation or stop of a stray instance is decided anew. */
+        /* Only moves to another node are resumed after a restart; other actions are decided
+         * anew. */
         if (group_move_changes_owner((enum group_move_kind)record->move_kind)) {
             memory->open = (struct group_open_move){record->move_kind, record->move_id,
                                                     record->node, record->value[0] == 1};
@@ -186,7 +187,8 @@ const char *group_drill_phase_name(enum group_drill what)
     return names[what];
 }
 
-void drill_record_event(struct group *g, struct group_effects *fx, const struct group_event *ev)
+void drill_journal_and_notify_phase(
+    struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     enum group_drill what = ev->u.drill.what;
     struct group_record *record =

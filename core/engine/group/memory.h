@@ -9,7 +9,7 @@
 #define GROUP_NOTE_FORCED      "forced"        /* an operator forced a move to an unhealthy node */
 #define GROUP_NOTE_FREE        "forced-end"    /* the service is no longer forced onto a node */
 #define GROUP_NOTE_MAINTENANCE "maintenance"   /* the node's maintenance has begun */
-#define GROUP_NOTE_LEAVING     "maintenance-requested" /* begins once another node serves */
+#define GROUP_NOTE_LEAVING     "maintenance-requested" /* maintenance waits for a move */
 #define GROUP_NOTE_MAINTAINED  "maintenance-end"       /* the node's maintenance has ended */
 #define GROUP_NOTE_UNBLOCKED   "unblocked"             /* the group is no longer blocked */
 #define GROUP_NOTE_HAS_TOKEN   "token-stored"          /* the node now stores a fencing token */

@@ -140,7 +140,7 @@ void move_end(struct group *g, struct group_effects *fx, bool done, const char *
         return;
     }
     if (g->shadow) {
-        shadow_report_move(g, fx, why);
+        shadow_report_suppressed_move(g, fx, why);
         add_move_journal_record(g, fx, GROUP_REC_MOVE_END, g->would->text);
     } else {
         FORMAT_TEXT(

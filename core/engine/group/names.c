@@ -54,7 +54,8 @@ static bool is_resource_step(enum group_step_kind kind)
     return kind == GROUP_STEP_START || kind == GROUP_STEP_STOP || kind == GROUP_STEP_KILL;
 }
 
-const char *group_step_action_name(const struct group *group, enum group_step_kind kind, int action)
+const char *group_step_resource_or_fence_name(
+    const struct group *group, enum group_step_kind kind, int action)
 {
     if (is_resource_step(kind)) {
         return group->rules.resource[action].name;
@@ -69,7 +70,7 @@ const char *group_format_step(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size)
 {
     const char *name = group_step_name(kind),
-               *subject = group_step_action_name(group, kind, action);
+               *subject = group_step_resource_or_fence_name(group, kind, action);
     size_t len = strlen(name);
 
     if (subject[0] == '\0') {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#define RECOVERY_MS 120000 /* no stop this long after a prerequisite failed on all nodes */
+#define RECOVERY_MS 120000 /* stops are suspended this long after a failure on all nodes */
 
 /* Returns the state machine's conditions that follow from the group's state. The caller adds those
  * that depend on the event, such as FSM_IDLE, FSM_OWNER_GONE and FSM_FORCED. */
@@ -13,7 +13,7 @@ unsigned node_get_transition_conditions(const struct group *g, int node)
     unsigned facts = 0;
 
     facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
-    facts |= group_is_confirmed_stopped(n) ? FSM_CLEAR : 0;
+    facts |= group_is_node_confirmed_stopped(n) ? FSM_CLEAR : 0;
     facts |= node_runs_all_resources(g, node) ? FSM_VERIFIED : 0;
     if (g->owner != GROUP_NOBODY && g->owner != node) {
         facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
@@ -84,11 +84,11 @@ void node_update_after_owner_change(
     reset_role_dependent_probes(g, g->owner);
     g->move.granted =
         g->move.granted || (g->intent.kind != GROUP_MOVE_NONE && g->owner == g->intent.target);
-    alert_reset_request_on_new_owner(g);
+    alert_cancel_move_if_owner_changed(g);
     if (from != GROUP_NOBODY && g->node[from].managed) {
         node_apply_transition(
-            g, fx, from, group_is_confirmed_stopped(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0,
-            why);
+            g, fx, from, group_is_node_confirmed_stopped(&g->node[from]) ? FSM_RELEASED : FSM_LOST,
+            0, why);
         node_update_health(g, from);
     }
 }
@@ -150,7 +150,7 @@ void node_reset_health(struct group *g, struct group_effects *fx, int node, cons
 /* After a start, discards probe failures that only mean "not started yet", and a verdict based on
  * them. This covers owner-only probes, and probes that had failed by `health_ms` while the node was
  * a healthy standby. `all` selects every probe, for a restart on the same owner. */
-void node_reset_probes_failed_at_start(struct group *g, int node, bool all, int64_t health_ms)
+void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, int64_t health_ms)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
@@ -184,7 +184,7 @@ static void track_replies_while_heartbeat_lost(
 
 /* Returns the outcome to count for a probe result. A missed heartbeat counts as unknown if none has
  * ever succeeded (a firewall may drop pings), or if the node answers other probes. */
-static enum group_outcome excuse_missed_heartbeat(
+static enum group_outcome count_doubtful_ping_loss_as_unknown(
     const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
     enum group_outcome seen)
 {
@@ -231,7 +231,7 @@ void node_apply_probe_result(
     if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
         n->heard_ms = g->now_ms;
     }
-    outcome = excuse_missed_heartbeat(n, rules, h, ev->u.observed.outcome);
+    outcome = count_doubtful_ping_loss_as_unknown(n, rules, h, ev->u.observed.outcome);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
     if (outcome == GROUP_FAIL && rules->response_timeout_ms > 0 && h->run < rules->fall &&
         ev->u.observed.latency_us >= rules->response_timeout_ms * 1000) {
@@ -286,10 +286,11 @@ bool node_runs_all_resources(const struct group *g, int node)
 /* Returns true if all resources run on the node, and none of the service's own probes fails. */
 bool node_is_serving_clients(const struct group *g, int node)
 {
-    return node_runs_all_resources(g, node) && facts_service_probe_status(g, node) != GROUP_NO;
+    return node_runs_all_resources(g, node) &&
+           facts_do_service_health_probes_pass(g, node) != GROUP_NO;
 }
 
-/* Returns the time since which the node's status is unchanged, as when it became unreachable. */
+/* Returns since when the node has been unreachable (or, in general, has had its current status). */
 int64_t node_unreachable_since_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
@@ -392,7 +393,7 @@ void node_update_health(struct group *g, int node)
     SET_TEXT(n->health_why, why);
 }
 
-static void update_owner_state(struct group *g, struct group_effects *fx, int node)
+static void update_owner_state_from_health(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
@@ -411,7 +412,7 @@ static void update_owner_state(struct group *g, struct group_effects *fx, int no
     }
 }
 
-static void update_standby_state(struct group *g, struct group_effects *fx, int node)
+static void update_standby_state_from_health(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
@@ -423,14 +424,14 @@ static void update_standby_state(struct group *g, struct group_effects *fx, int 
 }
 
 /* Updates the node's state from its health. During a move, the move sets the owner's state. */
-void node_update_state(struct group *g, struct group_effects *fx, int node)
+void node_update_state_from_health(struct group *g, struct group_effects *fx, int node)
 {
     if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
         return;
     }
     if (g->owner != node) {
-        update_standby_state(g, fx, node);
+        update_standby_state_from_health(g, fx, node);
     } else if (!intent_move_involves_node(g, node)) {
-        update_owner_state(g, fx, node);
+        update_owner_state_from_health(g, fx, node);
     }
 }

@@ -102,7 +102,7 @@ static void add_start_steps(struct group *g)
 
 /* Adds the steps of a repair. If only addresses are missing, they are restored without a restart,
  * because a lost address may be the reason why a probe fails. */
-static void add_repair_steps(struct group *g)
+static void add_address_or_start_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     int count = op->count;
@@ -240,7 +240,7 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
     if (g->intent.kind == GROUP_MOVE_NONE) {
         move_end(g, fx, done, why);
     }
-    if (n->managed && !group_is_confirmed_stopped(n)) {
+    if (n->managed && !group_is_node_confirmed_stopped(n)) {
         effects_add_status_check(fx, op->node);
     }
     node_update_health(g, op->node);
@@ -277,7 +277,8 @@ static void end_failed_stop(struct group *g, struct group_effects *fx, const cha
     end_operation(g, fx, false, why);
 }
 
-/* Ends an unanswered service stop. Only a second one counts as failed, which allows a fence. */
+/* Ends a stop that got no reply. Only the second in a row counts as failed, which allows a
+ * fence. */
 static void end_stop_operation_without_reply(
     struct group *g, struct group_effects *fx, const char *why)
 {
@@ -306,7 +307,8 @@ static void end_failed_fence(struct group *g, struct group_effects *fx, const ch
 }
 
 /* Ends an operation that has run all its steps. `last` describes the result of the last step. */
-static void finish_operation(struct group *g, struct group_effects *fx, const char *last)
+static void end_operation_after_last_step(
+    struct group *g, struct group_effects *fx, const char *last)
 {
     const struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
@@ -321,7 +323,7 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
     } else if (!operation_has_kind(g, DECISION_STOP)) {
         if (n->managed && op->step.kind != GROUP_STEP_GRANT &&
             op->step.kind != GROUP_STEP_RELEASE) {
-            node_reset_probes_failed_at_start(
+            node_clear_pre_start_probe_failures(
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
         }
         end_operation(g, fx, true, last);
@@ -330,7 +332,7 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
     } else if (n->listener[0] != '\0' || n->stranger || fencing_token_is_unverified(g, op->node)) {
         end_operation(g, fx, false, node_why_stop_is_unconfirmed(g, op->node));
     } else {
-        belief_update_stopped_or_running(g, fx, op->node, EVIDENCE_STOPPED);
+        belief_apply_stop_or_run_evidence(g, fx, op->node, EVIDENCE_STOPPED);
         end_operation(g, fx, true, last);
     }
 }
@@ -367,7 +369,7 @@ static void handle_start_result(
 
     if (outcome == GROUP_OK ||
         (slow && get_resource_state(g, step->action) == GROUP_RESOURCE_RUNNING &&
-         facts_service_probe_status(g, step->node) == GROUP_YES)) {
+         facts_do_service_health_probes_pass(g, step->node) == GROUP_YES)) {
         belief_set_resource_state(
             g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;
@@ -383,7 +385,8 @@ static void handle_start_result(
     fail_operation(g, fx, why);
 }
 
-static void handle_status_result(struct group *g, struct group_effects *fx, const char *why)
+static void continue_operation_after_status(
+    struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
@@ -400,11 +403,12 @@ static void handle_status_result(struct group *g, struct group_effects *fx, cons
     } else if (n->running == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
         end_operation(g, fx, false, why);
     } else {
-        add_repair_steps(g);
+        add_address_or_start_steps(g);
     }
 }
 
-static void handle_fence_success(struct group *g, struct group_effects *fx, const char *why)
+static void mark_fenced_node_stopped_and_finish(
+    struct group *g, struct group_effects *fx, const char *why)
 {
     int node = g->operation.node;
 
@@ -412,15 +416,16 @@ static void handle_fence_success(struct group *g, struct group_effects *fx, cons
     for (int i = 0; i < g->rules.n_resources; i++) {
         belief_set_resource_state(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
     }
-    belief_update_stopped_or_running(g, fx, node, EVIDENCE_FENCED);
+    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_FENCED);
     belief_invalidate_node_status(g, node, "fenced");
     node_reset_probes(g, node);
     end_operation(g, fx, true, why);
 }
 
-/* Verifies the fence of a drill on a node that still responds. If the node shows all resources as
- * stopped, the move continues with an ordinary stop, which proves it. */
-static void verify_drill_fence(struct group *g, struct group_effects *fx, const char *why)
+/* In a fence test, judges the status of the fenced node: the test fails if the service still runs.
+ * If all resources show as stopped, the move continues with an ordinary stop, to make sure. */
+static void judge_fence_test_by_node_status(
+    struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_node *n = &g->node[g->operation.node];
     char text[GROUP_TEXT_MAX];
@@ -432,7 +437,7 @@ static void verify_drill_fence(struct group *g, struct group_effects *fx, const 
         g->intent.fences = false;
         end_operation(g, fx, true, why);
     } else {
-        handle_fence_success(g, fx, why);
+        mark_fenced_node_stopped_and_finish(g, fx, why);
     }
 }
 
@@ -479,9 +484,9 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
         break;
     case GROUP_STEP_STATUS:
         if (is_fence_drill(g) && op->step.node == op->node) {
-            verify_drill_fence(g, fx, why);
+            judge_fence_test_by_node_status(g, fx, why);
         } else {
-            handle_status_result(g, fx, why);
+            continue_operation_after_status(g, fx, why);
         }
         break;
     case GROUP_STEP_SYNC:
@@ -503,7 +508,7 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
         if (outcome == GROUP_OK && is_fence_drill(g) && facts_is_reachable(g, op->node)) {
             add_step(op, GROUP_STEP_STATUS, op->node, 0);
         } else if (outcome == GROUP_OK) {
-            handle_fence_success(g, fx, why);
+            mark_fenced_node_stopped_and_finish(g, fx, why);
         }
         break;
     default:
@@ -514,6 +519,6 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
     if (op->row != NULL && ++op->cursor < op->count) {
         load_current_step(op);
     } else if (op->row != NULL) {
-        finish_operation(g, fx, why);
+        end_operation_after_last_step(g, fx, why);
     }
 }

@@ -34,7 +34,7 @@ void rules_mark_inactive_probes(struct group *g)
     }
 }
 
-static void copy_probe_states(
+static void carry_probe_states_over_reload(
     const struct group *g, const struct group_rules *rules, const struct group_node *n,
     struct group_health *health)
 {
@@ -69,10 +69,10 @@ enum baton_err group_set_rules(
         struct group_node *n = &group->node[i];
         struct group_health *health = memory_calloc((size_t)rules->n_probes + 1, sizeof *health);
 
-        copy_probe_states(group, rules, n, health);
+        carry_probe_states_over_reload(group, rules, n, health);
         memory_free(n->health);
         n->health = health;
-        belief_remap_resource_states(group, i, rules);
+        belief_remap_resources_on_reload(group, i, rules);
         memset(n->remediation_tries, 0, sizeof n->remediation_tries);
     }
     override_remap_tolerated_probes(group, rules);

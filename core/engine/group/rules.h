@@ -178,7 +178,7 @@ struct group_memory {
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* reason for the pause; "" if unknown */
     enum group_belief belief[GROUP_NODES_MAX];
-    uint32_t belief_scope[GROUP_NODES_MAX]; /* what each node's stop proof covers */
+    uint32_t belief_scope[GROUP_NODES_MAX]; /* resources proven stopped, or else a boot hash */
     struct group_open_move open;
     struct group_start_failure start_failure[GROUP_NODES_MAX];
     int n_moves;
@@ -208,7 +208,7 @@ struct group_setup {
     int64_t kill_after_ms; /* peer mode: time allowed for a stop after the lease is lost */
     int64_t candidate_ms;  /* peer mode: head start for each preferred node to become the owner */
     /* Peer mode: delay after start-up before acquiring ownership, as an earlier promise not to take
-     * over may still be valid. One lease TTL with failsafe, otherwise 0. */
+     * over may still be valid. 0 unless nodes may serve without etcd (failsafe mode). */
     int64_t forgot_ms;
 };
 

@@ -61,7 +61,8 @@ void shadow_rearm_reports_on_change(struct group *g)
 }
 
 /* Returns true if shadow mode has already reported this action. A move that was reported for one
- * target is not reported for other targets, because the first would have ended the need. */
+ * target is not reported for other targets, because the first move would have solved the
+ * problem. */
 bool shadow_is_already_reported(
     const struct group *g, enum group_move_kind kind, int node, int action)
 {
@@ -107,7 +108,7 @@ static void format_shadow_action(const struct group *g, const struct group_move 
     format_truncated_utf8(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
 }
 
-void shadow_report_move(struct group *g, struct group_effects *fx, const char *end)
+void shadow_report_suppressed_move(struct group *g, struct group_effects *fx, const char *end)
 {
     struct group_would *would = g->would;
     const struct group_move *move = &g->move;

@@ -48,7 +48,7 @@ struct group_status {
     /* The node is shutting down, and has stopped all resources and synced the shares by itself. */
     bool stopped_at_shutdown;
     bool has_share;      /* the resources write to a share, which must be synced after a stop */
-    int64_t recovery_ms; /* time left without stops after a prerequisite failed everywhere */
+    int64_t recovery_ms; /* time left in which stops are suspended after a common failure */
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
     struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* rules.n_resources entries */
 };
@@ -60,7 +60,7 @@ struct group_resource {
     struct group_resource_status status;
     int64_t since_ms;                     /* when the displayed state last changed */
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
-    enum group_resource_state shown;      /* for display; `status` has RUNNING instead of PENDING */
+    enum group_resource_state shown;      /* for display; unlike `status`, it may be PENDING */
 };
 
 struct group_node {
@@ -111,7 +111,7 @@ struct group_node {
 
     bool has_token; /* the node has stored a fencing token */
     bool stranger;  /* new address or lost fencing token: the node may be another machine */
-    bool forgetful; /* the node could not store its fencing token, so it is the last choice */
+    bool forgetful; /* storing the fencing token failed: last choice as a target */
 
     char maintenance[GROUP_TEXT_MAX]; /* who began the maintenance, and why; "": none */
     char leaving[GROUP_TEXT_MAX];     /* reason for a maintenance that waits for a move */
@@ -128,7 +128,7 @@ struct group_node {
         would_running; /* shadow mode: the node's last known health and running state */
 };
 
-static inline bool group_is_confirmed_stopped(const struct group_node *node)
+static inline bool group_is_node_confirmed_stopped(const struct group_node *node)
 {
     return node->belief == GROUP_CLEAR;
 }
@@ -257,7 +257,7 @@ struct group_alert {
 struct group_alerts {
     int count, room;
     struct group_alert *alert;
-    struct group_alert more;    /* stands for all alarms that did not fit; applies to any node */
+    struct group_alert more;    /* placeholder for the alarms beyond the list's limit */
     enum group_move_kind wants; /* requested move: FAILOVER, FAILBACK or NONE */
     int wants_node; /* node that an alarm moves the service off, or back to; or GROUP_NOBODY */
     int64_t wants_until_ms;
@@ -280,7 +280,7 @@ struct group_would {
 /* Peer mode: the local view of the group's ownership and of the lease in the key-value store. */
 struct group_peers {
     int self;
-    int64_t candidate_ms, kill_after_ms; /* takeover head start; stop time without a lease */
+    int64_t candidate_ms, kill_after_ms; /* delay per preferred node; emergency stop time */
     bool has_journal;                    /* the journal named an owner at start-up */
     bool held_before;    /* the journal names this node as owner, and etcd has not objected */
     bool watchdog;       /* this machine is reset if the service can't stop in time */
@@ -300,13 +300,13 @@ struct group_peers {
     int64_t stop_at_ms;          /* end of this node's right to serve; 0: it has no right */
     bool by_consent;             /* the right to serve comes from the peers, not from etcd */
     int64_t lease_ms;            /* expiry time of the local lease; 0: the lease is lost */
-    int64_t consent_ms;          /* until when the peers or the guardian let this node serve */
+    int64_t consent_ms;          /* until when this node may serve without a renewed lease */
     bool proof_known;            /* the lease's state has been reported since start-up */
     int64_t consent_given_ms;    /* this node has promised not to acquire ownership before then */
     int64_t consent_given_epoch; /* epoch of the owner that this node promised not to replace */
     int64_t forgot_ms;  /* a promise not to take over, made before a restart, may last until then */
-    int64_t gone_epoch; /* this node's ownership has ended for all epochs up to this */
-    int64_t given_epoch; /* ownership in epochs up to this was offered away: start nothing */
+    int64_t gone_epoch; /* this node no longer owns the group in any epoch up to this one */
+    int64_t given_epoch; /* last epoch in which this node may have given ownership away */
     int64_t had_epoch;   /* last epoch in which this node acted as the owner */
     int64_t tried_epoch; /* last epoch that this node requested; the result may be unknown */
     int64_t void_seq;    /* journal record of an ownership request that outlived the lease */
@@ -438,7 +438,7 @@ struct group_member {
     struct group_prepare_request request;
     struct group_prepare_reply reply;
     uint8_t resource[GROUP_RESOURCES_MAX];    /* enum group_resource_state of each resource */
-    char resource_detail[GROUP_TEXT_MAX / 2]; /* status text of a resource that is not settled */
+    char resource_detail[GROUP_TEXT_MAX / 2]; /* status text of a failed or changing resource */
     struct group_start_failure start_failure;
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];

@@ -154,9 +154,9 @@ bool step_is_starting_resource(const struct group *g)
                                               !g->rules.remediation[step->action].requirement);
 }
 
-/* Returns true if the step must wait until its record is on disk. The active node is not stopped
- * unless the journal works, since a start needs it. Before ownership is passed to a peer, only the
- * move's record is needed, so that a restart knows of the move. */
+/* Returns true if the step must wait until its journal record is on disk. Stopping the active node
+ * waits too, since the next start needs a working journal. Passing ownership to a peer waits only
+ * for the move's record, so that a restart knows of the move. */
 static bool must_wait_for_journal(const struct group *g, const struct group_step_state *step)
 {
     switch (step->kind) {
@@ -193,7 +193,7 @@ static void begin_step_attempt(struct group *g, struct group_effects *fx)
         return;
     }
     if (step_is_starting_resource(g) && !g->shadow) {
-        belief_update_stopped_or_running(g, fx, step->node, EVIDENCE_START);
+        belief_apply_stop_or_run_evidence(g, fx, step->node, EVIDENCE_START);
     }
     step->status = GROUP_STEP_RECORDING;
     add_step_journal_record(
@@ -287,7 +287,7 @@ static void handle_step_outcome(
     }
 }
 
-static void handle_status_outcome(
+static void apply_status_step_result(
     struct group *g, struct group_effects *fx, const struct group_status *status,
     const char *detail)
 {
@@ -308,7 +308,7 @@ void step_handle_result(struct group *g, struct group_effects *fx, const struct 
             "the late result of a step of epoch %lld was dropped: %s",
             (long long)ev->u.step_ended.ref.epoch, detail);
     } else if (step->kind == GROUP_STEP_STATUS) {
-        handle_status_outcome(g, fx, ev->u.step_ended.status, detail);
+        apply_status_step_result(g, fx, ev->u.step_ended.status, detail);
     } else if (g->shadow && ev->u.step_ended.shadowed) {
         skip_step(g, fx, detail);
     } else {
@@ -336,13 +336,13 @@ static void handle_step_timeout(struct group *g, struct group_effects *fx)
     queue_step_run_or_cancel(g, fx, GROUP_DO_CANCEL);
     FORMAT_TEXT(detail, "timed out after %lld ms", (long long)(step->due_ms - step->began_ms));
     if (step->kind == GROUP_STEP_STATUS) {
-        handle_status_outcome(g, fx, NULL, detail);
+        apply_status_step_result(g, fx, NULL, detail);
     } else {
         handle_step_outcome(g, fx, GROUP_UNKNOWN, detail);
     }
 }
 
-bool step_advance(struct group *g, struct group_effects *fx)
+bool step_begin_run_or_time_out_if_due(struct group *g, struct group_effects *fx)
 {
     const struct group_step_state *step = &g->operation.step;
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define GROW_BY 8 /* growth of the arrays of transaction steps and key-value pairs */
+#define GROW_BY 8 /* number of elements by which an array grows at a time */
 
 struct kv_value *kv_value_new(enum kv_kind kind, const void *bytes, size_t size)
 {
@@ -35,7 +35,7 @@ const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind
 }
 
 /* Appends `part` to `key`, a buffer of KV_KEY_MAX bytes, and returns the new length. */
-static size_t append_to_key(char *key, size_t used, const char *part)
+static size_t append_to_etcd_key_name(char *key, size_t used, const char *part)
 {
     size_t len = strnlen(part, KV_KEY_MAX - 1 - used);
 
@@ -53,7 +53,7 @@ struct kv_pair *kv_pair_new(
     pair->revision = revision;
     pair->lease = lease;
     pair->value = value;
-    append_to_key(pair->key, 0, key);
+    append_to_etcd_key_name(pair->key, 0, key);
     return pair;
 }
 
@@ -101,7 +101,7 @@ void kv_add_transaction_step(
     step->number = number;
     step->value = value;
     for (; *parts != NULL; parts++) {
-        used = append_to_key(step->key, used, *parts);
+        used = append_to_etcd_key_name(step->key, used, *parts);
     }
 }
 

@@ -41,20 +41,20 @@ struct kv_pause {
 struct kv_command {
     struct forwarded_command command;
     char node[GROUP_NAME_MAX]; /* name of the target node; "": none */
-    uint64_t nonce;            /* lets the sender recognise its own command */
+    uint64_t nonce;            /* random; lets the sending node recognise its command */
 };
 
 struct kv_value {
     int refs;
     enum kv_kind kind;
-    uint64_t digest; /* hash cached by the simulator; 0: not computed yet */
+    uint64_t digest; /* hash of this value, cached by the simulator; 0: not computed yet */
     _Alignas(int64_t) char bytes[];
 };
 
 /* Return a new value with a copy of `bytes` or `text`, and a reference count of 1. */
 struct kv_value *kv_value_new(enum kv_kind kind, const void *bytes, size_t size);
 struct kv_value *kv_value_from_text(const char *text);
-void kv_value_unref(struct kv_value *value); /* releases a reference; accepts NULL */
+void kv_value_unref(struct kv_value *value);
 
 /* Returns the value's content, or NULL if `value` is NULL or of another kind. */
 const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind);
@@ -66,15 +66,15 @@ struct kv_pair {
     char key[KV_KEY_MAX];
 };
 
-/* Creates a pair, and takes over the reference to `value`. An overlong key is truncated. */
+/* Creates an etcd key-value pair that takes over the reference to `value`. Truncates a long key. */
 struct kv_pair *kv_pair_new(
     const char *key, struct kv_value *value, int64_t revision, int64_t lease);
 void kv_pair_unref(struct kv_pair *pair);
 
 enum kv_call_kind {
-    KV_READ = 0,    /* reads one key, or all keys with a prefix */
+    KV_READ = 0,    /* reads one etcd key, or all keys with a prefix */
     KV_TRANSACTION, /* executes its writes and reads atomically if all conditions hold */
-    KV_GRANT,       /* creates `lease` with `ttl_ms`, rounded up to seconds */
+    KV_GRANT,       /* creates the etcd lease `lease` with the TTL `ttl_ms` */
     KV_KEEP_ALIVE,  /* resets `lease` to its full TTL */
     KV_REVOKE,
     KV_WATCH, /* completes when a key under a prefix changes after revision `number` */
@@ -98,7 +98,7 @@ struct kv_step {
     enum kv_op op;
     char key[KV_KEY_MAX];
     int64_t number;
-    struct kv_value *value; /* IF_TEXT, PUT */
+    struct kv_value *value; /* the operand of KV_IF_TEXT and KV_PUT */
 };
 
 /* A request to etcd. Requests may be duplicated or delayed, so each must be idempotent. */
@@ -106,7 +106,7 @@ struct kv_call {
     int refs;
     enum kv_call_kind kind;
     int64_t lease, ttl_ms;
-    bool keys_only;        /* values need not be read */
+    bool keys_only;        /* read only the names of the etcd keys, not their values */
     bool refusal_is_final; /* don't retry if etcd refuses; otherwise retry until the timeout */
     char group[GROUP_NAME_MAX + 1]; /* the group's key prefix ("mail/"), or "" */
     int n_steps;
@@ -114,7 +114,7 @@ struct kv_call {
 };
 
 struct kv_call *kv_call_new(enum kv_call_kind kind);
-void kv_call_unref(struct kv_call *call); /* releases a reference; accepts NULL */
+void kv_call_unref(struct kv_call *call);
 
 /* Adds a condition, read or write to an etcd request. Its key is the concatenated arguments. Takes
  * over the reference to `value`. */
@@ -129,7 +129,7 @@ bool kv_call_is_write(const struct kv_call *call);
 
 struct kv_answer {
     bool no_lease;    /* the lease for a key has expired, so nothing was written */
-    bool done;        /* TRANSACTION: all conditions held */
+    bool done;        /* all conditions of the etcd transaction held */
     int64_t revision; /* etcd's current revision */
     int64_t term;     /* Raft term of the replying server; rises with each new leader */
     int64_t ttl_s;    /* KEEP_ALIVE: remaining TTL; 0: the lease has expired */
@@ -137,8 +137,8 @@ struct kv_answer {
     struct kv_pair **pair; /* all key-value pairs that were read */
 };
 
-void kv_answer_append_pair(
-    struct kv_answer *answer, struct kv_pair *pair); /* takes over the reference */
+/* Appends a key-value pair to an etcd reply, which takes over the reference to it. */
+void kv_answer_append_pair(struct kv_answer *answer, struct kv_pair *pair);
 void kv_answer_fini(struct kv_answer *answer);
 
 /* Returns the rest of `key` after `prefix`, or NULL if `key` does not start with `prefix`. */

@@ -24,7 +24,7 @@
 #include "base/error.h"
 #include "engine/group/group.h"
 
-#define LEASE_DRIFT_PPM 500 /* assumed maximum drift between two clocks; sets the least margin */
+#define LEASE_DRIFT_PPM 500 /* assumed maximum drift between two nodes' clocks, in ppm */
 
 struct lease_times {
     int64_t ttl_ms;      /* TTL of the lease in etcd; whole seconds, 2 s to 1 h */
@@ -42,29 +42,30 @@ struct lease_times lease_times_default(void);
  * the margin. Otherwise returns BATON_INVALID with a message that shows the sum. */
 enum baton_err lease_check_times(const struct lease_times *times, struct baton_error *error);
 
-/* Return the deadlines of a lease whose last successful renewal was sent at `sent_ms`. */
+/* Return when batond or the guardian must stop the service, given the last renewal's send time. */
 int64_t lease_service_stop_deadline_ms(const struct lease_times *times, int64_t sent_ms);
 int64_t lease_guardian_deadline_ms(const struct lease_times *times, int64_t sent_ms);
 /* Inverses of lease_service_stop_deadline_ms and lease_guardian_deadline_ms: return the time at
  * which the renewal for the given deadline was sent. */
-int64_t lease_stop_deadline_to_renewal_ms(const struct lease_times *times, int64_t stop_at_ms);
-int64_t lease_guard_deadline_to_renewal_ms(const struct lease_times *times, int64_t guard_at_ms);
+int64_t lease_last_renewal_from_stop_deadline(const struct lease_times *times, int64_t stop_at_ms);
+int64_t lease_last_renewal_from_guardian_deadline(
+    const struct lease_times *times, int64_t guard_at_ms);
 
 /* Returns how long this node must not take over after it has let a peer serve without etcd for
  * `consent_ms`: that time plus the maximum clock drift. */
-int64_t lease_no_takeover_period_ms(int64_t consent_ms);
+int64_t lease_takeover_ban_duration_ms(int64_t consent_ms);
 
-/* An operator's command that one node has received and the responsible node executes. */
+/* An operator's command that one node has received, and forwards through etcd to another node. */
 struct forwarded_command {
     int64_t id; /* the etcd revision at which the command was written; 0: no command */
     enum group_command command; /* FAILOVER, FAILBACK, MAINTENANCE or MAINTAINED */
     int node;                   /* target node, or GROUP_NOBODY */
     bool force;
-    int64_t until_wall_ms; /* end of a maintenance; see struct group_event */
+    int64_t until_wall_ms; /* wall-clock time at which a node's maintenance ends */
     char by[GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 
-/* The result of a forwarded command. */
+/* The result of an operator's command that was forwarded through etcd to another node. */
 struct lease_answer {
     int64_t id; /* id of the forwarded command; 0: no result yet */
     bool refused;
@@ -74,8 +75,8 @@ struct lease_answer {
 /* The complete state of a group in etcd, read at one revision. */
 struct store_snapshot {
     int64_t revision;
-    int64_t epoch;      /* number of the last ownership grant; 0: never owned */
-    int owner;          /* node, GROUP_NOBODY or GROUP_UNKNOWN_OWNER */
+    int64_t epoch;      /* counts the changes of the group's owner; 0: never owned */
+    int owner;          /* index of the owning node, GROUP_NOBODY or GROUP_UNKNOWN_OWNER */
     bool mine;          /* etcd's owner key is bound to this daemon's lease */
     int64_t granted_at; /* etcd revision at which the owner got the group */
     /* How the owner got the group: FAILOVER, FAILBACK, MOVE, START; RESTORE: it already served. */
@@ -86,7 +87,7 @@ struct store_snapshot {
     char paused_why[GROUP_TEXT_MAX];
     struct forwarded_command forwarded;
     struct lease_answer answer;
-    char left_out[GROUP_TEXT_MAX]; /* unreadable keys, each with its error; "": none */
+    char left_out[GROUP_TEXT_MAX]; /* etcd keys that can't be parsed, and why; "": none */
     const struct group_member
         *member[GROUP_NODES_MAX]; /* state published by each node; NULL: it has no live lease */
 };

@@ -65,17 +65,18 @@ int64_t lease_guardian_deadline_ms(const struct lease_times *times, int64_t sent
     return sent_ms + times->ttl_ms - times->margin_ms - forced_stop_duration_ms(times);
 }
 
-int64_t lease_stop_deadline_to_renewal_ms(const struct lease_times *times, int64_t stop_at_ms)
+int64_t lease_last_renewal_from_stop_deadline(const struct lease_times *times, int64_t stop_at_ms)
 {
     return stop_at_ms - lease_service_stop_deadline_ms(times, 0);
 }
 
-int64_t lease_guard_deadline_to_renewal_ms(const struct lease_times *times, int64_t guard_at_ms)
+int64_t lease_last_renewal_from_guardian_deadline(
+    const struct lease_times *times, int64_t guard_at_ms)
 {
     return guard_at_ms - lease_guardian_deadline_ms(times, 0);
 }
 
-int64_t lease_no_takeover_period_ms(int64_t consent_ms)
+int64_t lease_takeover_ban_duration_ms(int64_t consent_ms)
 {
     return consent_ms + (consent_ms * LEASE_DRIFT_PPM + 999999) / 1000000;
 }

@@ -61,7 +61,7 @@ enum fact {
 struct field {
     const char *name;
     enum fact fact;
-    enum host_read_kind read; /* how the result cache tracks the field */
+    enum host_read_kind read; /* the dependency that a read adds to a cached result */
 };
 
 static const struct field node_fields[] = {
@@ -126,7 +126,7 @@ static const struct field probe_fields[] = {
     {0},
 };
 
-/* A field's ID is its index in one of these tables. */
+/* The fields that a policy can read of probes, nodes and the group. A field's ID is its index. */
 static const struct field *const fields_of[] = {
     [FACTS_PROBE] = probe_fields,
     [FACTS_NODE] = node_fields,
@@ -135,7 +135,7 @@ static const struct field *const fields_of[] = {
 
 static const struct group *get_group_or_raise_error(lua_State *L)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
 
     if (policy->group == NULL) {
         policy_raise_lua_error(
@@ -163,7 +163,7 @@ static void push_age_seconds(lua_State *L, const struct group *group, int64_t si
 /* Pushes whether the probe's status is `outcome`, and records that the policy read the probe. */
 static int push_probe_status_equals(lua_State *L, int node, int probe, enum group_outcome outcome)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     const struct group_health *health = &policy->group->node[node].health[probe];
     uint32_t bit = (uint32_t)1 << probe;
 
@@ -182,8 +182,8 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
     const struct group *group = get_group_or_raise_error(L);
     const struct group_health *health = &group->node[node].health[probe];
 
-    host_policy(L)->touched |= (uint32_t)1 << probe;
-    memo_record_field_read(host_policy(L), probe_fields[id].read, node, probe);
+    host_get_policy(L)->touched |= (uint32_t)1 << probe;
+    memo_record_field_read(host_get_policy(L), probe_fields[id].read, node, probe);
     switch (probe_fields[id].fact) {
     case F_OK:
         return push_probe_status_equals(L, node, probe, GROUP_OK);
@@ -192,7 +192,7 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
     case F_UNKNOWN:
         return push_probe_status_equals(L, node, probe, GROUP_UNKNOWN);
     case F_STATUS:
-        host_policy(L)->read_unknown[node] |= (uint32_t)1 << probe;
+        host_get_policy(L)->read_unknown[node] |= (uint32_t)1 << probe;
         lua_pushstring(L, health->resting ? "resting" : outcomes[health->status]);
         return 1;
     case F_RESTING:
@@ -228,10 +228,10 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
     }
 }
 
-/* Pushes a node's field from the configuration. Returns false if `fact` is not such a field. */
+/* Pushes a node's static field (name, address …) for Lua. Returns false for any other field. */
 static bool push_node_config_field(lua_State *L, int node, enum fact fact)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     const struct site_node *site = &policy->site->node[node];
 
     switch (fact) {
@@ -276,7 +276,7 @@ static bool push_node_config_field(lua_State *L, int node, enum fact fact)
 }
 
 /* Pushes the move to `node` that an alarm requests: "failover", "failback" or nil. [-0, +1] */
-static void push_move_requested_by_alarm(lua_State *L, const struct group *group, int node)
+static void push_move_kind_requested_by_alarm(lua_State *L, const struct group *group, int node)
 {
     if (group_is_move_requested_by_alert(group, node, FSM_PROMOTE)) {
         lua_pushstring(L, "failover");
@@ -290,7 +290,7 @@ static void push_move_requested_by_alarm(lua_State *L, const struct group *group
 /* Pushes a read-only list of the names of the node's failed probes. [-0, +1] */
 static void push_failed_probes(lua_State *L, const struct policy *policy, int node)
 {
-    uint32_t failed = memo_failed_probe_mask(policy->group, node);
+    uint32_t failed = memo_get_failed_probe_bitmask(policy->group, node);
     int n = 0;
 
     if (failed == 0) { /* common case: reuse the shared empty list */
@@ -319,7 +319,8 @@ int facts_push_node_field(lua_State *L, int index, int id)
     }
     group = get_group_or_raise_error(L);
     node = &group->node[index];
-    memo_record_field_read(host_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
+    memo_record_field_read(
+        host_get_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
     switch (field->fact) {
     case F_STATE:
         lua_pushstring(L, fsm_state_name(node->state));
@@ -349,16 +350,16 @@ int facts_push_node_field(lua_State *L, int index, int id)
         lua_pushstring(L, node->status_why);
         return 1;
     case F_CLEAR:
-        lua_pushboolean(L, group_is_confirmed_stopped(node));
+        lua_pushboolean(L, group_is_node_confirmed_stopped(node));
         return 1;
     case F_REQUESTED_MOVE:
-        push_move_requested_by_alarm(L, group, index);
+        push_move_kind_requested_by_alarm(L, group, index);
         return 1;
     case F_REQUEST_REASON:
         lua_pushstring(L, group->alerts.why);
         return 1;
     case F_FAILED_PROBES:
-        push_failed_probes(L, host_policy(L), index);
+        push_failed_probes(L, host_get_policy(L), index);
         return 1;
     default:
         return 0;
@@ -366,15 +367,15 @@ int facts_push_node_field(lua_State *L, int index, int id)
 }
 
 /* Pushes the list of floating addresses, each as { cidr, interface, ip }. [-0, +1] MAY_THROW */
-static void push_addresses(lua_State *L, const struct site *site)
+static void push_floating_address_list(lua_State *L, const struct site *site)
 {
-    lua_createtable(L, site_count_floating_ips(site), 0);
-    for (int i = 0; i < site_count_floating_ips(site); i++) {
-        struct site_floating_ip address = site_get_floating_ip(site, i);
+    lua_createtable(L, site_count_group_floating_ips(site), 0);
+    for (int i = 0; i < site_count_group_floating_ips(site); i++) {
+        struct site_floating_ip address = site_get_floating_ip_by_index(site, i);
 
         lua_createtable(L, 0, 3);
-        table_set_string(L, "cidr", address.ip);
-        table_set_string(L, "interface", address.interface);
+        table_set_string_field(L, "cidr", address.ip);
+        table_set_string_field(L, "interface", address.interface);
         lua_pushlstring(L, address.ip, strcspn(address.ip, "/"));
         lua_setfield(L, -2, "ip");
         lua_rawseti(L, -2, i + 1);
@@ -385,17 +386,18 @@ void facts_push_name_value_table(lua_State *L, const struct world_pair *pair, in
 {
     lua_createtable(L, 0, count);
     for (int i = 0; i < count; i++) {
-        table_set_string(L, pair[i].name, pair[i].value);
+        table_set_string_field(L, pair[i].name, pair[i].value);
     }
 }
 
 /* Pushes a list with one table for each XML element of the configuration. [-0, +1] MAY_THROW */
-static void push_config_elements(lua_State *L, const struct site_element *element, int count)
+static void push_xml_elements_as_lua_list(
+    lua_State *L, const struct site_element *element, int count)
 {
     lua_createtable(L, count, 0);
     for (int i = 0; i < count; i++) {
         lua_createtable(L, 0, 5);
-        table_set_string(L, "tag", element[i].tag);
+        table_set_string_field(L, "tag", element[i].tag);
         facts_push_name_value_table(L, element[i].attribute, element[i].n_attributes);
         lua_setfield(L, -2, "attributes");
         facts_push_name_value_table(L, element[i].setting, element[i].n_settings);
@@ -408,10 +410,10 @@ static void push_config_elements(lua_State *L, const struct site_element *elemen
     }
 }
 
-/* Pushes a group field from the configuration. Returns false if `fact` is not such a field. */
+/* Pushes a group's static field (name, nodes …) for Lua. Returns false for any other field. */
 static bool push_group_config_field(lua_State *L, enum fact fact)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     const struct site *site = policy->site;
 
     switch (fact) {
@@ -422,16 +424,16 @@ static bool push_group_config_field(lua_State *L, enum fact fact)
         lua_pushstring(L, site->floating);
         return true;
     case F_ADDRESSES:
-        push_addresses(L, site);
+        push_floating_address_list(L, site);
         return true;
     case F_GROUP_RESOURCES:
-        push_config_elements(L, site->resource, site->n_resources);
+        push_xml_elements_as_lua_list(L, site->resource, site->n_resources);
         return true;
     case F_GROUP_REQUIRES:
-        push_config_elements(L, site->requirement, site->n_requirements);
+        push_xml_elements_as_lua_list(L, site->requirement, site->n_requirements);
         return true;
     case F_GROUP_FENCES:
-        push_config_elements(L, site->fence, site->n_fences);
+        push_xml_elements_as_lua_list(L, site->fence, site->n_fences);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);
@@ -466,7 +468,7 @@ static bool push_group_config_field(lua_State *L, enum fact fact)
 
 int facts_push_group_field(lua_State *L, int id)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     const struct group *group;
 
     if (push_group_config_field(L, group_fields[id].fact)) {
@@ -504,7 +506,7 @@ int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name
 {
     static const char *const whose[] = {
         [FACTS_PROBE] = "a probe", [FACTS_NODE] = "a node", [FACTS_GROUP] = "the group"};
-    const struct group_rules *rules = &host_policy(L)->table.rules;
+    const struct group_rules *rules = &host_get_policy(L)->table.rules;
     char text[700];
 
     text[0] = '\0';

@@ -20,9 +20,9 @@
  *   verdict.c               evaluates health, guards, and the conditions of remediations
  *   memo.c                  caches verdicts while the facts that they read are unchanged
  *
- * Functions marked MAY_THROW may exit by longjmp. They are called only inside run_resume_coroutine
- * or run_protected, and hold no C resource when they call Lua. Stack effects are written as in the
- * Lua manual: [-popped, +pushed]. */
+ * Functions marked MAY_THROW may exit by longjmp. They are called only inside
+ * resume_policy_coroutine or call_in_lua_protected_mode, and hold no C resource when they call Lua.
+ * Stack effects are written as in the Lua manual: [-popped, +pushed]. */
 #ifndef BATON_ENGINE_POLICY_HOST_H
 #define BATON_ENGINE_POLICY_HOST_H
 
@@ -33,11 +33,11 @@
 
 #define MAY_THROW
 
-#define HOST_FILES_MAX   64                /* the policy's file and its modules */
-#define HOST_FILE_MAX    256               /* bytes of a file's name in messages */
-#define HOST_ORIGINS_MAX 8192              /* tables whose source line is recorded while loading */
-#define HOST_STRING_MAX  ((size_t)1 << 20) /* bytes of one string */
-#define HOST_READS_MAX   64   /* fields that a policy function may read and still be cached */
+#define HOST_FILES_MAX   64                /* maximum number of Lua files in one policy */
+#define HOST_FILE_MAX    256               /* maximum length of a Lua file's name */
+#define HOST_ORIGINS_MAX 8192              /* most Lua tables whose source line is recorded */
+#define HOST_STRING_MAX  ((size_t)1 << 20) /* maximum size of one Lua string in bytes */
+#define HOST_READS_MAX   64   /* a policy function that reads more fields is not cached */
 #define HOST_SAMPLED     31   /* CPU time is measured for one in this many coroutine resumes */
 #define HOST_TASK_COST   200  /* instructions charged for starting or resuming a coroutine */
 #define HOST_LINE_COST   5000 /* instructions charged to a script for logging one line */
@@ -50,7 +50,7 @@ struct host_location { /* a position in the policy's source files or in the conf
 struct host_table_origin { /* source line that created a table during loading */
     const void *table;
     struct host_location place;
-    bool pending; /* the table's line is provisional until the next Lua instruction */
+    bool pending; /* the table's source line is corrected at the next Lua instruction */
 };
 
 #define HOST_ODD_TIMES_MAX 16
@@ -58,7 +58,7 @@ struct host_time { /* a duration that seems to be in milliseconds, not seconds *
     char key[24];
     struct host_location place; /* where the duration is set */
     bool of_request; /* the duration was passed to a request at run time, not set while loading */
-    int64_t ms;      /* the duration as Baton interprets it */
+    int64_t ms;      /* the duration in ms, if its number is read as seconds */
 };
 
 #define HOST_FETCHES_MAX 64
@@ -66,11 +66,11 @@ struct host_fetches { /* the probes that one policy function accessed as `node.N
     int count;
     struct {
         int probe;
-        bool read; /* a field of this probe was read before the next probe access */
+        bool read; /* the script went on to read a field of the probe, such as .ok */
     } fetch[HOST_FETCHES_MAX];
-    int replaced; /* index of the probe access that yields `stand_in` instead; -1: none */
+    int replaced; /* index of the probe access that lint replaces with `stand_in`; -1: none */
     enum group_answer stand_in;
-    int line; /* policy line of the substituted probe access; 0: in another file */
+    int line; /* policy line of the probe access that lint replaced; 0: in another file */
 };
 
 struct host_text { /* a long Lua string that is currently allocated */
@@ -82,7 +82,7 @@ struct host_limits {
     size_t memory, memory_max;
     struct host_text *text;
     int n_texts, size_texts;
-    size_t longest;          /* size of the longest string in `text`; 0: none */
+    size_t longest;          /* size of the longest tracked Lua string; 0: none */
     size_t churn, churn_max; /* bytes allocated in this call into Lua, freed ones included */
     int64_t left;            /* instructions left in the budget of this call into Lua */
     int step;                /* instructions between two calls of the count hook */
@@ -93,18 +93,18 @@ struct host_limits {
     int64_t seen_ms, seen_ns;       /* clock and CPU time at the last measurement */
     int64_t slow_ns;                /* CPU time used since this Lua call became slow */
     int64_t resumes, ran_ns;        /* number of coroutine resumes, and their CPU time */
-    bool extra_time;                /* this Lua call saves start commands, and gets more time */
+    bool extra_time;                /* this Lua call has a raised CPU time limit */
     bool too_many_keys;             /* the last allocation failed for a table with too many keys */
     bool broken;                    /* this Lua call exceeded a limit; pcall can't catch that */
     char why[BATON_ERROR_TEXT_MAX]; /* which limit was exceeded, and where */
 };
 
-/* A coroutine that may wait. policy_start_task creates a root task; parallel() and deadline()
- * create branches, which their parent owns. Lua allocates the struct. The next task in the slot
+/* A Lua coroutine that may wait for I/O. policy_start_task creates a root task; parallel() and
+ * deadline() create child tasks, which their parent owns. Lua allocates the struct. A later task
  * reuses the struct, and also the coroutine if that ended without an error. */
 struct policy_task {
     int slot;
-    lua_State *co; /* the task's coroutine, anchored as its user value; NULL: not created yet */
+    lua_State *co; /* the task's coroutine, kept alive by this userdata; NULL: not created yet */
     /* All following fields are zero while this task struct is unused. */
     bool used, ready, started, ended, failed, timed_out, shadowed;
     bool pure;       /* the policy declares that the task changes no Lua state */
@@ -118,13 +118,13 @@ struct policy_task {
     int nresults;                      /* number of results on the stack of `co` */
     int waits_for;                     /* number of child tasks that have not ended */
     uint64_t request, timer;           /* IDs of the pending I/O request and timer; 0: none */
-    bool runs_on_node;                 /* the request is a command on the task's node */
-    const struct world_result *result; /* the request's result, during the resume only */
+    bool runs_on_node;                 /* the pending I/O request is a command on the task's node */
+    const struct world_result *result; /* result of the I/O request; valid only while resuming */
     int64_t began_ms, span_ms;         /* start time, and length of the timeout */
     /* The following fields are used by root tasks only. */
     enum policy_entry entry;
     int node;
-    bool is_operation; /* the task's requests carry the start time of its operation */
+    bool is_operation; /* the task changes a server (start, stop, fence …), outside setup */
     bool probed_ports, made_other_request; /* kinds of I/O that the task has requested so far */
     policy_done_fn *done;
     void *arg;
@@ -134,7 +134,7 @@ struct policy_task {
 };
 
 enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a probe's field */
-    READ_CONSTANT = 0, /* never changes during the policy's lifetime */
+    READ_CONSTANT = 0, /* the field never changes during the policy's lifetime */
     READ_OWNER,
     READ_EPOCH,
     READ_PAUSED,
@@ -188,13 +188,13 @@ enum host_verdict {
     HOST_WHEN_VERDICT,
 };
 
-/* Lua functions that prelude.lua exports to the C code, in addition to one for each policy_entry.
- * The latter return true|false|nil, a detail, and the other fields of struct policy_result. */
+/* Lua functions that prelude.lua exports to the C code, besides those that run tasks (enum
+ * policy_entry). A task's function returns true, false or nil, then the rest of policy_result. */
 enum host_function {
-    HOST_REQUEST = POLICY_ENTRIES, /* (probe, node) → request table, or nil for a scripted probe */
-    HOST_KIND,                     /* (probe) → the definition of the probe's type, or nil */
-    HOST_GENERIC,                  /* (policy table) → list of the generic preflight checks */
-    HOST_STOP_LIST,                /* (node) → the guardian's stop commands as a string */
+    HOST_REQUEST = POLICY_ENTRIES, /* builds a probe's I/O request for a node; nil if scripted */
+    HOST_KIND,                     /* returns the definition of a probe's type, or nil */
+    HOST_GENERIC,                  /* returns the list of built-in preflight checks */
+    HOST_STOP_LIST,                /* returns the guardian's stop commands for a node */
     HOST_FUNCTIONS,
 };
 
@@ -228,7 +228,7 @@ struct policy {
     struct policy_client_endpoint endpoint; /* port 0: the policy has no client endpoint */
     struct host_limits limits;
     struct policy_table table;
-    int table_line;  /* line that creates the policy's table */
+    int table_line;  /* line of the policy file that begins `policy { … }` */
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
 
@@ -260,8 +260,8 @@ struct policy {
     struct world_request *request; /* request of each non-scripted probe: [probe * nodes + node] */
     struct host_setup *setup;      /* readiness checks and setup steps; NULL: none */
 
-    /* Bit masks of the probes that the policy function tested: by .ok or .failed; by .unknown or
-     * .status. */
+    /* Per node, bit masks of the probes that the running policy function has read: `read` through
+     * .ok or .failed, `read_unknown` through .unknown or .status. */
     uint32_t read[GROUP_NODES_MAX], read_unknown[GROUP_NODES_MAX];
     uint32_t touched; /* bit mask of the probes that were read on any node; lint.c resets it */
 
@@ -272,14 +272,14 @@ struct policy {
     int64_t backoff_until_ms; /* after an exceeded limit, policy functions fail until then */
     char backoff_why[BATON_ERROR_TEXT_MAX];
     struct host_read_log read_log;
-    struct host_memo *memo;   /* result cache: [(1 + transitions + remediations) * nodes] */
-    uint64_t memo_generation; /* incremented when policy code may have changed its variables */
+    struct host_memo *memo;   /* cached result of each health, guard and `when` function per node */
+    uint64_t memo_generation; /* incrementing this invalidates all cached policy results */
     uint32_t pure_probes;     /* bit mask of the probes that change no Lua state */
-    bool only_ports;          /* a status check reported "stopped" from a closed port alone */
+    bool only_ports;          /* for lint: a status check said "stopped" after testing only ports */
 
     /* State for lint.c. */
     bool no_result;               /* the last policy function returned no value, not even nil */
-    struct host_fetches *fetches; /* log of probe accesses; NULL: none is kept */
+    struct host_fetches *fetches; /* lint's log of the probes that a script accesses, or NULL */
     int n_odd_times;
     struct host_time odd_time[HOST_ODD_TIMES_MAX];
 
@@ -291,24 +291,24 @@ struct policy {
     struct policy_task *task[POLICY_TASKS_MAX]; /* reusable task structs; NULL: never used */
 };
 
-static inline struct policy *host_policy(lua_State *L)
+static inline struct policy *host_get_policy(lua_State *L)
 {
     return *(struct policy **)lua_getextraspace(L);
 }
 
 /* ---- limits.c ---------------------------------------------------------------------- */
 
-void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
+void *limits_alloc_capped_lua_memory(void *policy, void *block, size_t old_size, size_t new_size);
 /* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
 void limits_install_hook(lua_State *L);
 /* Shortens the count hook's interval if the Lua call is slow or long strings exist. */
 void limits_adjust_hook_interval(lua_State *L);
 /* Restores the full instruction and CPU budget for a new call into Lua. */
 void limits_reset_budget(struct policy *policy);
-/* Charges `n` instructions for work that a C function is about to do. [-0, +0] MAY_THROW */
+/* Deducts `n` instructions from the script's CPU budget, for work done in C. [-0, +0] MAY_THROW */
 void limits_charge_instructions(lua_State *L, lua_Integer n);
-#define LIMITS_BYTES 16 /* bytes that are charged as one instruction */
-/* Charges the budget for reading every byte of the string arguments. [-0, +0] MAY_THROW */
+#define LIMITS_BYTES 16 /* bytes processed in C that count as one Lua instruction */
+/* Deducts the cost of reading the string arguments from the CPU budget. [-0, +0] MAY_THROW */
 void limits_charge_string_args(lua_State *L);
 /* Throws again after a protected call if a limit was exceeded. [-0, +0] MAY_THROW */
 void limits_rethrow_if_exceeded(lua_State *L, int status);
@@ -336,24 +336,24 @@ struct run_failure {
     char text[BATON_ERROR_TEXT_MAX]; /* "file:line: …" and the traceback */
 };
 
-/* Starts or resumes `co` with `nargs` values on top of its stack. All scripts run through this
- * function. [-(nargs, +1 for the function), +nresults] on `co`. Never throws. */
-enum run_end run_resume_coroutine(
+/* Starts or resumes the coroutine `co` with the `nargs` values on top of its stack, and leaves
+ * `*nresults` results there. All scripts run through this function. Never throws. */
+enum run_end resume_policy_coroutine(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure);
 
 /* Calls a C function in protected mode on the main state, with `arg` as light userdata. Meant for
  * code that allocates Lua memory but runs no script. [-0, +0] */
-enum baton_err run_protected(
+enum baton_err call_in_lua_protected_mode(
     struct policy *policy, lua_CFunction function, void *arg, struct baton_error *error);
 
 /* Formats "file:line" of the innermost Lua function on L, skipping prelude.lua if `outside`. */
-void run_format_location(lua_State *L, bool outside, char *buffer, size_t size);
+void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t size);
 
 /* Returns the line of the innermost call in the policy file on L's stack, or 0. */
-int run_find_policy_line(lua_State *L);
+int find_current_policy_file_line(lua_State *L);
 
-/* Returns the line at which the policy file defines function `ref`, or else that of its table. */
-int run_find_function_line(const struct policy *policy, int ref);
+/* Returns the line at which the policy file defines Lua function `ref`, else that of policy { }. */
+int find_function_definition_line(const struct policy *policy, int ref);
 
 /* Raises an error like luaL_error, at the innermost script outside prelude.lua. MAY_THROW */
 int policy_raise_lua_error(lua_State *L, const char *format, ...)
@@ -362,22 +362,22 @@ int policy_raise_lua_error(lua_State *L, const char *format, ...)
 /* ---- sandbox.c, string_library.c, table_library.c --------------------------------------- */
 
 /* Creates the restricted global environment. [-0, +0] MAY_THROW */
-void sandbox_open(lua_State *L);
-void string_library_open(lua_State *L);
-void table_library_open(lua_State *L);
+void sandbox_create_lua_globals(lua_State *L);
+void string_library_install_sandboxed(lua_State *L);
+void table_library_install_sandboxed(lua_State *L);
 /* Calls the wrapped library function (the first upvalue) with all arguments. MAY_THROW */
 int sandbox_call_wrapped_builtin(lua_State *L);
 /* Wraps the named functions of the table on top of the stack, so that their string arguments are
  * charged to the budget. [-0, +0] MAY_THROW */
 void sandbox_wrap_with_cpu_accounting(lua_State *L, const char *const *names);
-/* Implement core.to_base64, and core.from_base64, which may return nil and a message. */
+/* Lua functions that encode and decode base64. Decoding returns nil and a message for bad input. */
 int string_library_to_base64(lua_State *L);
 int string_library_from_base64(lua_State *L);
 /* Adds find, match, gmatch and gsub to the table on top of the stack. [-0, +0] MAY_THROW */
-void string_match_open(lua_State *L);
-/* Adds core.deliberate, core.raise and core.keep_caller to the table on top of the stack.
- * [-0, +0] MAY_THROW */
-void sandbox_register_functions(lua_State *L);
+void string_match_register_functions(lua_State *L);
+/* Adds the Lua error-handling helpers `deliberate`, `raise` and `keep_caller` to the table on top
+ * of the stack. [-0, +0] MAY_THROW */
+void sandbox_register_lua_error_helpers(lua_State *L);
 /* Converts a value like tostring, but never prints an address. [-0, +1] MAY_THROW */
 const char *sandbox_tostring(lua_State *L, int index);
 /* Returns true if the current error of L was raised by error() or assert() at stack level `level`,
@@ -390,7 +390,7 @@ bool sandbox_is_from_error_or_assert(lua_State *L, int level);
 void module_add_to_policy_hash(struct policy *policy, const char *text, size_t len);
 
 /* Allocates the name buffer for one more source file. */
-void module_allocate_file_name(struct policy *policy);
+void module_allocate_file_name_buffer(struct policy *policy);
 
 /* Compiles `text`, the source of file `slot`, and pushes the function or the error. Bytecode is
  * accepted only from this function's own cache. Returns the status of lua_load. [-0, +1] */
@@ -401,18 +401,18 @@ void module_load(lua_State *L, const char *name, int slot);
 
 /* Implements require(name) for scripts. */
 int module_require(lua_State *L);
-/* Implements the global script_file(name). MAY_THROW */
-int module_read_script(lua_State *L);
+/* Implements Lua's script_file(name): returns the text of a bundled shell script. MAY_THROW */
+int module_push_shell_script_text(lua_State *L);
 
 /* ---- task_slots.c ------------------------------------------------------------------------ */
 
 /* Returns an unused task struct whose coroutine has stack space for `room` values. It stays unused
- * until task_claim_slot. [-0, +0] MAY_THROW */
+ * until task_mark_slot_used. [-0, +0] MAY_THROW */
 struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int room);
-void task_claim_slot(struct policy *policy, struct policy_task *task);
+void task_mark_slot_used(struct policy *policy, struct policy_task *task);
 /* Add a task to the queue of tasks to resume, or remove it from the queue. */
 void task_mark_ready(struct policy_task *task);
-void task_clear_ready(struct policy_task *task);
+void task_remove_from_ready_queue(struct policy_task *task);
 /* Cancels the task's request and timer, frees its child tasks, and takes it off the ready queue. */
 void task_cancel_requests_and_children(struct policy_task *task);
 /* Marks the task struct as free for reuse. Never allocates memory. */
@@ -422,7 +422,7 @@ void task_free(struct policy_task *task);
 
 struct policy_task *task_find_root(struct policy_task *task);
 /* Pauses all of the policy's Lua code if its last call exceeded a limit. `why` is the error. */
-void task_pause_all_if_over_cpu_limit(struct policy *policy, const char *why);
+void task_pause_all_if_limit_exceeded(struct policy *policy, const char *why);
 /* Creates a child task of `parent` that will call the function below the top `nargs` values.
  * [-(nargs + 1), +0] MAY_THROW */
 struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, int nargs);
@@ -430,10 +430,10 @@ void task_set_timeout(struct policy_task *task, int64_t span_ms);
 /* Starts an asynchronous I/O request; the task's coroutine is resumed with the result. */
 void task_start_request(struct policy_task *task, struct world_request *request);
 
-/* Adds wait, parallel, deadline and note to the table on top of the stack. [-0, +0] MAY_THROW */
+/* Adds the Lua functions wait, parallel, deadline and note to the top table. [-0, +0] MAY_THROW */
 void wait_register_functions(lua_State *L);
-/* Returns true if `function` is rethrowing a branch's error from error() or assert(). */
-bool wait_is_rethrowing_script_error(lua_State *L, lua_CFunction function);
+/* Returns true if `function` is rethrowing a child task's error from error() or assert(). */
+bool wait_is_rethrowing_child_error(lua_State *L, lua_CFunction function);
 
 /* ---- request.c ------------------------------------------------------------------------ */
 
@@ -448,7 +448,7 @@ void request_push_result(lua_State *L, const struct world_result *result);
 
 /* ---- setting.c -------------------------------------------------------------------------- */
 
-/* Returns the configuration line that sets parameter `index`, or NULL if it is set elsewhere. */
+/* Returns where the configuration file sets policy parameter `index`; NULL if set elsewhere. */
 const struct site_origin *setting_source_location(const struct site *site, int index);
 /* Formats the error and returns true if `co` failed because lua/settings.lua rejected a setting.
  * Allocates no Lua memory. [-0, +0] */
@@ -458,11 +458,11 @@ bool setting_format_error(lua_State *co, struct text_buffer *sentence);
 
 /* Returns true if the duration for `key`, given in seconds, was probably meant as milliseconds. */
 bool time_units_look_like_ms(const char *key, int64_t ms);
-/* Adds the duration to policy->odd_time if it looks like milliseconds. `own_line` is its line in
- * the policy file, or 0. */
+/* Records a duration for a lint warning if it looks like milliseconds instead of seconds.
+ * `own_line` is its line in the policy file, or 0. */
 void time_units_record_if_likely_ms(
     struct policy *policy, const char *key, int64_t ms, int own_line);
-/* Implements core.note_seconds(key, seconds), which guards call with their durations. */
+/* Implements core.note_seconds(key, seconds): records for lint a duration that looks like ms. */
 int time_units_record_lua_arg_if_ms(lua_State *L);
 
 struct host_condition {
@@ -476,12 +476,12 @@ bool find_probe_used_as_boolean(
 /* Records in policy->fetches that a script fetches a node's probe. Returns true if a substitute
  * value was pushed instead of the probe. [-0, +(0|1)] */
 bool probe_condition_log_probe_access(lua_State *L, int probe);
-/* Records in `fetches` that a script reads a field of a probe. */
-void probe_condition_log_field_read(struct host_fetches *fetches, int probe);
+/* Records for lint that a script reads a field of a probe, and so does not use it as a boolean. */
+void probe_condition_mark_not_used_as_boolean(struct host_fetches *fetches, int probe);
 
 #define HOST_DRY_TURNS_MAX 64 /* maximum number of results delivered in one dry run */
 struct host_dry {
-    /* Input of the dry run, set by the caller. Every request that is answered fails. */
+    /* Input of the dry run of a script. Each of its I/O requests either fails or times out. */
     bool silent;            /* all requests time out */
     int unanswered_command; /* requests time out from this command on (counted from 1); 0: never */
     /* Output of the dry run. */
@@ -489,7 +489,7 @@ struct host_dry {
     enum group_outcome outcome; /* result of the script; valid if `ended` */
     int commands;               /* number of requests other than connections and sleeps */
     struct baton_error error;   /* the bug that ended the script; empty text: none */
-    int line; /* line in the policy file that made an unanswered request; 0: none */
+    int line;                   /* policy line of the first I/O request that timed out; 0: none */
 };
 /* Runs a policy script for the first node with simulated I/O, so that no real request is made. */
 void dry_run_task(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry);
@@ -502,17 +502,17 @@ void client_endpoint_set_from_probe(lua_State *L, int index, const struct world_
 
 /* ---- tripwire_request.c ----------------------------------------------------------------- */
 
-/* Reads whether the probe at `index` watches its service for a sudden exit. [-0, +0] MAY_THROW */
-void tripwire_read_probe_setting(lua_State *L, int index, struct policy_probe *into);
+/* Reads a probe's option `tripwire`: watch the service for a sudden exit. [-0, +0] MAY_THROW */
+void tripwire_read_exit_watch_option(lua_State *L, int index, struct policy_probe *into);
 
 /* ---- fields.c, table.c, probes.c ------------------------------------------------------------- */
 
-/* Adds core.make and core.refuse to the table on top of the stack. [-0, +0] MAY_THROW */
+/* Adds the Lua functions that tag and reject policy tables to the top table. [-0, +0] MAY_THROW */
 void table_register_object_constructors(lua_State *L);
 /* Reads the table that the policy file returned, from the top of the stack. [-0, +0] MAY_THROW */
 void table_read_policy_definition(lua_State *L);
-void probes_read(lua_State *L, int index);
-/* Tests the flag `trait` in the probe type's definition in prelude.lua. [-0, +0] MAY_THROW */
+void probes_read_from_policy_table(lua_State *L, int index);
+/* Returns the flag `trait` of the type of the probe at stack index `index`. [-0, +0] MAY_THROW */
 bool probes_type_has_flag(lua_State *L, int index, const char *trait);
 
 /* Raises "file:line: …" with the location that created the table at `index`. MAY_THROW */
@@ -523,23 +523,23 @@ int table_raise_error(lua_State *L, int index, const char *format, ...)
 void table_check_no_metatable(lua_State *L, int index, const char *what);
 /* Returns the string at `index`, or NULL for another type. A registry reference keeps the string
  * alive as long as the policy. [-0, +0] MAY_THROW */
-const char *table_anchor_string(lua_State *L, int index);
+const char *table_protect_string_from_gc(lua_State *L, int index);
 /* Rejects the table at `index` if it has a key that is not in the NULL-terminated list `keys`, or a
  * metatable set by the script. MAY_THROW */
-void table_check_keys(lua_State *L, int index, const char *what, const char *const *keys);
+void table_reject_unknown_keys(lua_State *L, int index, const char *what, const char *const *keys);
 /* Read a field of the table at `index`, with `otherwise` as the default. [-0, +0] MAY_THROW */
 int64_t table_get_duration_ms(
     lua_State *L, int index, const char *key, double otherwise, double min);
 int table_get_int(lua_State *L, int index, const char *key, int otherwise, int min, int max);
 bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise);
-/* Returns true if the field is a function, and false if it is nil. The error for another type says
- * that the field must be a `signature`. [-0, +0] MAY_THROW */
-bool table_has_function(lua_State *L, int index, const char *key, const char *signature);
+/* Returns true if field `key` of the table at `index` is a function, false if it is nil. Any other
+ * type raises an error that names the expected `signature`. [-0, +0] MAY_THROW */
+bool table_has_function_field(lua_State *L, int index, const char *key, const char *signature);
 /* Returns the position of `word` in the NULL-terminated list `words`, or -1. */
-int table_find_word(const char *const *words, const char *word);
+int table_find_index_in_c_string_array(const char *const *words, const char *word);
 /* Sets a field of the table on top of the stack; NULL gives nil. [-0, +0] MAY_THROW */
-void table_set_string(lua_State *L, const char *key, const char *value);
-/* Returns the position of the field's value in the NULL-terminated list `words`. */
+void table_set_string_field(lua_State *L, const char *key, const char *value);
+/* Returns the index of a table field's string value in the NULL-terminated list of choices. */
 int table_get_choice(
     lua_State *L, int index, const char *key, const char *const *words, int otherwise);
 /* Returns true if the value at `index` is a table with the metatable `meta_ref`. */
@@ -547,14 +547,14 @@ bool table_has_metatable(lua_State *L, int index, int meta_ref);
 
 /* ---- resources.c -------------------------------------------------------------------------- */
 
-/* Reads `resources` of the policy's table at `index`. [-0, +0] MAY_THROW */
-void resources_read(lua_State *L, int index);
-/* Parses the result of List:status (lua/resource_list.lua) at `index`. Returns false if the value
- * is not a table. Allocates no Lua memory. [-0, +0] */
-bool resources_read_status(lua_State *L, int index, struct group_status *status);
+/* Copies the list `resources` of the policy table at `index` into C. [-0, +0] MAY_THROW */
+void resources_read_from_policy_table(lua_State *L, int index);
+/* Parses the Lua table at `index`, the result of a status check of all resources. Returns false if
+ * the value is not a table. Allocates no Lua memory. [-0, +0] */
+bool resources_parse_status_result(lua_State *L, int index, struct group_status *status);
 
-/* Adds the primitives of start_record.c to the table on top of the stack. [-0, +0] MAY_THROW */
-void start_record_register_functions(lua_State *L);
+/* Adds the C functions that start_record.lua needs to the top Lua table. [-0, +0] MAY_THROW */
+void start_record_register_saved_commands_api(lua_State *L);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 
@@ -563,20 +563,20 @@ void start_record_register_functions(lua_State *L);
 int setup_push_step_undo_data(lua_State *L);
 /* Reads the readiness checks, `baton cluster` columns and setup steps. [-0, +0] MAY_THROW */
 void setup_read_checks_and_steps(lua_State *L, int index);
-/* Returns the registry reference of the check or step that `entry` (POLICY_CHECK to
- * POLICY_STEP_UNDO) runs. */
+/* Returns the Lua registry reference of the readiness check, column or setup step that a task of
+ * kind `entry` runs. */
 int setup_get_check_or_step_lua_ref(
     const struct policy *policy, enum policy_entry entry, int index);
 
 /* ---- verdict.c ------------------------------------------------------------------------ */
 
-/* Creates policy->verdict_co. Returns 0, so that run_protected can call it. [-0, +0] MAY_THROW */
+/* Creates the coroutine in which health and guard functions run. Returns 0. [-0, +0] MAY_THROW */
 int verdict_create_coroutine(lua_State *L);
 /* Releases the coroutine of health functions and guards; the next evaluation creates a new one.
  * Allocates nothing, because the reference is in a table's array part. [-0, +0] */
 void verdict_release_coroutine(struct policy *policy);
 /* Returns the result of a health, guard or `when` function: cached if still valid, else fresh. */
-enum baton_err verdict_evaluate_cached(
+enum baton_err verdict_evaluate_or_use_cache(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error);
 
@@ -607,8 +607,8 @@ void memo_begin_recording_field_reads(struct policy *policy);
 void memo_store_verdict(
     struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
 /* Returns a bit mask of the probes that have failed on `node`. */
-uint32_t memo_failed_probe_mask(const struct group *group, int node);
-/* Records that the running policy function, if any, read a field. Unused indexes are 0. */
+uint32_t memo_get_failed_probe_bitmask(const struct group *group, int node);
+/* Records that the running policy function read a field, so its cached result depends on that. */
 void memo_record_field_read(struct policy *policy, enum host_read_kind what, int node, int probe);
 /* Prevents the result of the running policy function from being cached. */
 void memo_mark_uncacheable(struct policy *policy);
@@ -636,8 +636,8 @@ int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name
 
 /* Creates the Lua objects (views) of the group and its nodes, and adds core.group and core.method
  * to the table on top of the stack. [-0, +0] MAY_THROW */
-void view_register_objects(lua_State *L);
-/* Adds `probe` to each node's Lua object, under the name on the stack. [-0, +0] MAY_THROW */
+void view_create_group_and_node_objects(lua_State *L);
+/* Makes `probe` a field of each node's Lua object; its name is on the stack. [-0, +0] MAY_THROW */
 void view_add_probe_to_nodes(lua_State *L, int probe);
 /* Returns true if nodes have a field or method with the name on top of the stack. [-0, +0] */
 bool view_node_has_field(lua_State *L);

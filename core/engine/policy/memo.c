@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define REASON_CACHE_MS 1000 /* maximum age of a cached reason like "healthy for 12 s of 600 s" */
+#define REASON_CACHE_MS 1000 /* how long a result with a text like "healthy for 12 s" is cached */
 
 /* ---- Current values of fields; an age is represented by its start time ------------------- */
 
@@ -26,7 +26,7 @@ static uint64_t hash_move_times(const struct group *group)
     return hash;
 }
 
-static uint64_t get_probe_field_value(const struct group *group, const struct host_read *read)
+static uint64_t get_probe_field_as_uint64(const struct group *group, const struct host_read *read)
 {
     const struct group_health *health = &group->node[read->node].health[read->probe];
 
@@ -53,7 +53,7 @@ static uint64_t get_probe_field_value(const struct group *group, const struct ho
     }
 }
 
-uint32_t memo_failed_probe_mask(const struct group *group, int node)
+uint32_t memo_get_failed_probe_bitmask(const struct group *group, int node)
 {
     uint32_t failed = 0;
 
@@ -65,7 +65,7 @@ uint32_t memo_failed_probe_mask(const struct group *group, int node)
     return failed;
 }
 
-static uint64_t get_field_value(const struct group *group, const struct host_read *read)
+static uint64_t get_field_value_as_uint64(const struct group *group, const struct host_read *read)
 {
     const struct group_node *node = &group->node[read->node];
 
@@ -95,16 +95,16 @@ static uint64_t get_field_value(const struct group *group, const struct host_rea
     case READ_STATUS_WHY:
         return text_hash(TEXT_HASH, node->status_why);
     case READ_CLEAR:
-        return group_is_confirmed_stopped(node);
+        return group_is_node_confirmed_stopped(node);
     case READ_REQUESTED_MOVE: /* hashes the reason for the move, which changes with every alarm */
         return group_is_move_requested_by_alert(group, read->node, FSM_PROMOTE) ||
                        group_is_move_requested_by_alert(group, read->node, FSM_RECLAIM)
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
     case READ_FAILED:
-        return memo_failed_probe_mask(group, read->node);
+        return memo_get_failed_probe_bitmask(group, read->node);
     default:
-        return get_probe_field_value(group, read);
+        return get_probe_field_as_uint64(group, read);
     }
 }
 
@@ -136,7 +136,7 @@ void memo_record_field_read(struct policy *policy, enum host_read_kind what, int
         read_log->cacheable = false;
         return;
     }
-    read.value = get_field_value(policy->group, &read);
+    read.value = get_field_value_as_uint64(policy->group, &read);
     read_log->read[read_log->count++] = read;
 }
 
@@ -191,7 +191,7 @@ bool memo_get_cached_verdict(
         return false;
     }
     for (int i = 0; i < memo->count; i++) {
-        if (get_field_value(policy->group, &memo->read[i]) != memo->read[i].value) {
+        if (get_field_value_as_uint64(policy->group, &memo->read[i]) != memo->read[i].value) {
             return false;
         }
     }
@@ -209,7 +209,7 @@ void memo_begin_recording_field_reads(struct policy *policy)
     policy->read_log.count = 0;
 }
 
-/* Returns when a cached result expires: in 1 ms if it depends on an age and set no again_ms. */
+/* Returns when a cached policy result expires; in 1 ms if it read an age and set no wake time. */
 static int64_t compute_cache_expiry_ms(
     const struct policy *policy, const struct policy_verdict *verdict)
 {

@@ -20,7 +20,7 @@ void module_add_to_policy_hash(struct policy *policy, const char *text, size_t l
     policy->digest = (policy->digest ^ len) * 0x100000001b3u;
 }
 
-void module_allocate_file_name(struct policy *policy)
+void module_allocate_file_name_buffer(struct policy *policy)
 {
     policy->file[policy->n_files++] = memory_calloc(1, HOST_FILE_MAX);
 }
@@ -56,7 +56,7 @@ static int append_bytecode(lua_State *L, const void *code, size_t len, void *arg
 
 int module_compile(lua_State *L, int slot, const char *text, size_t len)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_chunk **cache = policy->source->chunks, *chunk, made = {0};
     int status;
 
@@ -81,7 +81,7 @@ int module_compile(lua_State *L, int slot, const char *text, size_t len)
 
 void module_load(lua_State *L, const char *name, int slot)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     const struct policy_source *source = policy->source;
     struct baton_error error = {0};
     char *text = NULL;
@@ -103,7 +103,7 @@ void module_load(lua_State *L, const char *name, int slot)
 }
 
 /* Accepts names like "dovecot/status.sh". Only the suffix has a dot, which rules out "..". */
-static bool is_script_name(const char *name)
+static bool is_valid_shell_script_file_name(const char *name)
 {
     const char *suffix = name + strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_/");
 
@@ -117,9 +117,9 @@ static int push_script_text(lua_State *L)
     return 1;
 }
 
-int module_read_script(lua_State *L)
+int module_push_shell_script_text(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     const struct policy_source *source = policy->source;
     const char *name = luaL_checkstring(L, 1), *begin, *end, *line_end;
     struct baton_error error = {0};
@@ -127,7 +127,7 @@ int module_read_script(lua_State *L)
     size_t len = 0;
     int status;
 
-    if (!is_script_name(name)) {
+    if (!is_valid_shell_script_file_name(name)) {
         return policy_raise_lua_error(
             L, "script_file: \"%.100s\" is not a name like \"mail/start.sh\"", name);
     }
@@ -160,7 +160,7 @@ int module_read_script(lua_State *L)
 
 int module_require(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     size_t len;
     const char *name = luaL_checklstring(L, 1, &len);
 
@@ -188,7 +188,7 @@ int module_require(lua_State *L)
     }
     lua_pushlightuserdata(L, policy);
     lua_setfield(L, 2, name);
-    module_allocate_file_name(policy);
+    module_allocate_file_name_buffer(policy);
     module_load(L, name, policy->n_files - 1);
     lua_pushvalue(L, 1);
     lua_call(L, 1, 1);

@@ -10,16 +10,16 @@
 
 static int push_monotonic_time(lua_State *L)
 {
-    memo_mark_uncacheable(host_policy(L));
-    lua_pushnumber(L, (lua_Number)world_now_ms(host_policy(L)->world) / 1000);
+    memo_mark_uncacheable(host_get_policy(L));
+    lua_pushnumber(L, (lua_Number)world_now_ms(host_get_policy(L)->world) / 1000);
     return 1;
 }
 
 static int push_wall_time(lua_State *L)
 {
-    struct world *world = host_policy(L)->world;
+    struct world *world = host_get_policy(L)->world;
 
-    memo_mark_uncacheable(host_policy(L));
+    memo_mark_uncacheable(host_get_policy(L));
     lua_pushnumber(L, (lua_Number)world->ops->wall_ms(world) / 1000);
     return 1;
 }
@@ -27,11 +27,11 @@ static int push_wall_time(lua_State *L)
 /* Implements math.random: random() in [0, 1), random(n) in 1…n, random(m, n) in m…n. */
 static int push_random_number(lua_State *L)
 {
-    struct world *world = host_policy(L)->world;
+    struct world *world = host_get_policy(L)->world;
     uint64_t bits = world->ops->random(world), span;
     lua_Integer low = 1, high;
 
-    memo_mark_uncacheable(host_policy(L));
+    memo_mark_uncacheable(host_get_policy(L));
     switch (lua_gettop(L)) {
     case 0:
         lua_pushnumber(L, (lua_Number)(bits >> 11) / 9007199254740992.0); /* 2^53 */
@@ -50,11 +50,11 @@ static int push_random_number(lua_State *L)
     return 1;
 }
 
-/* Implements core.log(level, text). */
-static int write_log(lua_State *L)
+/* Implements Lua's core.log(level, text): writes one line to the daemon's log. */
+static int log_message_from_lua(lua_State *L)
 {
     static const char *const levels[] = {"debug", "info", "warning", "alert", NULL};
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct world_log line = {.group = policy->site->group, .event = "policy"};
 
     line.level = (enum world_level)luaL_checkoption(L, 1, "info", levels);
@@ -70,7 +70,7 @@ static int write_log(lua_State *L)
 
 static int secret_exists(lua_State *L)
 {
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
     const char *name = luaL_checkstring(L, 1);
     bool exists = false;
 
@@ -81,35 +81,35 @@ static int secret_exists(lua_State *L)
     return 1;
 }
 
-/* Pushes core.site, a table with the floating host, the share and the configured parameters. */
-static void push_site_config_table(lua_State *L)
+/* Pushes a Lua table with the group's floating IP, its shared storage and its policy parameters. */
+static void push_floating_ip_share_and_params(lua_State *L)
 {
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
 
     lua_newtable(L);
     if (site->floating != NULL) {
         lua_pushlstring(L, site->floating, strcspn(site->floating, "/"));
         lua_setfield(L, -2, "floating_host");
     }
-    table_set_string(L, "share", site->share);
+    table_set_string_field(L, "share", site->share);
     facts_push_name_value_table(L, site->param, site->n_params);
     lua_setfield(L, -2, "params");
 }
 
 static int push_policy_hash(lua_State *L)
 {
-    lua_pushinteger(L, (lua_Integer)(host_policy(L)->digest >> 1));
+    lua_pushinteger(L, (lua_Integer)(host_get_policy(L)->digest >> 1));
     return 1;
 }
 
 /* Implements core.changed(), by which a script invalidates the cached health and guard results. */
 static int invalidate_cached_verdicts(lua_State *L)
 {
-    host_policy(L)->memo_generation++;
+    host_get_policy(L)->memo_generation++;
     return 0;
 }
 
-static void register_primitives(lua_State *L)
+static void register_core_lua_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"now", push_monotonic_time},
@@ -117,7 +117,7 @@ static void register_primitives(lua_State *L)
         {"wall", push_wall_time},
         {"digest", push_policy_hash},
         {"random", push_random_number},
-        {"log", write_log},
+        {"log", log_message_from_lua},
         {"secret_exists", secret_exists},
         {"memo", setup_push_step_undo_data},
         {"to_base64", string_library_to_base64},
@@ -127,7 +127,7 @@ static void register_primitives(lua_State *L)
     };
 
     luaL_setfuncs(L, functions, 0);
-    push_site_config_table(L);
+    push_floating_ip_share_and_params(L);
     lua_setfield(L, -2, "site");
 }
 
@@ -138,7 +138,7 @@ static int raise_undefined_global(lua_State *L)
     return policy_raise_lua_error(L, "undefined global variable \"%s\"", sandbox_tostring(L, 2));
 }
 
-static void run_prelude(lua_State *L)
+static void run_lua_prelude(lua_State *L)
 {
     static const char *const names[HOST_FUNCTIONS] = {
         [POLICY_PROBE] = "probe",
@@ -162,16 +162,16 @@ static void run_prelude(lua_State *L)
         [HOST_GENERIC] = "generic",
         [HOST_STOP_LIST] = "stop_list",
     };
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
 
     module_load(L, "prelude", 0);
     lua_newtable(L);
     wait_register_functions(L);
-    view_register_objects(L);
+    view_create_group_and_node_objects(L);
     table_register_object_constructors(L);
-    start_record_register_functions(L);
-    sandbox_register_functions(L);
-    register_primitives(L);
+    start_record_register_saved_commands_api(L);
+    sandbox_register_lua_error_helpers(L);
+    register_core_lua_functions(L);
     lua_call(L, 1, 1);
     luaL_checktype(L, -1, LUA_TTABLE);
     for (int i = 0; i < HOST_FUNCTIONS; i++) {
@@ -186,7 +186,7 @@ static void run_prelude(lua_State *L)
 /* Runs the prelude and the policy file, and reads the result. Runs in a coroutine. MAY_THROW */
 static int load_policy_file(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int status;
 
     lua_newtable(L);
@@ -197,9 +197,9 @@ static int load_policy_file(lua_State *L)
     }
     lua_pushcfunction(L, module_require);
     lua_setglobal(L, "require");
-    lua_pushcfunction(L, module_read_script);
+    lua_pushcfunction(L, module_push_shell_script_text);
     lua_setglobal(L, "script_file");
-    run_prelude(L);
+    run_lua_prelude(L);
     if (policy->source->add_globals != NULL) {
         policy->source->add_globals(L);
     }
@@ -225,14 +225,14 @@ static int create_sandbox_and_task_table(lua_State *L)
 {
     struct policy *policy = lua_touserdata(L, 1);
 
-    sandbox_open(L);
+    sandbox_create_lua_globals(L);
     lua_createtable(L, POLICY_TASKS_MAX + 1, 0);
     for (int i = 1; i <= POLICY_TASKS_MAX + 1; i++) {
         lua_pushboolean(L, 0);
         lua_rawseti(L, -2, i);
     }
     policy->tasks_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    verdict_create_coroutine(L); /* it first serves to load the policy */
+    verdict_create_coroutine(L); /* this coroutine is first used to load the policy */
     lua_pushcfunction(policy->verdict_co, load_policy_file);
     return 0;
 }
@@ -256,7 +256,8 @@ static int on_lua_panic(lua_State *L)
     return 0;
 }
 
-static enum baton_err create_state_and_load(struct policy *policy, struct baton_error *error)
+static enum baton_err create_lua_state_and_load_policy(
+    struct policy *policy, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
     int nresults;
@@ -264,7 +265,7 @@ static enum baton_err create_state_and_load(struct policy *policy, struct baton_
 
     limits_reset_budget(policy);
     policy->loading = true;
-    policy->L = lua_newstate(limits_alloc, policy);
+    policy->L = lua_newstate(limits_alloc_capped_lua_memory, policy);
     if (policy->L == NULL) {
         return baton_fail(
             error, BATON_LIMIT, "%s:1: the policy reached its memory cap of %zu bytes",
@@ -273,16 +274,16 @@ static enum baton_err create_state_and_load(struct policy *policy, struct baton_
     lua_atpanic(policy->L, on_lua_panic);
     *(struct policy **)lua_getextraspace(policy->L) = policy;
     limits_install_hook(policy->L);
-    err = run_protected(policy, create_sandbox_and_task_table, policy, error);
+    err = call_in_lua_protected_mode(policy, create_sandbox_and_task_table, policy, error);
     if (err != BATON_OK) {
         return err;
     }
-    if (run_resume_coroutine(policy, policy->verdict_co, 0, &nresults, &failure) != RUN_DONE) {
+    if (resume_policy_coroutine(policy, policy->verdict_co, 0, &nresults, &failure) != RUN_DONE) {
         return baton_fail(error, failure.code, "%s", failure.text);
     }
     policy->loading = false;
     limits_install_hook(policy->L);
-    verdict_release_coroutine(policy);   /* the loading coroutine has a hook on every instruction */
+    verdict_release_coroutine(policy);   /* drop the coroutine that loaded the policy: it is slow */
     lua_gc(policy->L, LUA_GCCOLLECT, 0); /* free the garbage from loading */
     return BATON_OK;
 }
@@ -298,8 +299,8 @@ enum baton_err policy_new(
     assert(site->n_nodes > 0);
     assert(site->n_nodes <= GROUP_NODES_MAX);
     *out = NULL;
-    module_allocate_file_name(policy);
-    module_allocate_file_name(policy);
+    module_allocate_file_name_buffer(policy);
+    module_allocate_file_name_buffer(policy);
     policy->source = source;
     policy->site = site;
     policy->world = world;
@@ -310,7 +311,7 @@ enum baton_err policy_new(
     policy->digest = TEXT_HASH;
     module_add_to_policy_hash(policy, source->text, source->len);
     set_memory_and_cpu_limits(policy, limits);
-    err = create_state_and_load(policy, error);
+    err = create_lua_state_and_load_policy(policy, error);
     policy->table.rules.ask = site->ask;
     if (err == BATON_OK &&
         group_require_exclusive_resource(&policy->table.rules, &wrong) != BATON_OK) {
@@ -363,12 +364,12 @@ void policy_free(struct policy *policy)
     memory_free(policy);
 }
 
-const struct policy_table *policy_table(const struct policy *policy)
+const struct policy_table *policy_get_parsed_definition(const struct policy *policy)
 {
     return &policy->table;
 }
 
-const struct site *policy_get_site_config(const struct policy *policy)
+const struct site *policy_get_group_config(const struct policy *policy)
 {
     return policy->site;
 }
@@ -378,7 +379,7 @@ const char *policy_file(const struct policy *policy)
     return policy->file[1];
 }
 
-int policy_get_definition_line(const struct policy *policy)
+int policy_get_top_level_table_line(const struct policy *policy)
 {
     return policy->table_line;
 }
@@ -438,7 +439,7 @@ struct world_request policy_get_probe_request(const struct policy *policy, int p
     return policy->request[probe * policy->site->n_nodes + node];
 }
 
-struct policy_usage policy_usage(const struct policy *policy)
+struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy)
 {
     return (struct policy_usage){
         .memory = policy->limits.memory,

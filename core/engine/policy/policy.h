@@ -8,7 +8,7 @@
  *  - a task (a scripted probe, a status check, an action), which is a coroutine that may wait,
  *  - the resumption of a task whose request has completed.
  *
- * All three go through run_resume_coroutine, which catches every error and adds the traceback.
+ * All three go through resume_policy_coroutine, which catches every error and adds the traceback.
  *
  * The host makes no system call: the caller reads the files (`policy_source.read`), and all I/O of
  * a policy goes through the world.
@@ -33,12 +33,12 @@ struct lua_State;
 struct policy;
 struct policy_task;
 
-#define POLICY_MEMORY_DEFAULT       ((size_t)4 << 20) /* bytes for one policy */
-#define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* Lua instructions for each call into Lua */
+#define POLICY_MEMORY_DEFAULT       ((size_t)4 << 20) /* memory limit of one policy, in bytes */
+#define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* instruction limit per call into Lua */
 #define POLICY_TRANSITIONS_MAX      8
 #define POLICY_TASKS_MAX            256 /* concurrent Lua coroutines, child tasks included */
 #define POLICY_CHECKS_MAX           64
-#define POLICY_STEPS_MAX            48 /* steps in each of init, migrate and clean */
+#define POLICY_STEPS_MAX            48 /* most steps of `baton init` or `baton migrate` */
 
 #define POLICY_SCRIPTS              "scripts/"
 
@@ -77,16 +77,16 @@ struct policy_probe {
     int64_t every_ms, timeout_ms;
     bool scripted;        /* the probe runs a Lua function; otherwise `request` is sent as it is */
     bool floating;        /* the target is the floating address, not the node's own */
-    bool tripwire;        /* the active node's service is also watched between two probes */
+    bool tripwire;        /* between probes, also watch the active service for a sudden exit */
     const char *pid_file; /* pid file of the watched service; NULL: watch a connection instead */
-    int64_t expires_ms;   /* probe.alert: age at which an external report becomes unknown */
+    int64_t expires_ms;   /* age at which a monitoring system's report becomes unknown */
     /* Request for the first node; policy_get_probe_request returns the request for any node. */
     struct world_request request;
 };
 
 struct policy_transition {
     enum fsm_state from, to;
-    enum fsm_event on; /* FSM_PROMOTE or FSM_RECLAIM */
+    enum fsm_event on; /* the kind of move: FSM_PROMOTE (failover) or FSM_RECLAIM (failback) */
     int line;
 };
 
@@ -116,11 +116,10 @@ enum baton_err policy_new(
 /* Cancels all tasks, without calling their `done` callbacks, and frees the policy. */
 void policy_free(struct policy *policy);
 
-const struct policy_table *policy_table(const struct policy *policy);
-const struct site *policy_get_site_config(
-    const struct policy *policy); /* as passed to policy_new */
+const struct policy_table *policy_get_parsed_definition(const struct policy *policy);
+const struct site *policy_get_group_config(const struct policy *policy);
 const char *policy_file(const struct policy *policy);
-int policy_get_definition_line(const struct policy *policy);
+int policy_get_top_level_table_line(const struct policy *policy);
 
 /* Returns a hash of the policy file and of the modules and scripts that it loaded. */
 uint64_t policy_digest(const struct policy *policy);
@@ -129,13 +128,13 @@ uint64_t policy_digest(const struct policy *policy);
  * them runs. The group must have the same nodes and rules as the policy. */
 void policy_bind_group(struct policy *policy, const struct group *group);
 
-#define POLICY_START_RECORD_MAX (512 << 10) /* bytes; the journal and etcd accept twice as many */
+#define POLICY_START_RECORD_MAX (512 << 10) /* size limit of the saved start commands */
 
-/* The commands with which the resources were started; survives a reload (lua/start_record.lua). */
+/* The commands with which the resources were started, kept so that they survive a reload. */
 struct policy_start_record {
     char *data;   /* ASCII, freed with memory_free; NULL: no record yet */
     bool changed; /* set by the policy; cleared when `data` is queued for the journal */
-    int64_t seq;  /* `data` is durable once this journal record of the group is */
+    int64_t seq;  /* number of the journal record that stores `data` */
     void (*on_awaited)(void *arg); /* called if a script waits for `data` to be saved; or NULL */
     void *arg;
 };
@@ -156,7 +155,7 @@ struct policy_verdict {
 
 /* Begins or ends a batch in which all policy evaluations share one CPU budget. Many in a row can
  * then block the caller no longer than a single one. */
-void policy_begin_or_end_cpu_batch(struct policy *policy, bool begins);
+void policy_set_shared_cpu_budget(struct policy *policy, bool begins);
 
 /* Evaluates whether `node` is healthy. A "no" becomes GROUP_UNSURE if the policy read an unknown
  * probe and no failed one. If the policy gives no reason, the reason describes the probes that it
@@ -186,22 +185,22 @@ enum baton_err policy_get_guardian_stop_commands(
 enum policy_on {
     POLICY_ON_GROUP = 0, /* the check or setup step runs once for the group, without a node */
     POLICY_ON_EACH,
-    POLICY_ON_PRIMARY,  /* the node with the lowest priority number */
-    POLICY_ON_STANDBYS, /* all nodes but the primary */
+    POLICY_ON_PRIMARY,  /* runs on the primary: the node with the lowest priority number */
+    POLICY_ON_STANDBYS, /* runs on all nodes but the primary */
 };
 
 /* A readiness check (`checks`), or a column of `baton cluster` (`cluster`). Checks are read-only
  * and do not affect failover decisions. */
 struct policy_check {
     char name[GROUP_NAME_MAX];
-    const char *title;   /* such as "the clocks are in step"; never NULL */
+    const char *title;   /* description, such as "the clocks are in step"; never NULL */
     const char *advice;  /* what to do if the check fails; NULL: none, or given by the result */
-    enum policy_on on;   /* POLICY_ON_EACH or _GROUP */
+    enum policy_on on;   /* whether the check runs on each node or once for the group */
     bool preflight_only; /* batond does not run the check periodically */
     int64_t timeout_ms;
 };
 
-/* One step of `baton init`, `baton migrate`, or `baton migrate --clean`. */
+/* The commands that run setup steps: `baton init`, `baton migrate` and `baton migrate --clean`. */
 enum policy_setup {
     POLICY_INIT = 0,
     POLICY_MIGRATE,
@@ -210,14 +209,13 @@ enum policy_setup {
 #define POLICY_SETUPS 3
 struct policy_step {
     char name[GROUP_NAME_MAX];
-    const char *title;        /* such as "failoverConfig.xml on the primary"; never NULL */
+    const char *title;        /* description of the setup step for the user; never NULL */
     const char *instructions; /* instructions for a manual step; NULL: Baton runs the step */
     enum policy_on on;
     int64_t deadline_ms;
     int after;              /* index of an earlier step that changes this step's status; -1: none */
-    const char *undo_until; /* undo this setup step if setup ends before the named one; or NULL */
-    bool
-        question; /* `instructions` asks for confirmation, unless `status` finds that unnecessary */
+    const char *undo_until; /* undo this step if setup aborts before the step named here; or NULL */
+    bool question; /* the manual step asks the user to confirm, unless it is already done */
     bool has_status, has_plan, has_run, has_undo;
     bool uninterruptible; /* adjacent steps with this flag are not interrupted once the first has
                              begun */
@@ -228,31 +226,31 @@ const struct policy_check *policy_readiness_checks(const struct policy *policy, 
 const struct policy_check *policy_cluster_columns(const struct policy *policy, int *count);
 const struct policy_step *policy_setup_steps(
     const struct policy *policy, enum policy_setup setup, int *count);
-/* Computes policy_start_task's `index` for the entries POLICY_STEP_STATUS to POLICY_STEP_UNDO. */
+/* Combines a setup command and a step number into the `index` for policy_start_task. */
 #define POLICY_STEP_INDEX(setup, step) ((int)(setup) * POLICY_STEPS_MAX + (step))
 /* Stores a copy of the undo data that a setup step returned for `node` (policy_result.more), for
  * the step's `undo` or a later run. `memo` may be NULL. Fails with BATON_LIMIT. */
-enum baton_err policy_set_step_undo_data(
+enum baton_err policy_pass_step_undo_data_to_lua(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error);
 
 /* ---- Tasks ------------------------------------------------------------------------ */
 
 enum policy_entry {
     POLICY_PROBE = 0, /* runs the scripted probe `index` */
-    POLICY_STATUS,    /* checks a node; index 1: periodic. OK: it serves; FAIL: it does not */
+    POLICY_STATUS,    /* checks the resources on a node. OK: they run; FAIL: they don't */
     POLICY_FENCE,
-    POLICY_FENCE_STATUS, /* index: fence action. OK: the server is already off */
+    POLICY_FENCE_STATUS, /* checks fence action `index`. OK: the server is already off */
     POLICY_REMEDIATION,
-    POLICY_RESOURCE_START, /* index: resource. OK: the resource runs and its probes passed */
-    POLICY_RESOURCE_STOP,  /* index: resource. OK: proven stopped; UNKNOWN: no answer */
+    POLICY_RESOURCE_START, /* starts resource `index`. OK: it runs and its probes passed */
+    POLICY_RESOURCE_STOP,  /* stops resource `index`. OK: proven stopped; UNKNOWN: no answer */
     POLICY_RESOURCE_KILL,  /* kills resource `index`; results as for POLICY_RESOURCE_STOP */
     POLICY_SYNC,           /* flushes a node's writes to shared storage; index is 0 */
-    POLICY_ARM,            /* arms the self-fencing watcher if the fence needs it; index is 0 */
-    POLICY_CHECK,       /* index: check; POLICY_ON_GROUP ignores the node. OK: the check passed */
-    POLICY_COLUMN,      /* index: column. The result's `detail` is the text of the table cell */
-    POLICY_STEP_STATUS, /* OK: the setup step (see POLICY_STEP_INDEX) is already done */
-    POLICY_STEP_PLAN,   /* the result's `more` lists the planned changes, one on each line */
-    POLICY_STEP_RUN,    /* runs a setup step; the result's `more` is its undo data */
+    POLICY_ARM,            /* starts the watcher with which a node fences itself, if needed */
+    POLICY_CHECK,          /* runs readiness check `index`. OK: the check passed */
+    POLICY_COLUMN,         /* computes a cell of column `index` of `baton cluster`, as `detail` */
+    POLICY_STEP_STATUS,    /* checks a setup step. OK: the step is already done */
+    POLICY_STEP_PLAN,      /* lists a setup step's planned changes in the result's `more` */
+    POLICY_STEP_RUN,       /* runs a setup step; the result's `more` is its undo data */
     POLICY_STEP_UNDO,
     POLICY_ENTRIES,
 };
@@ -311,8 +309,8 @@ const struct policy_client_endpoint *policy_client_endpoint(const struct policy 
  * bound excludes fencing, and timeouts that only the nodes report. */
 int64_t policy_max_move_duration_ms(const struct policy_table *table);
 
-/* Returns the effect name, such as "address.add", of action `index` among all that the policy and
- * its modules created, used or not; NULL after the last. Needs policy_source.declares. Borrowed. */
+/* Returns the name of the change, such as "address.add", that the policy's action number `index`
+ * declares; NULL after the last action. Needs policy_source.declares. The string is borrowed. */
 const char *policy_get_action_effect_name(const struct policy *policy, int index);
 
 /* Resource usage of a policy, for `baton status` and metrics. */
@@ -322,6 +320,6 @@ struct policy_usage {
     int64_t ran_ns;                /* sampled CPU time in Lua; 0 if CPU time can't be measured */
     int tasks;
 };
-struct policy_usage policy_usage(const struct policy *policy);
+struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy);
 
 #endif

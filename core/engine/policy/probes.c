@@ -15,7 +15,7 @@
 static void push_probe_type_definition(lua_State *L, int index)
 {
     luaL_checkstack(L, 3, NULL);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->function_ref[HOST_KIND]);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->function_ref[HOST_KIND]);
     lua_pushvalue(L, index);
     lua_call(L, 1, 1);
     if (!lua_istable(L, -1)) {
@@ -38,7 +38,7 @@ static void check_probe_keys(lua_State *L, int index)
     lua_getfield(L, index, "kind");
     snprintf(what, sizeof what, "probe.%s", lua_tostring(L, -1));
     lua_pop(L, 4);
-    table_check_keys(L, index, what, keys);
+    table_reject_unknown_keys(L, index, what, keys);
 }
 
 static void check_probe_name(lua_State *L, int index, const char *name)
@@ -62,7 +62,7 @@ static void check_probe_name(lua_State *L, int index, const char *name)
 /* Builds a probe's request for each node. Returns false if it is scripted. [-0, +0] MAY_THROW */
 static bool build_probe_requests(lua_State *L, int index, int probe)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int n_nodes = policy->site->n_nodes;
 
     policy->request =
@@ -90,15 +90,15 @@ static bool build_probe_requests(lua_State *L, int index, int probe)
         if (node == 0 && policy->table.probe[probe].floating && policy->endpoint.port == 0) {
             client_endpoint_set_from_probe(L, -2, request);
         }
-        luaL_ref(L, LUA_REGISTRYINDEX); /* anchor the request's arrays */
-        luaL_ref(L, LUA_REGISTRYINDEX); /* anchor the table with the request's strings */
+        luaL_ref(L, LUA_REGISTRYINDEX); /* keep the request's arrays from garbage collection */
+        luaL_ref(L, LUA_REGISTRYINDEX); /* likewise the table with the request's strings */
     }
     policy->blame_line = 0;
     return true;
 }
 
 /* Returns true if the probe at `index` changes no Lua state. [-0, +0] MAY_THROW */
-static bool is_probe_free_of_side_effects(lua_State *L, int index)
+static bool does_probe_leave_lua_state_unchanged(lua_State *L, int index)
 {
     bool scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION;
 
@@ -118,17 +118,17 @@ bool probes_type_has_flag(lua_State *L, int index, const char *trait)
     return is;
 }
 
-/* Reads a probe that a monitoring system feeds. One report suffices: it has its own thresholds. */
+/* Reads the settings of a probe fed by an external monitor, whose every report counts at once. */
 static void read_external_probe_settings(lua_State *L, int index, int probe)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
     rules->external = probes_type_has_flag(L, index, "external");
     if (rules->external) {
         into->expires_ms = table_get_duration_ms(L, index, "expires", 24 * 3600, 1);
-        into->every_ms = 1; /* accept every report */
+        into->every_ms = 1; /* no minimum interval between external reports */
         rules->fall = rules->rise = 1;
     }
 }
@@ -146,11 +146,11 @@ static bool does_probe_use_node_address(
                                 (host != NULL && strcmp(host, policy->site->node[0].address) == 0));
 }
 
-static void read_probe(lua_State *L, int index, const char *name, int probe)
+static void read_probe_definition(lua_State *L, int index, const char *name, int probe)
 {
     static const char *const on[] = {"all", "active", "others", NULL};
     static const char *const via[] = {"node", "floating", NULL};
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
@@ -164,7 +164,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     into->timeout_ms = table_get_duration_ms(
         L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_get_choice(L, index, "via", via, 0) == 1;
-    tripwire_read_probe_setting(L, index, into);
+    tripwire_read_exit_watch_option(L, index, into);
     read_external_probe_settings(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
         table_raise_error(
@@ -173,7 +173,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     }
     policy->probe_place[probe] = limits_find_table_location(L, index);
     into->scripted = !build_probe_requests(L, index, probe);
-    policy->pure_probes |= (uint32_t)is_probe_free_of_side_effects(L, index) << probe;
+    policy->pure_probes |= (uint32_t)does_probe_leave_lua_state_unchanged(L, index) << probe;
     if (!into->scripted) {
         into->request = policy->request[probe * policy->site->n_nodes];
     }
@@ -190,7 +190,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
 /* Limits how many scripts and programs the probes start, since all groups share one event loop. */
 static void check_total_probe_script_rate(lua_State *L, int index)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     double rate = 0;
 
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
@@ -216,9 +216,9 @@ static int compare_names(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-void probes_read(lua_State *L, int index)
+void probes_read_from_policy_table(lua_State *L, int index)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int type = lua_getfield(L, index, "probes"), at = lua_gettop(L), count = 0;
     const char *names[GROUP_PROBES_MAX];
 
@@ -251,7 +251,7 @@ void probes_read(lua_State *L, int index)
     for (int i = 0; i < count; i++) {
         lua_getfield(L, at + 1, names[i]);
         check_probe_name(L, lua_gettop(L), names[i]);
-        read_probe(L, lua_gettop(L), names[i], i);
+        read_probe_definition(L, lua_gettop(L), names[i], i);
         lua_pop(L, 1);
     }
     lua_pop(L, 2);

@@ -40,7 +40,7 @@ static const char *get_required_string(lua_State *L, int index, const char *key,
 
 /* Describes the rejected value on top of the stack for an error message. Strings are marked, so
  * that "25" is not mistaken for a number. [-0, +1] MAY_THROW */
-static const char *describe_bad_value(lua_State *L)
+static const char *describe_lua_value_for_error(lua_State *L)
 {
     return lua_type(L, -1) == LUA_TSTRING
                ? lua_pushfstring(L, "the text \"%s\"", lua_tostring(L, -1))
@@ -58,7 +58,7 @@ static int64_t get_integer_field(
         if (!is_integer || value < min || value > max) {
             policy_raise_lua_error(
                 L, "%s must be a whole number from %lld to %lld, not %s", key, (long long)min,
-                (long long)max, describe_bad_value(L));
+                (long long)max, describe_lua_value_for_error(L));
         }
     }
     lua_pop(L, 1);
@@ -81,7 +81,7 @@ static bool get_boolean_field(lua_State *L, int index, const char *key, bool oth
 
 static int parse_choice(lua_State *L, const char *key, const char *const *words, const char *value)
 {
-    int i = table_find_word(words, value);
+    int i = table_find_index_in_c_string_array(words, value);
 
     return i >= 0 ? i
                   : policy_raise_lua_error(L, "%s = \"%s\": there is no such choice", key, value);
@@ -95,7 +95,7 @@ static int get_choice_field(
     return value != NULL ? parse_choice(L, key, words, value) : otherwise;
 }
 
-static int64_t get_duration_ms(lua_State *L, int index, const char *key, double otherwise)
+static int64_t get_seconds_field_as_ms(lua_State *L, int index, const char *key, double otherwise)
 {
     double seconds = otherwise;
     int type = lua_getfield(L, index, key);
@@ -106,15 +106,15 @@ static int64_t get_duration_ms(lua_State *L, int index, const char *key, double 
     if ((type != LUA_TNIL && type != LUA_TNUMBER) || !(seconds >= 0 && seconds <= 86400 * 7)) {
         policy_raise_lua_error(
             L, "%s must be a number of seconds from 0 to a week, not %s", key,
-            describe_bad_value(L));
+            describe_lua_value_for_error(L));
     }
     lua_pop(L, 1);
     /* Return at least 1 ms: a loop of zero-length sleeps would never let time advance. */
     return seconds < 0.001 ? 1 : (int64_t)(seconds * 1000 + 0.5);
 }
 
-/* Allocates an array for a request, as a userdata in the chain that is anchored at `index` + 1.
- * [-0, +0] MAY_THROW */
+/* Allocates an array for an I/O request as Lua userdata, which the value at stack index `index` + 1
+ * keeps from garbage collection. [-0, +0] MAY_THROW */
 static void *alloc_request_array(lua_State *L, int index, size_t size)
 {
     void *memory = lua_newuserdatauv(L, size, 1);
@@ -128,15 +128,16 @@ static void *alloc_request_array(lua_State *L, int index, size_t size)
 /* Returns the Lua string at `index`. During loading it is protected from garbage collection. */
 static const char *get_gc_protected_string(lua_State *L, int index)
 {
-    return host_policy(L)->loading ? table_anchor_string(L, index) : lua_tostring(L, index);
+    return host_get_policy(L)->loading ? table_protect_string_from_gc(L, index)
+                                       : lua_tostring(L, index);
 }
 
 /* ---- Readers for each kind of request ---------------------------------------------------- */
 
 static void read_tcp_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
-    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
+    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
     request->u.tcp.host = get_required_string(L, index, "host", "tcp");
     request->u.tcp.port = (int)get_integer_field(L, index, "port", 0, 1, 65535);
     request->u.tcp.send = get_bytes_field(L, index, "send", &request->u.tcp.send_len);
@@ -148,7 +149,7 @@ static void read_tcp_request(lua_State *L, int index, struct world_request *requ
 
 static void read_ping_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 1);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 1);
     request->u.ping.host = get_required_string(L, index, "host", "ping");
 }
 
@@ -158,8 +159,8 @@ static void read_mail_request(lua_State *L, int index, struct world_request *req
     static const char *const tls[] = {"none", "starttls", "tls", NULL};
     static const int ports[][3] = {{25, 25, 465}, {143, 143, 993}, {110, 110, 995}};
 
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
-    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
+    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
     request->u.mail.proto =
         (enum world_mail_proto)get_choice_field(L, index, "proto", protos, WORLD_SMTP);
     request->u.mail.tls = (enum world_tls)get_choice_field(L, index, "tls", tls, WORLD_PLAIN);
@@ -170,8 +171,8 @@ static void read_mail_request(lua_State *L, int index, struct world_request *req
     request->u.mail.ca_file = get_string_field(L, index, "ca_file", NULL);
 }
 
-/* Reads the table in field `key`, sorted by name. `*pairs` and `*count` must be zero. */
-static void read_string_pairs(
+/* Reads the Lua table in field `key` as name-value pairs sorted by name. `*count` must be zero. */
+static void read_sorted_name_value_pairs(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
     struct world_pair *pair;
@@ -210,8 +211,8 @@ static void read_string_pairs(
 
 static void read_http_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
-    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
+    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
     request->u.http.method = get_string_field(L, index, "method", "GET");
     request->u.http.url = get_required_string(L, index, "url", "http");
     request->u.http.connect_to = get_string_field(L, index, "connect_to", NULL);
@@ -225,7 +226,8 @@ static void read_http_request(lua_State *L, int index, struct world_request *req
     request->u.http.effect = get_string_field(L, index, "effect", NULL);
     request->u.http.query = get_string_field(L, index, "query", NULL);
     request->u.http.body_max = (size_t)get_integer_field(L, index, "body_max", 65536, 0, 1 << 20);
-    read_string_pairs(L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
+    read_sorted_name_value_pairs(
+        L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
 }
 
 static void read_argv(lua_State *L, int index, struct world_request *request)
@@ -244,7 +246,7 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
     for (lua_Integer i = 0; i < count; i++) {
         int type = lua_rawgeti(L, -1, i + 1);
 
-        /* replace the number with its string, which the table then anchors */
+        /* Store a number back into the table as a string, so that the string is not collected. */
         if (type == LUA_TNUMBER) {
             lua_tostring(L, -1);
             lua_pushvalue(L, -1);
@@ -268,7 +270,7 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
 /* Returns the name of the request's `node`, which is given as a name or a node object; or NULL. */
 static const char *read_node_name(lua_State *L, int index)
 {
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
     int type = lua_getfield(L, index, "node"), node = GROUP_NOBODY;
 
     if (type == LUA_TSTRING) {
@@ -283,10 +285,10 @@ static const char *read_node_name(lua_State *L, int index)
     return node != GROUP_NOBODY ? site->node[node].name : NULL;
 }
 
-/* Returns the request's `host`, which must name a <host> of a fence; NULL if not set. */
-static const char *read_target_host_option(lua_State *L, int index)
+/* Returns a request's option `host`, which must name a fencing device's <host>; NULL if not set. */
+static const char *read_fence_host_name(lua_State *L, int index)
 {
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
     const char *name = get_string_field(L, index, "host", NULL);
 
     for (int i = 0; name != NULL && i < site->n_fences; i++) {
@@ -305,7 +307,7 @@ static void read_env_variables(
 {
     static const char letters[] = "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-    read_string_pairs(L, index, key, pairs, count);
+    read_sorted_name_value_pairs(L, index, key, pairs, count);
     for (int i = 0; i < *count; i++) {
         const char *name = (*pairs)[i].name;
 
@@ -331,9 +333,9 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     static const char *const tools[] = {"rsync", "robocopy", NULL};
     int tool = get_choice_field(L, index, "progress", tools, -1);
 
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
     request->u.exec.node = read_node_name(L, index);
-    request->u.exec.host = read_target_host_option(L, index);
+    request->u.exec.host = read_fence_host_name(L, index);
     read_argv(L, index, request);
     read_login_user_and_sudo(L, index, request);
     read_env_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
@@ -354,9 +356,9 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
 static void read_floating_address_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const ops[] = {"add", "delete", "present", "announce", "unique", NULL};
-    const struct site *site = host_policy(L)->site;
+    const struct site *site = host_get_policy(L)->site;
 
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
     request->u.address.op =
         (enum world_address_op)get_choice_field(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
     request->u.address.node = read_node_name(L, index);
@@ -376,17 +378,18 @@ static void read_floating_address_request(lua_State *L, int index, struct world_
 
 static void read_hook_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
     request->u.hook.event = get_required_string(L, index, "event", "hook");
-    request->u.hook.wall_ms = host_policy(L)->world->ops->wall_ms(host_policy(L)->world);
-    read_string_pairs(L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
+    request->u.hook.wall_ms = host_get_policy(L)->world->ops->wall_ms(host_get_policy(L)->world);
+    read_sorted_name_value_pairs(
+        L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
     request->u.hook.json = get_string_field(L, index, "json", NULL);
 }
 
-static void read_ssh_request(lua_State *L, int index, struct world_request *request)
+static void read_sshd_liveness_check_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_duration_ms(L, index, "timeout", 1);
-    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 1);
+    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
     request->u.ssh.node = read_node_name(L, index);
     if (request->u.ssh.node == NULL) {
         policy_raise_lua_error(L, "an ssh request must name a node");
@@ -413,7 +416,7 @@ void request_read_from_lua_table(
         read_exec_request,
         read_floating_address_request,
         read_hook_request,
-        read_ssh_request,
+        read_sshd_liveness_check_request,
     };
     int index = lua_gettop(L);
 
@@ -423,17 +426,17 @@ void request_read_from_lua_table(
     }
     luaL_checkstack(L, 8, NULL);
     table_check_no_metatable(L, index, kinds[kind]);
-    lua_pushnil(L); /* anchor for the arrays of alloc_request_array */
+    lua_pushnil(L); /* stack slot that keeps the request's arrays from garbage collection */
     memset(request, 0, sizeof *request);
-    request->group = host_policy(L)->site->group;
+    request->group = host_get_policy(L)->site->group;
     request->kind = kind;
     if (kind == WORLD_SLEEP) {
-        request->timeout_ms = get_duration_ms(L, index, "timeout", 0);
+        request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 0);
     } else {
         readers[kind](L, index, request);
     }
     if (kind == WORLD_EXEC && node != GROUP_NOBODY) {
-        request->u.exec.node = host_policy(L)->site->node[node].name;
+        request->u.exec.node = host_get_policy(L)->site->node[node].name;
     }
     if (kind == WORLD_EXEC && request->u.exec.node != NULL && request->u.exec.host != NULL) {
         policy_raise_lua_error(L, "a call of exec must name either a node or a host, not both");
@@ -454,7 +457,7 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "code");
     lua_pushnumber(L, (lua_Number)result->latency_us / 1e6);
     lua_setfield(L, -2, "latency");
-    table_set_string(L, "detail", result->detail);
+    table_set_string_field(L, "detail", result->detail);
     lua_pushlstring(L, result->out, result->out_len);
     lua_setfield(L, -2, "out");
     lua_pushlstring(L, result->err, result->err_len);

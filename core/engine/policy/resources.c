@@ -5,8 +5,8 @@
 #include <lauxlib.h>
 #include <stdio.h>
 
-/* Items of a status list: first boot, shutdown, listener, share and recovery; then for each
- * resource its state, restarts, two timeouts, detail and by_probe. */
+/* Layout of the flat Lua list that a status check returns: STATUS_HEAD items about the node (boot
+ * id and so on), then STATUS_FIELDS items for each resource (state, restarts and so on). */
 #define STATUS_HEAD   5
 #define STATUS_FIELDS 6
 
@@ -22,9 +22,9 @@ static void read_resource_string(lua_State *L, int index, const char *key, char 
 }
 
 /* Copies the Lua resource table at `index` into the policy's resource `i`. [-0, +0] MAY_THROW */
-static void read_resource(lua_State *L, int index, int i)
+static void read_resource_definition(lua_State *L, int index, int i)
 {
-    struct policy_table *table = &host_policy(L)->table;
+    struct policy_table *table = &host_get_policy(L)->table;
     struct group_resource_rules *rules = &table->rules.resource[i];
 
     read_resource_string(L, index, "name", rules->name, sizeof rules->name);
@@ -36,16 +36,16 @@ static void read_resource(lua_State *L, int index, int i)
     rules->stops_first = table_get_bool(L, index, "stops_first", false);
     table->resource[i].port = table_get_int(L, index, "port", 0, 0, 65535);
     lua_getfield(L, index, "start_hook");
-    table->resource[i].start_hook = table_anchor_string(L, -1);
+    table->resource[i].start_hook = table_protect_string_from_gc(L, -1);
     lua_pop(L, 1);
     if (lua_getfield(L, index, "sim_name") != LUA_TSTRING) {
         table_raise_error(L, index, "the field `sim_name` of a resource must be a text");
     }
-    table->resource[i].sim_name = table_anchor_string(L, -1);
+    table->resource[i].sim_name = table_protect_string_from_gc(L, -1);
     lua_pop(L, 1);
 }
 
-void resources_read(lua_State *L, int index)
+void resources_read_from_policy_table(lua_State *L, int index)
 {
     int type = lua_getfield(L, index, "resources"), at = lua_gettop(L);
     int count = type == LUA_TTABLE ? (int)lua_rawlen(L, at) : 0;
@@ -57,12 +57,12 @@ void resources_read(lua_State *L, int index)
         if (lua_rawgeti(L, at, i + 1) != LUA_TTABLE) {
             table_raise_error(L, index, "resources: item %d is not a resource", i + 1);
         }
-        read_resource(L, at + 1, i);
+        read_resource_definition(L, at + 1, i);
         lua_pop(L, 1);
     }
-    host_policy(L)->table.rules.n_resources = count;
+    host_get_policy(L)->table.rules.n_resources = count;
     lua_getfield(L, at, "stop_list");
-    host_policy(L)->table.stop_list = table_anchor_string(L, -1);
+    host_get_policy(L)->table.stop_list = table_protect_string_from_gc(L, -1);
     lua_pop(L, 2);
 }
 
@@ -90,7 +90,7 @@ static bool read_lua_list_boolean(lua_State *L, int index, int item)
     return flag;
 }
 
-bool resources_read_status(lua_State *L, int index, struct group_status *status)
+bool resources_parse_status_result(lua_State *L, int index, struct group_status *status)
 {
     if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 1)) {
         return false;
@@ -100,7 +100,7 @@ bool resources_read_status(lua_State *L, int index, struct group_status *status)
     status->has_share = read_lua_list_boolean(L, index, 4);
     status->recovery_ms = (int64_t)(read_lua_list_number(L, index, 5, 1e7) * 1000);
     copy_lua_list_string(L, index, 3, status->listener, sizeof status->listener);
-    for (int i = 0; i < host_policy(L)->table.rules.n_resources; i++) {
+    for (int i = 0; i < host_get_policy(L)->table.rules.n_resources; i++) {
         struct group_resource_status *one = &status->resource[i];
         int first = STATUS_HEAD + i * STATUS_FIELDS + 1;
 

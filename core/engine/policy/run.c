@@ -11,21 +11,21 @@
 #define TRACEBACK_LEVELS 8   /* levels of a traceback that are shown */
 #define TRACEBACK_COUNT  200 /* stack levels that are examined; finding level n takes O(n) */
 
-static const char *get_source_name(const lua_Debug *ar)
+static const char *get_lua_source_file_name(const lua_Debug *ar)
 {
     return ar->source[0] == '@' ? ar->source + 1 : ar->short_src;
 }
 
-void run_format_location(lua_State *L, bool outside, char *buffer, size_t size)
+void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t size)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     lua_Debug ar;
 
     for (int level = 0; lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
         if (ar.currentline > 0 &&
-            !(outside && strcmp(get_source_name(&ar), policy->file[0]) == 0)) {
-            snprintf(buffer, size, "%s:%d", get_source_name(&ar), ar.currentline);
+            !(outside && strcmp(get_lua_source_file_name(&ar), policy->file[0]) == 0)) {
+            snprintf(buffer, size, "%s:%d", get_lua_source_file_name(&ar), ar.currentline);
             return;
         }
     }
@@ -36,20 +36,21 @@ void run_format_location(lua_State *L, bool outside, char *buffer, size_t size)
                                  : 1);
 }
 
-int run_find_policy_line(lua_State *L)
+int find_current_policy_file_line(lua_State *L)
 {
     lua_Debug ar;
 
     for (int level = 0; level < TRACEBACK_COUNT && lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
-        if (ar.currentline > 0 && strcmp(get_source_name(&ar), host_policy(L)->file[1]) == 0) {
+        if (ar.currentline > 0 &&
+            strcmp(get_lua_source_file_name(&ar), host_get_policy(L)->file[1]) == 0) {
             return ar.currentline;
         }
     }
     return 0;
 }
 
-int run_find_function_line(const struct policy *policy, int ref)
+int find_function_definition_line(const struct policy *policy, int ref)
 {
     lua_Debug ar;
 
@@ -58,7 +59,8 @@ int run_find_function_line(const struct policy *policy, int ref)
         return policy->table_line;
     }
     lua_getinfo(policy->L, ">S", &ar);
-    return strcmp(get_source_name(&ar), policy->file[1]) == 0 ? ar.linedefined : policy->table_line;
+    return strcmp(get_lua_source_file_name(&ar), policy->file[1]) == 0 ? ar.linedefined
+                                                                       : policy->table_line;
 }
 
 int policy_raise_lua_error(lua_State *L, const char *format, ...)
@@ -69,7 +71,7 @@ int policy_raise_lua_error(lua_State *L, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    run_format_location(L, true, where, sizeof where);
+    format_lua_file_and_line(L, true, where, sizeof where);
     lua_pushfstring(L, "%s: %s", where, text);
     return lua_error(L);
 }
@@ -115,21 +117,23 @@ static void append_traceback(lua_State *co, struct text_buffer *sentence)
             continue;
         }
         shown++;
-        text_append(sentence, "\n  %s:%d", get_source_name(&ar), ar.currentline);
+        text_appendf_truncating(
+            sentence, "\n  %s:%d", get_lua_source_file_name(&ar), ar.currentline);
         if (ar.name != NULL) {
-            text_append(sentence, ": in %s '%s'", ar.namewhat, ar.name);
+            text_appendf_truncating(sentence, ": in %s '%s'", ar.namewhat, ar.name);
         } else if (*ar.what == 'L') {
-            text_append(sentence, ": in the function defined at line %d", ar.linedefined);
+            text_appendf_truncating(
+                sentence, ": in the function defined at line %d", ar.linedefined);
         }
     }
     if (more > 0) {
-        text_append(
+        text_appendf_truncating(
             sentence, "\n  … and %s%d more", level == TRACEBACK_COUNT ? "at least " : "", more);
     }
 }
 
 /* Appends the error value of `co`, prefixed with its location. Runs no script. */
-static void append_error_value(
+static void append_lua_error_message(
     const struct policy *policy, lua_State *co, const char *where, struct text_buffer *sentence)
 {
     const char *text, *file, *rest;
@@ -139,21 +143,21 @@ static void append_error_value(
         text = lua_tostring(co, -1);
         file = parse_file_name_of_lua_error(policy, text, &rest);
         if (file != NULL) {
-            text_append(sentence, "%s%s", file, rest);
+            text_appendf_truncating(sentence, "%s%s", file, rest);
         } else if (where != NULL) {
-            text_append(sentence, "%s: %s", where, text);
+            text_appendf_truncating(sentence, "%s: %s", where, text);
         } else {
-            text_append(sentence, "%s", text);
+            text_appendf_truncating(sentence, "%s", text);
         }
         break;
     case LUA_TNUMBER:
-        text_append(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
+        text_appendf_truncating(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
         break;
     case LUA_TNONE:
-        text_append(sentence, "%s: failed without a message", where);
+        text_appendf_truncating(sentence, "%s: failed without a message", where);
         break;
     default:
-        text_append(
+        text_appendf_truncating(
             sentence, "%s: an error was raised with a %s instead of a text", where,
             lua_typename(co, lua_type(co, -1)));
     }
@@ -165,7 +169,7 @@ static void add_likely_cause_to_error(
     struct policy *policy, lua_State *co, char text[BATON_ERROR_TEXT_MAX])
 {
     struct hint_context context = {
-        policy->text, policy->len,        policy->file[1], run_find_policy_line(co),
+        policy->text, policy->len,        policy->file[1], find_current_policy_file_line(co),
         co,           policy->modules_ref};
     uint64_t hash = text_hash(TEXT_HASH, text);
 
@@ -189,26 +193,26 @@ static void describe_lua_failure(
     failure->text[0] = '\0';
     failure->deliberate = false;
     failure->code = BATON_INVALID;
-    run_format_location(co, true, where, sizeof where);
+    format_lua_file_and_line(co, true, where, sizeof where);
     if (limits->broken) {
         failure->code = BATON_LIMIT;
-        text_append(&sentence, "%s", limits->why);
+        text_appendf_truncating(&sentence, "%s", limits->why);
     } else if (status == LUA_ERRMEM) {
         failure->code = BATON_LIMIT;
         limits_format_memory_error(limits, cap, sizeof cap);
-        text_append(&sentence, "%s: %s", where, cap);
+        text_appendf_truncating(&sentence, "%s: %s", where, cap);
         limits->broken = true;
         snprintf(limits->why, sizeof limits->why, "%s", failure->text);
     } else if (policy->loading && setting_format_error(co, &sentence)) {
-        return; /* The policy is not at fault, so a traceback would mislead. */
+        return; /* An invalid setting is not the policy's fault, so omit the traceback. */
     } else {
         failure->deliberate = sandbox_is_from_error_or_assert(co, 0);
         if (failure->deliberate && policy->current != NULL && lua_type(co, -1) == LUA_TSTRING) {
             /* The task failed with the policy's own message, which needs no traceback. */
-            append_error_value(policy, co, NULL, &sentence);
+            append_lua_error_message(policy, co, NULL, &sentence);
             return;
         }
-        append_error_value(policy, co, where, &sentence);
+        append_lua_error_message(policy, co, where, &sentence);
     }
     append_traceback(co, &sentence);
     if (!limits->broken) {
@@ -216,7 +220,7 @@ static void describe_lua_failure(
     }
 }
 
-enum run_end run_resume_coroutine(
+enum run_end resume_policy_coroutine(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure)
 {
     /* Extrapolate CPU time from a sample of the resumes. Loading is always measured. */
@@ -244,7 +248,7 @@ enum run_end run_resume_coroutine(
     return RUN_FAILED;
 }
 
-enum baton_err run_protected(
+enum baton_err call_in_lua_protected_mode(
     struct policy *policy, lua_CFunction function, void *arg, struct baton_error *error)
 {
     lua_State *L = policy->L;

@@ -59,11 +59,11 @@ static const char *find_closest_choice(lua_State *co, const char *typed)
 
 bool setting_format_error(lua_State *co, struct text_buffer *sentence)
 {
-    const struct policy *policy = host_policy(co);
+    const struct policy *policy = host_get_policy(co);
     const struct site *site = policy->site;
     const struct site_origin *origin;
     const char *text, *typed, *otherwise, *meant;
-    int index, line = run_find_policy_line(co);
+    int index, line = find_current_policy_file_line(co);
 
     if (lua_gettop(co) == 0 || !lua_istable(co, -1) || !lua_checkstack(co, 2)) {
         return false;
@@ -78,15 +78,15 @@ bool setting_format_error(lua_State *co, struct text_buffer *sentence)
     }
     origin = setting_source_location(site, index);
     if (origin != NULL) {
-        text_append(sentence, "%s:%d: %s", origin->file, origin->line, text);
+        text_appendf_truncating(sentence, "%s:%d: %s", origin->file, origin->line, text);
     } else {
-        text_append(sentence, "%s:%d: %s", policy->file[1], line > 0 ? line : 1, text);
+        text_appendf_truncating(sentence, "%s:%d: %s", policy->file[1], line > 0 ? line : 1, text);
     }
     meant = find_closest_choice(co, typed);
     if (meant != NULL) {
-        text_append(sentence, "; did you mean \"%s\"?", meant);
+        text_appendf_truncating(sentence, "; did you mean \"%s\"?", meant);
     } else {
-        text_append(sentence, "%s", otherwise);
+        text_appendf_truncating(sentence, "%s", otherwise);
     }
     return true;
 }

@@ -12,7 +12,7 @@
 static const char *get_optional_string(lua_State *L, int index, const char *key)
 {
     int type = lua_getfield(L, index, key);
-    const char *text = table_anchor_string(L, -1);
+    const char *text = table_protect_string_from_gc(L, -1);
 
     if (type != LUA_TNIL && (type != LUA_TSTRING || text[0] == '\0')) {
         table_raise_error(L, index, "%s must be a string, not %s", key, sandbox_tostring(L, -1));
@@ -21,7 +21,7 @@ static const char *get_optional_string(lua_State *L, int index, const char *key)
     return text;
 }
 
-static void read_check_or_step_name(
+static void read_required_name_field(
     lua_State *L, int index, const char *what, char name[GROUP_NAME_MAX])
 {
     const char *text = get_optional_string(L, index, "name");
@@ -41,14 +41,14 @@ static void read_readiness_check(lua_State *L, int index, struct policy_check *c
     static const char *const on[] = {"group", "each", NULL};
     const char *title = get_optional_string(L, index, "title");
 
-    table_check_keys(L, index, "a check", keys);
-    read_check_or_step_name(L, index, "a check", check->name);
+    table_reject_unknown_keys(L, index, "a check", keys);
+    read_required_name_field(L, index, "a check", check->name);
     check->title = title != NULL ? title : get_optional_string(L, index, "name");
     check->advice = get_optional_string(L, index, "advice");
     check->on = (enum policy_on)table_get_choice(L, index, "on", on, POLICY_ON_EACH);
     check->timeout_ms = table_get_duration_ms(L, index, "timeout", 30, 0.01);
     check->preflight_only = table_get_bool(L, index, "preflight_only", false);
-    if (!table_has_function(L, index, "run", "function")) {
+    if (!table_has_function_field(L, index, "run", "function")) {
         table_raise_error(L, index, "check %s has no run function", check->name);
     }
 }
@@ -63,8 +63,8 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
     static const char *const on[] = {"group", "each", "primary", "standbys", NULL};
     const char *title = get_optional_string(L, index, "title");
 
-    table_check_keys(L, index, "a step", keys);
-    read_check_or_step_name(L, index, "a step", step->name);
+    table_reject_unknown_keys(L, index, "a step", keys);
+    read_required_name_field(L, index, "a step", step->name);
     step->title = title != NULL ? title : get_optional_string(L, index, "name");
     step->instructions = get_optional_string(L, index, "instructions");
     step->undo_until = get_optional_string(L, index, "undo_until");
@@ -72,10 +72,10 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
     step->deadline_ms = table_get_duration_ms(L, index, "deadline", 60, 0.01);
     step->uninterruptible = table_get_bool(L, index, "uninterruptible", false);
     step->question = table_get_bool(L, index, "question", false);
-    step->has_status = table_has_function(L, index, "status", "function");
-    step->has_plan = table_has_function(L, index, "plan", "function");
-    step->has_run = table_has_function(L, index, "run", "function");
-    step->has_undo = table_has_function(L, index, "undo", "function");
+    step->has_status = table_has_function_field(L, index, "status", "function");
+    step->has_plan = table_has_function_field(L, index, "plan", "function");
+    step->has_run = table_has_function_field(L, index, "run", "function");
+    step->has_undo = table_has_function_field(L, index, "undo", "function");
     if (step->instructions != NULL && (step->has_run || step->has_undo)) {
         table_raise_error(
             L, index,
@@ -91,8 +91,8 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
     }
 }
 
-/* Validates the list of `kind` objects on top of the stack (field `key`); returns its length. */
-static int validate_object_list(
+/* Validates the list of checks or setup steps on top of the Lua stack, and returns its length. */
+static int validate_list_of_checks_or_steps(
     lua_State *L, int index, const char *key, const char *kind, int meta_ref, int max)
 {
     int at = lua_gettop(L), count;
@@ -121,12 +121,12 @@ static int validate_object_list(
 }
 
 /* Pops the list of field `key` from the stack, and appends its readiness checks to `checks`. */
-static void append_checks(
+static void read_and_append_readiness_checks(
     lua_State *L, int index, const char *key, struct host_checks *checks, bool generic)
 {
     int at = lua_gettop(L);
-    int count = validate_object_list(
-        L, index, key, "check", host_policy(L)->check_meta_ref, POLICY_CHECKS_MAX);
+    int count = validate_list_of_checks_or_steps(
+        L, index, key, "check", host_get_policy(L)->check_meta_ref, POLICY_CHECKS_MAX);
 
     for (int i = 0; i < count; i++) {
         struct policy_check check = {.title = NULL};
@@ -171,7 +171,7 @@ static void move_builtin_checks_first(struct host_checks *checks, int own)
 /* Prepends the built-in preflight checks, except those that the policy overrides by name. */
 static void read_builtin_preflight_checks(lua_State *L, int index, struct host_checks *checks)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int own = checks->count;
 
     policy->generic = true;
@@ -179,7 +179,7 @@ static void read_builtin_preflight_checks(lua_State *L, int index, struct host_c
     lua_pushvalue(L, index);
     lua_call(L, 1, 1);
     policy->generic = false;
-    append_checks(L, index, "checks", checks, true);
+    read_and_append_readiness_checks(L, index, "checks", checks, true);
     move_builtin_checks_first(checks, own);
 }
 
@@ -195,7 +195,8 @@ static void resolve_step_dependency(
     }
 }
 
-static void validate_undo_until_fields(lua_State *L, int at, const struct host_steps *steps)
+static void check_undo_deadlines_name_later_steps(
+    lua_State *L, int at, const struct host_steps *steps)
 {
     for (int i = 0; i < steps->count; i++) {
         const struct policy_step *step = &steps->step[i];
@@ -216,8 +217,8 @@ static void read_setup_steps(lua_State *L, int index, const char *key, struct ho
     int at = lua_gettop(L) + 1, count;
 
     lua_getfield(L, index, key);
-    count = validate_object_list(
-        L, index, key, "step", host_policy(L)->step_meta_ref, POLICY_STEPS_MAX);
+    count = validate_list_of_checks_or_steps(
+        L, index, key, "step", host_get_policy(L)->step_meta_ref, POLICY_STEPS_MAX);
     for (int i = 0; i < count; i++) {
         lua_rawgeti(L, at, i + 1);
         read_setup_step(L, lua_gettop(L), &steps->step[i]);
@@ -229,11 +230,11 @@ static void read_setup_steps(lua_State *L, int index, const char *key, struct ho
         steps->ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
         steps->count = i + 1;
     }
-    validate_undo_until_fields(L, at, steps);
+    check_undo_deadlines_name_later_steps(L, at, steps);
     lua_settop(L, at - 1);
 }
 
-static bool has_setup_fields(lua_State *L, int index)
+static bool defines_checks_or_setup_steps(lua_State *L, int index)
 {
     static const char *const keys[] = {"checks", "cluster", "init", "migrate", "clean"};
     bool any = false;
@@ -247,19 +248,19 @@ static bool has_setup_fields(lua_State *L, int index)
 
 void setup_read_checks_and_steps(lua_State *L, int index)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
 
-    if (!policy->source->checks && !has_setup_fields(L, index)) {
+    if (!policy->source->checks && !defines_checks_or_setup_steps(L, index)) {
         return;
     }
     policy->setup = memory_calloc(1, sizeof *policy->setup);
     lua_getfield(L, index, "checks");
-    append_checks(L, index, "checks", &policy->setup->checks, false);
+    read_and_append_readiness_checks(L, index, "checks", &policy->setup->checks, false);
     if (policy->source->checks) {
         read_builtin_preflight_checks(L, index, &policy->setup->checks);
     }
     lua_getfield(L, index, "cluster");
-    append_checks(L, index, "cluster", &policy->setup->columns, false);
+    read_and_append_readiness_checks(L, index, "cluster", &policy->setup->columns, false);
     read_setup_steps(L, index, "init", &policy->setup->steps[POLICY_INIT]);
     read_setup_steps(L, index, "migrate", &policy->setup->steps[POLICY_MIGRATE]);
     read_setup_steps(L, index, "clean", &policy->setup->steps[POLICY_CLEAN]);
@@ -312,7 +313,7 @@ static int store_step_undo_data(lua_State *L)
 {
     const struct memo *memo = lua_touserdata(L, 1);
 
-    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->setup->memos_ref);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->setup->memos_ref);
     lua_rawgeti(L, LUA_REGISTRYINDEX, memo->step_ref);
     lua_pushvalue(L, -1);
     if (lua_rawget(L, -3) == LUA_TNIL) {
@@ -327,13 +328,13 @@ static int store_step_undo_data(lua_State *L)
     return 0;
 }
 
-enum baton_err policy_set_step_undo_data(
+enum baton_err policy_pass_step_undo_data_to_lua(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error)
 {
     struct memo what = {.node = node, .text = memo};
 
     what.step_ref = setup_get_check_or_step_lua_ref(policy, POLICY_STEP_UNDO, step_index);
-    return run_protected(policy, store_step_undo_data, &what, error);
+    return call_in_lua_protected_mode(policy, store_step_undo_data, &what, error);
 }
 
 int setup_push_step_undo_data(lua_State *L)
@@ -341,7 +342,7 @@ int setup_push_step_undo_data(lua_State *L)
     int node = lua_isnoneornil(L, 2) ? 0 : view_get_node_index(L, 2);
 
     lua_settop(L, 2);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->setup->memos_ref);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->setup->memos_ref);
     lua_pushvalue(L, 1);
     if (lua_rawget(L, -2) == LUA_TTABLE) {
         lua_rawgeti(L, -1, node + 1);

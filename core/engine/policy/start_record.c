@@ -1,4 +1,4 @@
-/* C functions that lua/start_record.lua calls. */
+/* C functions with which lua/start_record.lua saves the commands that started the resources. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/policy/host.h"
@@ -11,26 +11,26 @@ void policy_bind_saved_start_commands(struct policy *policy, struct policy_start
     policy->start_record = record;
 }
 
-/* Raises this Lua call's CPU time limit, to save the start commands of 96 resources. [-0, +0] */
-static int extend_time_budget(lua_State *L)
+/* Raises this Lua call's CPU time limit, because saving many start commands is slow. [-0, +0] */
+static int raise_lua_cpu_time_limit(lua_State *L)
 {
-    host_policy(L)->limits.extra_time = true;
+    host_get_policy(L)->limits.extra_time = true;
     return 0;
 }
 
 /* Pushes the saved resource start commands as a string, or nil if none. [-0, +1] MAY_THROW */
-static int read_start_record(lua_State *L)
+static int push_saved_start_commands(lua_State *L)
 {
-    const struct policy_start_record *record = host_policy(L)->start_record;
+    const struct policy_start_record *record = host_get_policy(L)->start_record;
 
     lua_pushstring(L, record != NULL ? record->data : NULL);
     return 1;
 }
 
 /* Replaces the saved resource start commands with the string argument. [-0, +0] MAY_THROW */
-static int write_start_record(lua_State *L)
+static int save_start_commands_passed_from_lua(lua_State *L)
 {
-    struct policy_start_record *record = host_policy(L)->start_record;
+    struct policy_start_record *record = host_get_policy(L)->start_record;
     const char *text = luaL_checkstring(L, 1);
 
     if (strlen(text) > POLICY_START_RECORD_MAX) {
@@ -46,9 +46,9 @@ static int write_start_record(lua_State *L)
 }
 
 /* Pushes whether the saved resource start commands have reached the journal. [-0, +1] */
-static int is_start_record_durable(lua_State *L)
+static int are_start_commands_in_journal(lua_State *L)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     const struct policy_start_record *record = policy->start_record;
 
     if (record != NULL && record->changed && record->on_awaited != NULL) {
@@ -60,12 +60,12 @@ static int is_start_record_durable(lua_State *L)
 }
 
 /* Implements ssh_user(node): pushes the node's configured ssh user. [-0, +1] MAY_THROW */
-static int push_ssh_user(lua_State *L)
+static int push_configured_ssh_user_of_node(lua_State *L)
 {
     int node = view_get_node_index(L, 1);
 
     luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
-    lua_pushstring(L, host_policy(L)->site->ssh_user[node]);
+    lua_pushstring(L, host_get_policy(L)->site->ssh_user[node]);
     return 1;
 }
 
@@ -73,7 +73,7 @@ static int push_ssh_user(lua_State *L)
  * so on) or nil, and whether the operation is a fence drill. [-0, +2] MAY_THROW */
 static int push_running_operation_name(lua_State *L)
 {
-    const struct group_operation *operation = &host_policy(L)->group->operation;
+    const struct group_operation *operation = &host_get_policy(L)->group->operation;
 
     lua_pushstring(
         L, operation->row != NULL && operation->node == view_get_node_index(L, 1)
@@ -83,21 +83,21 @@ static int push_running_operation_name(lua_State *L)
     return 2;
 }
 
-/* Implements hash(text): pushes a non-negative integer. [-0, +1] MAY_THROW */
+/* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */
 static int push_string_hash(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)(text_hash(TEXT_HASH, luaL_checkstring(L, 1)) >> 1));
     return 1;
 }
 
-void start_record_register_functions(lua_State *L)
+void start_record_register_saved_commands_api(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"extend_time_budget", extend_time_budget},
-        {"read_start_record", read_start_record},
-        {"write_start_record", write_start_record},
-        {"is_start_record_durable", is_start_record_durable},
-        {"ssh_user", push_ssh_user},
+        {"extend_time_budget", raise_lua_cpu_time_limit},
+        {"read_start_record", push_saved_start_commands},
+        {"write_start_record", save_start_commands_passed_from_lua},
+        {"is_start_record_durable", are_start_commands_in_journal},
+        {"ssh_user", push_configured_ssh_user_of_node},
         {"operation_on", push_running_operation_name},
         {"hash", push_string_hash},
         {NULL, NULL},

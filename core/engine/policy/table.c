@@ -8,7 +8,7 @@
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static void read_action_name(
+static void read_fence_or_remediation_name(
     lua_State *L, int index, const char *otherwise, int number, struct group_action_rules *rules)
 {
     int type = lua_getfield(L, index, "name");
@@ -25,8 +25,8 @@ static void read_action_name(
     lua_pop(L, 1);
 }
 
-/* Reads an action, and returns its `effect`, such as "address.add", or NULL. */
-static const char *read_action(
+/* Reads an action's Lua table, and returns the change it declares ("address.add"), or NULL. */
+static const char *read_action_definition(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
@@ -37,16 +37,16 @@ static const char *read_action(
     const char *effect;
     int type;
 
-    table_check_keys(L, index, "an action", keys);
-    read_action_name(L, index, list, number, rules);
+    table_reject_unknown_keys(L, index, "an action", keys);
+    read_fence_or_remediation_name(L, index, list, number, rules);
     rules->deadline_ms = table_get_duration_ms(L, index, "deadline", 10, 0.01);
     rules->attempts = table_get_int(L, index, "attempts", 1, 1, 1000);
     rules->retry_ms = table_get_duration_ms(L, index, "retry", 1, 0);
     lua_getfield(L, index, "clients_only");
     rules->clients_only = lua_toboolean(L, -1);
     lua_pop(L, 1);
-    has_run = table_has_function(L, index, "run", "function(node)");
-    has_status = table_has_function(L, index, "status", "function(node)");
+    has_run = table_has_function_field(L, index, "run", "function(node)");
+    has_status = table_has_function_field(L, index, "status", "function(node)");
     if (!has_run && !has_status) {
         table_raise_error(
             L, index, "action %s has neither a run nor a status function", rules->name);
@@ -57,15 +57,15 @@ static const char *read_action(
             L, index, "an action's field effect must be a string like \"service.stop\", not a %s",
             lua_typename(L, type));
     }
-    effect = table_anchor_string(L, -1);
+    effect = table_protect_string_from_gc(L, -1);
     lua_pop(L, 1);
     return effect;
 }
 
-static void read_fences(lua_State *L, int index)
+static void read_fence_action_list(lua_State *L, int index)
 {
     const char *name = "fence";
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct group_rules *rules = &policy->table.rules;
     int type = lua_getfield(L, index, name), at = lua_gettop(L);
     lua_Integer count;
@@ -94,7 +94,7 @@ static void read_fences(lua_State *L, int index)
                 L, at, "%s: item %d is a %s, not an action", name, i + 1,
                 lua_typename(L, item_type));
         }
-        read_action(L, item, name, i + 1, &rules->fence[i]);
+        read_action_definition(L, item, name, i + 1, &rules->fence[i]);
         policy->fence_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
     rules->n_fences = (int)count;
@@ -117,7 +117,7 @@ static int store_function_ref(lua_State *L, int index, const char *key, const ch
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Returns true if `effect`, such as "address.add", starts an exclusive resource. */
+/* Returns true if an action's `effect` ("address.add") starts a resource that may run only once. */
 static bool does_action_start_resource(const struct policy_table *table, const char *effect)
 {
     const char *verb = strrchr(effect, '.');
@@ -143,12 +143,12 @@ static void read_remediation(lua_State *L, int index, int i)
     static const char *const keys[] = {"name", "when",        "run",      "attempts", "within",
                                        "on",   "requirement", "deadline", NULL};
     static const char *const on[] = {"active", "any", NULL};
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct group_remediation_rules *rules = &policy->table.rules.remediation[i];
     const char *effect;
     int type;
 
-    table_check_keys(L, index, "a remediation", keys);
+    table_reject_unknown_keys(L, index, "a remediation", keys);
     policy->remediation_when_ref[i] = store_function_ref(L, index, "when", "a remediation");
     rules->attempts_max = table_get_int(L, index, "attempts", 2, 1, 1000);
     rules->within_ms = table_get_duration_ms(L, index, "within", 60, 0.1);
@@ -159,7 +159,7 @@ static void read_remediation(lua_State *L, int index, int i)
         rules->restarts = true;
         rules->action.deadline_ms = table_get_duration_ms(L, index, "deadline", 0, 0);
         policy->remediation_run_ref[i] = LUA_NOREF;
-        read_action_name(L, index, "remediation", i + 1, &rules->action);
+        read_fence_or_remediation_name(L, index, "remediation", i + 1, &rules->action);
         lua_pop(L, 1);
         return;
     }
@@ -175,11 +175,11 @@ static void read_remediation(lua_State *L, int index, int i)
             L, index, "a remediation's field run must be an action or a function(node), not a %s",
             lua_typename(L, type));
     }
-    effect = read_action(L, lua_gettop(L), "remediation", i + 1, &rules->action);
+    effect = read_action_definition(L, lua_gettop(L), "remediation", i + 1, &rules->action);
     policy->remediation_place[i] = limits_find_table_location(L, -1);
     lua_getfield(L, index, "name");
     if (!lua_isnil(L, -1)) {
-        read_action_name(L, index, "remediation", i + 1, &rules->action);
+        read_fence_or_remediation_name(L, index, "remediation", i + 1, &rules->action);
     }
     lua_pop(L, 1);
     if (rules->on_any && effect != NULL && does_action_start_resource(&policy->table, effect)) {
@@ -207,12 +207,12 @@ static const char *read_transition_state_name(lua_State *L, int index, const cha
 static void read_transition(lua_State *L, int index, int i)
 {
     static const char *const keys[] = {"from", "to", "when", NULL};
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_transition *transition = &policy->table.transition[i];
     const char *from, *to;
     struct baton_error error;
 
-    table_check_keys(L, index, "a transition", keys);
+    table_reject_unknown_keys(L, index, "a transition", keys);
     from = read_transition_state_name(L, index, "from");
     to = read_transition_state_name(L, index, "to");
     if (fsm_state_parse(from, &transition->from, &error) != BATON_OK ||
@@ -257,15 +257,15 @@ static int read_list_of_tables(
 
 /* ---- The top-level table ------------------------------------------------------------------ */
 
-static void read_scalar_fields(lua_State *L, int index)
+static void read_scalar_policy_settings(lua_State *L, int index)
 {
-    struct group_rules *rules = &host_policy(L)->table.rules;
+    struct group_rules *rules = &host_get_policy(L)->table.rules;
 
     rules->self_fence = table_get_int(L, index, "self_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->drill_fence = table_get_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->stateless = table_get_bool(L, index, "stateless", false);
     rules->settle_ms = table_get_duration_ms(L, index, "settle", 10, 0);
-    host_policy(L)->table.status_every_ms =
+    host_get_policy(L)->table.status_every_ms =
         table_get_duration_ms(L, index, "status_every", 2, 0.02);
     rules->status_deadline_ms = table_get_duration_ms(L, index, "status_deadline", 5, 0.01);
     rules->start_attempts = table_get_int(L, index, "start_attempts", 1, 1, 1000);
@@ -274,7 +274,7 @@ static void read_scalar_fields(lua_State *L, int index)
 
 static int find_probe_or_raise_error(lua_State *L, int index, const char *name)
 {
-    const struct group_rules *rules = &host_policy(L)->table.rules;
+    const struct group_rules *rules = &host_get_policy(L)->table.rules;
     int i = names_find(NAMES_OF(rules->probe, rules->n_probes), name);
 
     if (i < 0) {
@@ -289,7 +289,7 @@ static int find_probe_or_raise_error(lua_State *L, int index, const char *name)
 static void flag_service_and_required_probes(lua_State *L, int index)
 {
     static const char *const keys[] = {"own", "needed"};
-    struct group_rules *rules = &host_policy(L)->table.rules;
+    struct group_rules *rules = &host_get_policy(L)->table.rules;
     int key, at;
 
     for (key = 0; key < 2; key++) {
@@ -313,7 +313,7 @@ static void read_moves_allowed_on_alert(lua_State *L, int index)
     static const char *const keys[] = {"down", "clear", NULL};
     static const char *const down[] = {"nothing", "failover", NULL};
     static const char *const clear[] = {"nothing", "failback", NULL};
-    struct group_rules *rules = &host_policy(L)->table.rules;
+    struct group_rules *rules = &host_get_policy(L)->table.rules;
     int type = lua_getfield(L, index, "alerts"), at = lua_gettop(L);
 
     if (type != LUA_TNIL && type != LUA_TTABLE) {
@@ -324,7 +324,7 @@ static void read_moves_allowed_on_alert(lua_State *L, int index)
             lua_typename(L, type));
     }
     if (type == LUA_TTABLE) {
-        table_check_keys(L, at, "alerts", keys);
+        table_reject_unknown_keys(L, at, "alerts", keys);
         rules->alert_failover = table_get_choice(L, at, "down", down, 0) == 1;
         rules->alert_failback = table_get_choice(L, at, "clear", clear, 0) == 1;
     }
@@ -343,7 +343,7 @@ static void flag_infrequent_probes(struct policy_table *table)
 
 void table_read_policy_definition(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int index = lua_gettop(L), n_odd_times;
     int line = limits_find_table_location(L, index).line;
 
@@ -357,12 +357,12 @@ void table_read_policy_definition(lua_State *L)
     if (!table_get_bool(L, index, "completed", false)) { /* set by policy() in lua/prelude.lua */
         table_raise_error(L, index, "the file must return policy { … }, not a plain table");
     }
-    read_scalar_fields(L, index);
+    read_scalar_policy_settings(L, index);
     read_moves_allowed_on_alert(L, index);
-    probes_read(L, index);
-    resources_read(L, index);
+    probes_read_from_policy_table(L, index);
+    resources_read_from_policy_table(L, index);
     flag_service_and_required_probes(L, index);
-    read_fences(L, index);
+    read_fence_action_list(L, index);
     flag_infrequent_probes(&policy->table);
     if (lua_getfield(L, index, "health") != LUA_TNIL) {
         policy->health_ref = store_function_ref(L, index, "health", "policy");

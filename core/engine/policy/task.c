@@ -52,7 +52,7 @@ static void resume_task(struct policy_task *task)
     task->deliberate = false;
     policy->memo_generation += !task->pure;
     policy->current = task;
-    end = run_resume_coroutine(policy, task->co, nargs, &task->nresults, &failure);
+    end = resume_policy_coroutine(policy, task->co, nargs, &task->nresults, &failure);
     policy->current = NULL;
     if (end == RUN_WAITS) {
         assert(task->request != 0 || task->waits_for > 0);
@@ -92,33 +92,34 @@ static struct policy_task *find_ready_task(const struct policy_task *root)
     return task;
 }
 
-static void on_task_pause_expired(void *arg, uint64_t request, const struct world_result *result);
+static void resume_deferred_task_on_timer(
+    void *arg, uint64_t request, const struct world_result *result);
 
 /* Pauses all ready tasks until `until_ms`, unless they are paused already. */
-static void pause_ready_tasks(struct policy *policy, int64_t until_ms)
+static void defer_runnable_tasks_with_timer(struct policy *policy, int64_t until_ms)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .group = policy->site->group};
 
     if (policy->resume_timer == 0) {
         request.timeout_ms = until_ms - world_now_ms(policy->world);
         policy->resume_timer =
-            world_start_io_request(policy->world, &request, on_task_pause_expired, policy);
+            world_start_io_request(policy->world, &request, resume_deferred_task_on_timer, policy);
     }
 }
 
-void task_pause_all_if_over_cpu_limit(struct policy *policy, const char *why)
+void task_pause_all_if_limit_exceeded(struct policy *policy, const char *why)
 {
     int64_t until_ms = limits_backoff_until_ms(policy);
 
     if (until_ms > world_now_ms(policy->world)) {
         policy->backoff_until_ms = until_ms;
         snprintf(policy->backoff_why, sizeof policy->backoff_why, "%s", why);
-        pause_ready_tasks(policy, until_ms);
+        defer_runnable_tasks_with_timer(policy, until_ms);
     }
 }
 
-/* Resumes the ready tasks under the root of `task` until the root ends or all wait, and returns the
- * root. A task with a request result runs even during a pause, as the result is short-lived. */
+/* Resumes the ready Lua tasks in the tree of `task` until its root ends or all wait, and returns
+ * the root. A task with an I/O result runs even during a pause, as the result is short-lived. */
 static struct policy_task *run_ready_tasks(struct policy_task *task)
 {
     struct policy_task *root = task_find_root(task);
@@ -129,16 +130,16 @@ static struct policy_task *run_ready_tasks(struct policy_task *task)
     int64_t began_ms = world_now_ms(policy->world);
 
     while (next != NULL) {
-        task_clear_ready(next);
+        task_remove_from_ready_queue(next);
         resume_task(next);
         /* Each child task may start a program, so yield to the event loop after a time slice. */
         if (policy->ready != NULL && world_now_ms(policy->world) - began_ms >= TIME_SLICE_MS) {
-            pause_ready_tasks(policy, began_ms);
+            defer_runnable_tasks_with_timer(policy, began_ms);
         }
         next = policy->resume_timer == 0 && !policy->limits.broken ? find_ready_task(root) : NULL;
     }
     if (policy->limits.broken) {
-        task_pause_all_if_over_cpu_limit(policy, policy->limits.why);
+        task_pause_all_if_limit_exceeded(policy, policy->limits.why);
     }
     if (policy->limits.broken && !root->ended) {
         root->failed = true;
@@ -213,7 +214,7 @@ static void read_task_results(
         result->more = more;
     }
     if (root->entry == POLICY_STATUS && root->nresults > 3 &&
-        resources_read_status(co, first + 3, status)) {
+        resources_parse_status_result(co, first + 3, status)) {
         result->status = status;
     }
     if (root->text[0] == '\0') {
@@ -228,7 +229,7 @@ static void read_task_results(
 }
 
 /* Frees a root task and calls its callback. The callback may free the policy. */
-static void task_finish(struct policy_task *root)
+static void free_task_and_report_result(struct policy_task *root)
 {
     struct policy *policy = root->policy;
     struct policy_result result = {.outcome = GROUP_UNKNOWN};
@@ -255,7 +256,8 @@ static void task_finish(struct policy_task *root)
 }
 
 /* Resumes one root task after a pause. The event loop runs before the next one is resumed. */
-static void on_task_pause_expired(void *arg, uint64_t request, const struct world_result *result)
+static void resume_deferred_task_on_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy *policy = arg;
     struct policy_task *next = policy->ready, *root;
@@ -268,16 +270,16 @@ static void on_task_pause_expired(void *arg, uint64_t request, const struct worl
     }
     /* A guard or health function may have exceeded a CPU limit while the tasks were paused. */
     if (world_now_ms(policy->world) < policy->backoff_until_ms) {
-        pause_ready_tasks(policy, policy->backoff_until_ms);
+        defer_runnable_tasks_with_timer(policy, policy->backoff_until_ms);
         return;
     }
     limits_reset_budget(policy);
     root = run_ready_tasks(next);
     if (policy->ready != NULL) {
-        pause_ready_tasks(policy, world_now_ms(policy->world));
+        defer_runnable_tasks_with_timer(policy, world_now_ms(policy->world));
     }
     if (root->ended) {
-        task_finish(root);
+        free_task_and_report_result(root);
     }
 }
 
@@ -288,7 +290,7 @@ static void on_task_finish_timer(void *arg, uint64_t request, const struct world
     (void)result;
     if (root->used && root->timer == request) {
         root->timer = 0;
-        task_finish(root);
+        free_task_and_report_result(root);
     }
 }
 
@@ -312,18 +314,18 @@ static void on_task_timeout(void *arg, uint64_t request, const struct world_resu
     mark_task_ended(task);
     root = run_ready_tasks(task);
     if (root->ended) {
-        task_finish(root);
+        free_task_and_report_result(root);
     }
 }
 
-/* Ends a root task and all its branches after shadow mode suppressed a request, so that no script
- * acts on a result that is not real. */
-static void finish_task_in_shadow_mode(struct policy_task *root, const char *detail)
+/* Ends a task and all its child tasks after shadow (dry-run) mode suppressed a request, so that no
+ * script acts on a result that is not real. */
+static void end_task_blocked_by_shadow_mode(struct policy_task *root, const char *detail)
 {
     root->shadowed = true;
     snprintf(root->text, sizeof root->text, "%s", detail);
     mark_task_ended(root);
-    task_finish(root);
+    free_task_and_report_result(root);
 }
 
 static void on_task_request_done(void *arg, uint64_t request, const struct world_result *result)
@@ -335,7 +337,7 @@ static void on_task_request_done(void *arg, uint64_t request, const struct world
     }
     task->request = 0;
     if (result->shadowed) {
-        finish_task_in_shadow_mode(task_find_root(task), result->detail);
+        end_task_blocked_by_shadow_mode(task_find_root(task), result->detail);
         return;
     }
     if (task->runs_on_node && result->outcome != WORLD_UNKNOWN) {
@@ -346,7 +348,7 @@ static void on_task_request_done(void *arg, uint64_t request, const struct world
     task_mark_ready(task);
     root = run_ready_tasks(task);
     if (root->ended) {
-        task_finish(root);
+        free_task_and_report_result(root);
     }
 }
 
@@ -369,7 +371,7 @@ struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, 
     limits_charge_instructions(L, HOST_TASK_COST);
     task = task_find_free_slot(L, policy, nargs + 2);
     lua_xmove(L, task->co, nargs + 1);
-    task_claim_slot(policy, task);
+    task_mark_slot_used(policy, task);
     task->nargs = nargs;
     task->parent = parent;
     task->node = parent->node;
@@ -410,7 +412,7 @@ void task_start_request(struct policy_task *task, struct world_request *request)
 
 struct start { /* arguments and result of create_root_task */
     enum policy_entry entry;
-    int item_ref, node; /* item_ref: the probe, action or step; LUA_NOREF for resources */
+    int item_ref, node; /* item_ref: Lua reference of the probe, action or step, or LUA_NOREF */
     int index;
     int64_t span_ms;
     struct policy_task *task;
@@ -420,7 +422,7 @@ struct start { /* arguments and result of create_root_task */
 static int create_root_task(lua_State *L)
 {
     struct start *start = lua_touserdata(L, 1);
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_task *task = task_find_free_slot(L, policy, 4);
 
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->entry]);
@@ -433,7 +435,7 @@ static int create_root_task(lua_State *L)
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
         lua_pushnil(task->co);
     }
-    task_claim_slot(policy, task);
+    task_mark_slot_used(policy, task);
     start->task = task;
     start->task->nargs = 3;
     return 0;
@@ -486,7 +488,7 @@ struct policy_task *policy_start_task(
         return NULL;
     }
     limits_reset_budget(policy);
-    if (run_protected(policy, create_root_task, &start, error) != BATON_OK) {
+    if (call_in_lua_protected_mode(policy, create_root_task, &start, error) != BATON_OK) {
         return NULL;
     }
     task = start.task;

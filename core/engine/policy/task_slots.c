@@ -40,7 +40,7 @@ struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int
     return task;
 }
 
-void task_claim_slot(struct policy *policy, struct policy_task *task)
+void task_mark_slot_used(struct policy *policy, struct policy_task *task)
 {
     assert(!task->used);
     task->policy = policy;
@@ -56,7 +56,7 @@ void task_mark_ready(struct policy_task *task)
     }
 }
 
-void task_clear_ready(struct policy_task *task)
+void task_remove_from_ready_queue(struct policy_task *task)
 {
     if (task->ready) {
         task->ready = false;
@@ -79,7 +79,7 @@ void task_cancel_requests_and_children(struct policy_task *task)
         world_cancel_io_request(policy->world, task->timer);
         task->timer = 0;
     }
-    task_clear_ready(task);
+    task_remove_from_ready_queue(task);
 }
 
 void task_free(struct policy_task *task)

@@ -5,12 +5,12 @@
 #include <lauxlib.h>
 #include <string.h>
 
-void tripwire_read_probe_setting(lua_State *L, int index, struct policy_probe *into)
+void tripwire_read_exit_watch_option(lua_State *L, int index, struct policy_probe *into)
 {
     int type = lua_getfield(L, index, "tripwire");
 
     if (type == LUA_TSTRING) {
-        into->pid_file = table_anchor_string(L, -1);
+        into->pid_file = table_protect_string_from_gc(L, -1);
         if (into->pid_file[0] != '/') {
             table_raise_error(
                 L, index,
@@ -33,7 +33,7 @@ void tripwire_read_probe_setting(lua_State *L, int index, struct policy_probe *i
     lua_pop(L, 1);
 }
 
-/* Builds a request to watch a process. It includes the probe's target for the simulator. */
+/* Builds a request that waits for a process to exit. Only the simulator uses `port` and `query`. */
 static struct world_request make_process_exit_watch_request(
     const struct policy_probe *probe, const struct world_request *probed)
 {
@@ -65,7 +65,7 @@ bool policy_build_service_exit_watch(
         *request = (struct world_request){.kind = WORLD_TCP, .u.tcp.stay_connected = true};
         request->u.tcp.host = mail ? probed.u.mail.host : probed.u.tcp.host;
         request->u.tcp.port = mail ? probed.u.mail.port : probed.u.tcp.port;
-        /* An SMTP session must end with QUIT, also if it is released before the greeting. */
+        /* Mark an SMTP connection by its expected greeting, so that it is closed with QUIT. */
         if (mail ? probed.u.mail.proto == WORLD_SMTP && probed.u.mail.tls != WORLD_TLS
                  : probed.u.tcp.expect != NULL && strncmp(probed.u.tcp.expect, "220", 3) == 0) {
             request->u.tcp.expect = "220";

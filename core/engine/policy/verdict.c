@@ -13,7 +13,7 @@ struct tally {
     char words[GROUP_TEXT_MAX];
 };
 
-static void append_reason(char *buffer, size_t size, const char *word)
+static void append_with_semicolon(char *buffer, size_t size, const char *word)
 {
     size_t len = strlen(buffer);
 
@@ -46,7 +46,7 @@ static void describe_probe_health(
     }
 }
 
-/* Marks the probe fields that the reason text quotes as dependencies of the cached result. */
+/* Makes the cached policy result depend on the probe fields that its explanation quotes. */
 static void record_probe_cache_dependencies(struct policy *policy, int node, int probe)
 {
     const struct group_health *health = &policy->group->node[node].health[probe];
@@ -88,16 +88,16 @@ static void count_failed_and_unknown_probes(struct policy *policy, int judged, s
                 health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
             if (health->status == GROUP_FAIL) {
                 tally->failed++;
-                append_reason(failed, sizeof failed, word);
+                append_with_semicolon(failed, sizeof failed, word);
             } else {
                 tally->unknown += !read_unknown;
-                append_reason(unknown, sizeof unknown, word);
+                append_with_semicolon(unknown, sizeof unknown, word);
             }
         }
     }
-    append_reason(tally->words, sizeof tally->words, failed);
+    append_with_semicolon(tally->words, sizeof tally->words, failed);
     if (unknown[0] != '\0') {
-        append_reason(tally->words, sizeof tally->words, unknown);
+        append_with_semicolon(tally->words, sizeof tally->words, unknown);
     }
 }
 
@@ -105,7 +105,7 @@ static void count_failed_and_unknown_probes(struct policy *policy, int judged, s
 
 int verdict_create_coroutine(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
 
     policy->verdict_co = lua_newthread(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->tasks_ref);
@@ -123,7 +123,7 @@ void verdict_release_coroutine(struct policy *policy)
     lua_pop(policy->L, 1);
 }
 
-void policy_begin_or_end_cpu_batch(struct policy *policy, bool begins)
+void policy_set_shared_cpu_budget(struct policy *policy, bool begins)
 {
     policy->in_round = begins;
     if (begins) {
@@ -132,8 +132,8 @@ void policy_begin_or_end_cpu_batch(struct policy *policy, bool begins)
     }
 }
 
-/* Calls function(node, group), and leaves three results on verdict_co from index 1 on. */
-static enum baton_err call_verdict_function(
+/* Calls a policy function with (node, group); leaves three results on its coroutine's stack. */
+static enum baton_err call_health_or_guard_function(
     struct policy *policy, int function_ref, int node, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
@@ -152,7 +152,7 @@ static enum baton_err call_verdict_function(
         policy->limits.entries++;
     }
     if (policy->verdict_co == NULL) {
-        err = run_protected(policy, verdict_create_coroutine, NULL, error);
+        err = call_in_lua_protected_mode(policy, verdict_create_coroutine, NULL, error);
         if (err != BATON_OK) {
             return err;
         }
@@ -164,7 +164,7 @@ static enum baton_err call_verdict_function(
     lua_rawgeti(co, LUA_REGISTRYINDEX, policy->group_ref);
     memset(policy->read, 0, sizeof policy->read);
     memset(policy->read_unknown, 0, sizeof policy->read_unknown);
-    switch (run_resume_coroutine(policy, co, 2, &nresults, &failure)) {
+    switch (resume_policy_coroutine(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
         policy->no_result = nresults == 0;
         if (lua_checkstack(co, 3)) {
@@ -178,7 +178,7 @@ static enum baton_err call_verdict_function(
         break;
     }
     verdict_release_coroutine(policy);
-    task_pause_all_if_over_cpu_limit(policy, failure.text);
+    task_pause_all_if_limit_exceeded(policy, failure.text);
     return baton_fail(error, failure.code, "%s", failure.text);
 }
 
@@ -186,7 +186,7 @@ enum baton_err policy_get_guardian_stop_commands(
     struct policy *policy, int node, const char **text, struct baton_error *error)
 {
     enum baton_err err =
-        call_verdict_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
+        call_health_or_guard_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
 
     if (err != BATON_OK) {
         return err;
@@ -219,7 +219,7 @@ static enum baton_err call_and_read_verdict(
     struct policy *policy, const char *what, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call_verdict_function(policy, ref, node, error);
+    enum baton_err err = call_health_or_guard_function(policy, ref, node, error);
     lua_State *co = policy->verdict_co;
 
     if (err != BATON_OK) {
@@ -230,7 +230,8 @@ static enum baton_err call_and_read_verdict(
     } else if (!lua_isnil(co, 1)) {
         return baton_fail(
             error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
-            policy->file[1], run_find_function_line(policy, ref), what, luaL_typename(co, 1));
+            policy->file[1], find_function_definition_line(policy, ref), what,
+            luaL_typename(co, 1));
     }
     if (lua_type(co, 2) == LUA_TSTRING) {
         snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
@@ -239,7 +240,7 @@ static enum baton_err call_and_read_verdict(
     return BATON_OK;
 }
 
-static void set_default_reason(
+static void set_verdict_reason_if_empty(
     struct policy *policy, int node, const char *yes, const char *no,
     struct policy_verdict *verdict)
 {
@@ -281,7 +282,7 @@ static enum baton_err evaluate_health(
     if (verdict->answer == GROUP_NO && tally.failed == 0 && tally.unknown > 0) {
         verdict->answer = GROUP_UNSURE;
     }
-    set_default_reason(
+    set_verdict_reason_if_empty(
         policy, node, "all probes ok", "the health function returned false", verdict);
     return BATON_OK;
 }
@@ -296,7 +297,7 @@ static enum baton_err evaluate_guard(
     if (err != BATON_OK) {
         return err;
     }
-    set_default_reason(
+    set_verdict_reason_if_empty(
         policy, node, "the guard returned true", "the guard returned false", verdict);
     return BATON_OK;
 }
@@ -318,12 +319,12 @@ static enum baton_err evaluate_remediation_condition(
         count_failed_and_unknown_probes(policy, node, &tally);
         snprintf(verdict->why, sizeof verdict->why, "%s", tally.words);
     }
-    set_default_reason(
+    set_verdict_reason_if_empty(
         policy, node, "the remediation is needed", "the remediation is not needed", verdict);
     return BATON_OK;
 }
 
-enum baton_err verdict_evaluate_cached(
+enum baton_err verdict_evaluate_or_use_cache(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {
@@ -356,7 +357,7 @@ enum baton_err verdict_evaluate_cached(
 enum baton_err policy_evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
-    return verdict_evaluate_cached(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
+    return verdict_evaluate_or_use_cache(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
 }
 
 enum baton_err policy_evaluate_guard(
@@ -364,7 +365,7 @@ enum baton_err policy_evaluate_guard(
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.n_transitions);
-    return verdict_evaluate_cached(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
+    return verdict_evaluate_or_use_cache(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 
 enum baton_err policy_evaluate_repair_condition(
@@ -372,5 +373,5 @@ enum baton_err policy_evaluate_repair_condition(
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.rules.n_remediations);
-    return verdict_evaluate_cached(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
+    return verdict_evaluate_or_use_cache(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
 }

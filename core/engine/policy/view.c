@@ -4,7 +4,7 @@
 
 #include <lauxlib.h>
 
-/* in the table of a node's field names, a probe is PROBE_BASE + its index */
+/* Field IDs of a node from this number on denote its probes: PROBE_BASE + the probe's index. */
 #define PROBE_BASE 1000
 
 struct node_view {
@@ -24,8 +24,8 @@ static int get_probe_view_field(lua_State *L)
     if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
         return facts_raise_unknown_field(L, FACTS_PROBE, sandbox_tostring(L, 2));
     }
-    if (host_policy(L)->fetches != NULL) {
-        probe_condition_log_field_read(host_policy(L)->fetches, view->probe);
+    if (host_get_policy(L)->fetches != NULL) {
+        probe_condition_mark_not_used_as_boolean(host_get_policy(L)->fetches, view->probe);
     }
     return facts_push_probe_field(L, view->node, view->probe, (int)lua_tointeger(L, -1));
 }
@@ -49,7 +49,7 @@ static int get_node_view_field(lua_State *L)
     if (code < PROBE_BASE) {
         return facts_push_node_field(L, view->node, (int)code);
     }
-    if (host_policy(L)->fetches != NULL &&
+    if (host_get_policy(L)->fetches != NULL &&
         probe_condition_log_probe_access(L, (int)code - PROBE_BASE)) {
         return 1;
     }
@@ -62,13 +62,13 @@ static int push_node_name(lua_State *L)
 {
     const struct node_view *view = lua_touserdata(L, 1);
 
-    lua_pushstring(L, host_policy(L)->site->node[view->node].name);
+    lua_pushstring(L, host_get_policy(L)->site->node[view->node].name);
     return 1;
 }
 
 int view_get_node_index(lua_State *L, int index)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
 
     if (lua_type(L, index) != LUA_TUSERDATA) {
         return GROUP_NOBODY;
@@ -99,7 +99,7 @@ static int get_group_view_field(lua_State *L)
 
 static int push_group_name(lua_State *L)
 {
-    lua_pushstring(L, host_policy(L)->site->group);
+    lua_pushstring(L, host_get_policy(L)->site->group);
     return 1;
 }
 
@@ -111,8 +111,8 @@ static int raise_read_only_error(lua_State *L)
         L, "this %s is read-only", lua_type(L, 1) == LUA_TUSERDATA ? "object" : "list");
 }
 
-/* Replaces the table of field names on top of the stack with a metatable. [-1, +1] MAY_THROW */
-static void push_view_metatable(
+/* Replaces the top table (field name to ID) with a read-only object's metatable. MAY_THROW */
+static void create_read_only_object_metatable(
     lua_State *L, const char *name, lua_CFunction index, lua_CFunction to_string)
 {
     lua_createtable(L, 0, 4);
@@ -125,7 +125,7 @@ static void push_view_metatable(
         lua_pushcfunction(L, to_string);
         lua_setfield(L, -2, "__tostring");
     }
-    table_set_string(L, "__name", name);
+    table_set_string_field(L, "__name", name);
 }
 
 /* Implements core.method(name, function), which adds a method to all nodes. */
@@ -133,22 +133,22 @@ static int add_node_method(lua_State *L)
 {
     luaL_checkstring(L, 1);
     luaL_checktype(L, 2, LUA_TFUNCTION);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->names_ref);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->names_ref);
     lua_pushvalue(L, 1);
     lua_pushvalue(L, 2);
     lua_rawset(L, -3);
     return 0;
 }
 
-void view_register_objects(lua_State *L)
+void view_create_group_and_node_objects(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
 
     luaL_checkstack(L, 8, NULL);
     facts_push_field_name_to_id_map(L, FACTS_NODE);
     lua_pushvalue(L, -1);
     policy->names_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    push_view_metatable(L, "node", get_node_view_field, push_node_name);
+    create_read_only_object_metatable(L, "node", get_node_view_field, push_node_name);
     for (int i = 0; i < policy->site->n_nodes; i++) {
         struct node_view *view = lua_newuserdatauv(L, sizeof *view, 1);
 
@@ -162,13 +162,13 @@ void view_register_objects(lua_State *L)
     lua_pop(L, 1);
     lua_newuserdatauv(L, 0, 0);
     facts_push_field_name_to_id_map(L, FACTS_GROUP);
-    push_view_metatable(L, "group", get_group_view_field, push_group_name);
+    create_read_only_object_metatable(L, "group", get_group_view_field, push_group_name);
     lua_setmetatable(L, -2);
     lua_pushvalue(L, -1);
     policy->group_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_setfield(L, -2, "group");
     facts_push_field_name_to_id_map(L, FACTS_PROBE);
-    push_view_metatable(L, "probe", get_probe_view_field, NULL);
+    create_read_only_object_metatable(L, "probe", get_probe_view_field, NULL);
     policy->view_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     lua_createtable(L, 0, 1);
@@ -184,7 +184,7 @@ void view_register_objects(lua_State *L)
 
 void view_add_probe_to_nodes(lua_State *L, int probe)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     int name = lua_gettop(L);
 
     luaL_checkstack(L, 6, NULL);
@@ -211,7 +211,7 @@ bool view_node_has_field(lua_State *L)
 {
     bool has;
 
-    lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->names_ref);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->names_ref);
     lua_pushvalue(L, -2);
     has = lua_rawget(L, -2) != LUA_TNIL;
     lua_pop(L, 2);

@@ -1,4 +1,4 @@
-/* Lua functions that suspend a task: requests, parallel branches and deadlines. */
+/* Lua functions that suspend a policy's coroutine: waiting for I/O, parallel() and deadline(). */
 #include "engine/policy/host.h"
 
 #include <assert.h>
@@ -8,7 +8,7 @@
 /* Returns the running task, or raises an error if the caller may not wait. MAY_THROW */
 static struct policy_task *require_yieldable_task(lua_State *L, const char *what)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
 
     if (policy->current == NULL) {
         policy_raise_lua_error(
@@ -28,7 +28,7 @@ static struct policy_task *require_yieldable_task(lua_State *L, const char *what
 /* Continues core.wait after the yield: pushes the request's result. [-0, +1] MAY_THROW */
 static int continue_wait_after_yield(lua_State *L, int status, lua_KContext context)
 {
-    struct policy_task *task = host_policy(L)->current;
+    struct policy_task *task = host_get_policy(L)->current;
     const struct world_result *result = task->result;
 
     (void)status;
@@ -39,8 +39,8 @@ static int continue_wait_after_yield(lua_State *L, int status, lua_KContext cont
     return 1;
 }
 
-/* Implements core.wait(kind, request, node?), which returns the result. MAY_THROW, yields */
-static int wait_for_request(lua_State *L)
+/* Implements Lua's core.wait(kind, request, node?): runs an I/O request. MAY_THROW, yields */
+static int start_io_request_and_yield(lua_State *L)
 {
     enum world_kind kind = request_parse_kind(L, luaL_checkstring(L, 1));
     struct policy_task *task = require_yieldable_task(L, lua_tostring(L, 1));
@@ -53,13 +53,13 @@ static int wait_for_request(lua_State *L)
     request_read_from_lua_table(L, kind, node, &request);
     if (time_units_look_like_ms(key, request.timeout_ms)) {
         time_units_record_if_likely_ms(
-            task->policy, key, request.timeout_ms, run_find_policy_line(L));
+            task->policy, key, request.timeout_ms, find_current_policy_file_line(L));
     }
     task_start_request(task, &request);
     return lua_yieldk(L, 0, 0, continue_wait_after_yield);
 }
 
-static void check_task_limit(lua_State *L, const struct policy *policy, int wanted)
+static void raise_error_if_too_many_tasks(lua_State *L, const struct policy *policy, int wanted)
 {
     if (policy->n_tasks + wanted > POLICY_TASKS_MAX) {
         policy_raise_lua_error(
@@ -84,10 +84,10 @@ static void rethrow_child_task_error(lua_State *L, struct policy_task *task)
     }
 }
 
-/* Continues parallel() after the yield: pushes one result for each branch. MAY_THROW */
+/* Continues parallel() after the yield: pushes the first result of each function. MAY_THROW */
 static int continue_parallel_after_yield(lua_State *L, int status, lua_KContext context)
 {
-    struct policy_task *task = host_policy(L)->current;
+    struct policy_task *task = host_get_policy(L)->current;
     int count = 0;
 
     (void)status;
@@ -110,9 +110,9 @@ static int continue_parallel_after_yield(lua_State *L, int status, lua_KContext 
 }
 
 /* Implements parallel(f, …), which returns the first result of each function. MAY_THROW, yields */
-static int run_parallel(lua_State *L)
+static int run_lua_functions_in_parallel(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_task *task = require_yieldable_task(L, "parallel");
     int count = lua_gettop(L);
 
@@ -126,7 +126,7 @@ static int run_parallel(lua_State *L)
                 luaL_typename(L, i));
         }
     }
-    check_task_limit(L, policy, count);
+    raise_error_if_too_many_tasks(L, policy, count);
     for (int i = 1; i <= count; i++) {
         lua_pushvalue(L, i);
         task_create_child(L, task, 0);
@@ -137,7 +137,7 @@ static int run_parallel(lua_State *L)
 /* Continues deadline() after the yield: pushes the results, or nil and a message. MAY_THROW */
 static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext context)
 {
-    struct policy_task *task = host_policy(L)->current;
+    struct policy_task *task = host_get_policy(L)->current;
     struct policy_task *child = task->children;
     int count;
 
@@ -157,10 +157,10 @@ static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext 
     return count;
 }
 
-/* Implements deadline(seconds, f, …): f's results, or nil and a message. MAY_THROW, yields */
+/* Implements deadline(seconds, f, …): calls f; nil and a message on timeout. MAY_THROW, yields */
 static int run_with_deadline(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct policy_task *task = require_yieldable_task(L, "deadline"), *child;
     lua_Number seconds = lua_tonumber(L, 1);
 
@@ -173,7 +173,7 @@ static int run_with_deadline(lua_State *L)
             L, "the second argument of deadline() must be a function, not a %s",
             luaL_typename(L, 2));
     }
-    check_task_limit(L, policy, 1);
+    raise_error_if_too_many_tasks(L, policy, 1);
     child = task_create_child(L, task, lua_gettop(L) - 2);
     task_set_timeout(child, (int64_t)(seconds * 1000 + 0.5));
     return lua_yieldk(L, 0, 0, continue_deadline_after_yield);
@@ -182,7 +182,7 @@ static int run_with_deadline(lua_State *L)
 /* Implements note(text): records what the task is waiting for, for the timeout message. */
 static int set_task_wait_description(lua_State *L)
 {
-    struct policy_task *task = host_policy(L)->current;
+    struct policy_task *task = host_get_policy(L)->current;
     const char *text = luaL_checkstring(L, 1);
 
     if (task != NULL) {
@@ -191,19 +191,19 @@ static int set_task_wait_description(lua_State *L)
     return 0;
 }
 
-bool wait_is_rethrowing_script_error(lua_State *L, lua_CFunction function)
+bool wait_is_rethrowing_child_error(lua_State *L, lua_CFunction function)
 {
-    const struct policy_task *task = host_policy(L)->current;
+    const struct policy_task *task = host_get_policy(L)->current;
 
-    return (function == run_parallel || function == run_with_deadline) && task != NULL &&
-           task->deliberate;
+    return (function == run_lua_functions_in_parallel || function == run_with_deadline) &&
+           task != NULL && task->deliberate;
 }
 
 void wait_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"wait", wait_for_request},
-        {"parallel", run_parallel},
+        {"wait", start_io_request_and_yield},
+        {"parallel", run_lua_functions_in_parallel},
         {"deadline", run_with_deadline},
         {"note", set_task_wait_description},
         {NULL, NULL},

@@ -12,7 +12,7 @@ enum pool_assignment {
     POOL_OTHERS = 0, /* the group belongs to another controller, or to none */
     POOL_ACQUIRING,
     POOL_OURS,
-    POOL_RELEASING, /* no longer managed, but still ours in etcd until its state is saved */
+    POOL_RELEASING, /* no longer managed here, but locked in etcd until its state is saved */
 };
 
 /* A batch of records that is being written to the journal, and as group state to etcd. */
@@ -32,7 +32,7 @@ struct pool_member { /* the controller pool's state for one group */
     int index; /* index into the controller pool's groups */
     enum pool_assignment has;
     bool wanted;      /* rendezvous hashing assigns the group to this controller */
-    uint64_t request; /* id of the pending ACQUIRE or RELEASE request */
+    uint64_t request; /* id of the pending etcd request to acquire or release the group */
     int64_t again_ms; /* earliest time of the next attempt to acquire the group */
     /* Valid while this controller has the group, and until its final state is saved: */
     struct group_memory *memory;
@@ -46,11 +46,11 @@ struct pool_member { /* the controller pool's state for one group */
 
 struct pool {
     struct world_proxy front;    /* must be first, so that the pointer types can be cast */
-    struct lease_client *client; /* the lease protocol, which `front` wraps */
+    struct lease_client *client; /* the etcd lease client, which `front` wraps */
     struct pool_setup setup;
     char self[GROUP_NAME_MAX];
     struct pool_member **member;   /* [n_groups]; allocated singly, as requests point to them */
-    int n_here, n_acquiring, next; /* next: index at which the next acquisition starts */
+    int n_here, n_acquiring, next; /* next: the group to try to acquire first */
     int n_names;
     char name[POOL_NAMES_MAX][GROUP_NAME_MAX];
     char groups[16];            /* hash of all group and node names */
@@ -58,7 +58,7 @@ struct pool {
     int64_t sent_ms, good_ms;   /* when the last, and last successful, lease renewal was sent */
     bool proven;                /* the lease is known to be valid */
     uint64_t renewal, pause, end, retry; /* ids of pending requests; 0: none */
-    int64_t end_at_ms;                   /* shutdown deadline, even if state is unsaved */
+    int64_t end_at_ms;                   /* when shutdown stops waiting for state to be saved */
     void (*ended)(void *arg);            /* shutdown callback; set during shutdown */
     void *ended_arg;
     bool silent; /* the failure to renew the lease has been logged */
@@ -83,21 +83,21 @@ uint64_t pool_start_timer(struct pool *pool, int64_t ms, world_done_fn *done, vo
 void pool_cancel_request(struct pool *pool, uint64_t *request);
 struct pool_member *pool_find_group_by_name(
     const struct pool *pool, const char *group); /* or NULL */
-/* Called when the group's state is saved, or when the save was refused because the group is
- * lost. */
-void pool_continue_release_after_save(struct pool_member *member);
+/* Handle the outcome of saving a group's state to etcd: continue a pending release of the group, or
+ * drop the group because another controller has it now. */
+void pool_resume_group_release_after_save(struct pool_member *member);
 void pool_drop_group_after_refused_save(struct pool_member *member, const char *why);
 
 /* ---- replicate.c ---- */
 
-/* Start and stop replicating the group's state. `text` is the state that the previous controller
- * saved, or "". replicate_begin also calls the setup's on_acquired callback. */
-void replicate_begin(struct pool_member *member, const char *text, int64_t revision);
-void replicate_end(struct pool_member *member);
+/* Start and stop copying a group's state to etcd. `text` is the state that the previous controller
+ * saved, or "". Starting also calls the pool's on_acquired callback. */
+void begin_group_state_replication(struct pool_member *member, const char *text, int64_t revision);
+void end_group_state_replication(struct pool_member *member);
 /* Returns true if etcd has the group's state up to the last journal record, or needs none. */
-bool replicate_is_done(const struct pool_member *member);
+bool is_group_state_saved_in_etcd(const struct pool_member *member);
 /* Writes records to the journal and the group's state to etcd; implements world_ops.record. */
-void replicate_journal_records(
+void replicate_write_journal_and_etcd_state(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg);
 

@@ -152,7 +152,7 @@ static void parse_controllers_and_assign_groups(struct pool *pool, const char *n
     }
 }
 
-/* Stops managing a group. Its controller is freed, which submits its last records. */
+/* Stops managing a group: a callback frees its controller, which writes its last records. */
 static void stop_managing_group(
     struct pool_member *member, enum pool_assignment has, const char *why)
 {
@@ -172,11 +172,11 @@ static void stop_managing_all_groups(struct pool *pool, const char *why)
         if (pool->member[i]->has == POOL_OURS) {
             stop_managing_group(pool->member[i], POOL_OTHERS, why);
         }
-        replicate_end(pool->member[i]);
+        end_group_state_replication(pool->member[i]);
     }
 }
 
-/* An unanswered release of a group is retried: until then no other controller can acquire it. */
+/* Handles etcd's reply to the release of a group. Without a reply the release is retried later. */
 static void on_group_released(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
@@ -191,15 +191,15 @@ static void release_group_if_state_saved(struct pool_member *member)
 {
     struct pool *pool = member->pool;
 
-    if (replicate_is_done(member) && member->request == 0) {
-        replicate_end(member);
+    if (is_group_state_saved_in_etcd(member) && member->request == 0) {
+        end_group_state_replication(member);
         member->request = pool_send_etcd_request(
             pool, WORLD_POOL_RELEASE, member, NULL, pool->setup.renew_ms, on_group_released,
             member);
     }
 }
 
-void pool_continue_release_after_save(struct pool_member *member)
+void pool_resume_group_release_after_save(struct pool_member *member)
 {
     if (member->has == POOL_RELEASING && member->pool->ended == NULL) {
         release_group_if_state_saved(member);
@@ -214,10 +214,10 @@ void pool_drop_group_after_refused_save(struct pool_member *member, const char *
         snprintf(text, sizeof text, "this controller no longer manages the group: %s", why);
         log_controller_pool_message(member->pool, WORLD_WARNING, member, text);
         stop_managing_group(member, POOL_OTHERS, why);
-        replicate_end(member);
+        end_group_state_replication(member);
         return;
     }
-    replicate_end(member);
+    end_group_state_replication(member);
     member->has = POOL_OTHERS;
 }
 
@@ -244,7 +244,7 @@ static void release_reassigned_groups(struct pool *pool)
         if (member->has == POOL_RELEASING) {
             release_group_if_state_saved(member);
         } else if (
-            member->has == POOL_OURS && !member->wanted && replicate_is_done(member) &&
+            member->has == POOL_OURS && !member->wanted && is_group_state_saved_in_etcd(member) &&
             !pool->setup.busy(pool->setup.arg, i)) {
             begin_group_release(member);
             released++;
@@ -276,7 +276,7 @@ static void on_group_acquire_reply(void *arg, uint64_t request, const struct wor
     if (result->outcome == WORLD_OK && pool->proven) {
         member->has = POOL_OURS;
         pool->n_here++;
-        replicate_begin(member, result->out, result->value);
+        begin_group_state_replication(member, result->out, result->value);
     }
     acquire_assigned_groups(pool);
 }
@@ -329,9 +329,9 @@ static void ignore_result(void *arg, uint64_t request, const struct world_result
     (void)result;
 }
 
-/* Drops a group's requests once the lease is overdue. After a stall, queued replies may be
- * handled before on_controller_lease_deadline and advance a step. The group's controller is freed
- * without getting a result. */
+/* Starts an I/O request, but silently drops a group's request once this controller's lease is
+ * overdue. After a process stall, queued replies may be handled before the lease's timer fires, and
+ * must not cause further commands. */
 static uint64_t start_request_if_lease_valid(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
@@ -370,7 +370,8 @@ static void on_old_lease_revoked(void *arg, uint64_t request, const struct world
     schedule_controller_lease_renewal(pool);
 }
 
-static void on_lease_revoke_timer(void *arg, uint64_t request, const struct world_result *result)
+static void revoke_old_lease_on_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -381,9 +382,9 @@ static void on_lease_revoke_timer(void *arg, uint64_t request, const struct worl
         pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_old_lease_revoked, pool);
 }
 
-/* Gives up all groups when the lease can't be proven. The store may still hold the lease, with
- * groups that others have taken over, so it is replaced with a new one. The old lease is revoked
- * after stop_ms, when commands that were running on the nodes have ended. */
+/* Gives up all groups when this controller's etcd lease could not be renewed in time. etcd may
+ * still hold the lease, so it is replaced with a new one. The old lease is revoked after stop_ms,
+ * when commands that were running on the nodes have ended. */
 static void abandon_controller_lease(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 96];
@@ -392,7 +393,7 @@ static void abandon_controller_lease(struct pool *pool, const char *why)
     pool_cancel_request(pool, &pool->end);
     pool_cancel_request(pool, &pool->pause);
     pool_cancel_request(pool, &pool->renewal);
-    pool->pause = pool_start_timer(pool, pool->setup.stop_ms, on_lease_revoke_timer, pool);
+    pool->pause = pool_start_timer(pool, pool->setup.stop_ms, revoke_old_lease_on_timer, pool);
     snprintf(
         text, sizeof text,
         "this controller has given up its %d group(s), for others to take over: %s", pool->n_here,
@@ -436,7 +437,7 @@ static void handle_controller_lease_renewed(struct pool *pool, const char *names
     acquire_assigned_groups(pool);
 }
 
-static void handle_lease_renewal_error(struct pool *pool, const char *why)
+static void record_lease_renewal_error(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 32];
 
@@ -463,7 +464,7 @@ static void on_controller_lease_renew_reply(
         handle_controller_lease_renewed(pool, result->out);
         return;
     }
-    handle_lease_renewal_error(
+    record_lease_renewal_error(
         pool, result->outcome == WORLD_OK ? "etcd's reply to the lease renewal came too late"
                                           : result->detail);
     if (result->outcome == WORLD_FAIL && pool->proven) {
@@ -500,7 +501,7 @@ struct pool *controller_pool_new(const struct pool_setup *setup)
     pool->client = lease_client_new(setup->world, setup->self, 0);
     world_proxy_init(&pool->front, lease_client_get_io_interface(pool->client));
     pool->front.ops.start = start_request_if_lease_valid;
-    pool->front.ops.record = replicate_journal_records;
+    pool->front.ops.record = replicate_write_journal_and_etcd_state;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
     pool->setup.n_groups = 0;
@@ -533,7 +534,7 @@ void controller_pool_free(struct pool *pool)
     for (i = 0; i < pool->setup.n_groups; i++) {
         pool->member[i]->has = POOL_OTHERS;
         /* the journal is already flushed; this runs the callbacks of pending writes */
-        replicate_end(pool->member[i]);
+        end_group_state_replication(pool->member[i]);
     }
     lease_client_free(pool->client);
     for (i = 0; i < pool->setup.n_groups; i++) {
@@ -558,13 +559,14 @@ static bool is_state_of_all_groups_saved(const struct pool *pool)
 {
     int i = 0;
 
-    while (i < pool->setup.n_groups && replicate_is_done(pool->member[i])) {
+    while (i < pool->setup.n_groups && is_group_state_saved_in_etcd(pool->member[i])) {
         i++;
     }
     return i == pool->setup.n_groups;
 }
 
-static void on_shutdown_poll_timer(void *arg, uint64_t request, const struct world_result *result)
+static void revoke_lease_once_state_saved(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -572,7 +574,7 @@ static void on_shutdown_poll_timer(void *arg, uint64_t request, const struct wor
     (void)result;
     pool->pause = 0;
     if (!is_state_of_all_groups_saved(pool) && pool_now_ms(pool) < pool->end_at_ms) {
-        pool->pause = pool_start_timer(pool, END_POLL_MS, on_shutdown_poll_timer, pool);
+        pool->pause = pool_start_timer(pool, END_POLL_MS, revoke_lease_once_state_saved, pool);
         return;
     }
     pool->renewal = pool_send_etcd_request(
@@ -597,7 +599,7 @@ void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void 
     }
     pool->end_at_ms = pool_now_ms(pool) + END_SAVE_MS;
     pool->pause =
-        pool_start_timer(pool, busy ? pool->setup.stop_ms : 0, on_shutdown_poll_timer, pool);
+        pool_start_timer(pool, busy ? pool->setup.stop_ms : 0, revoke_lease_once_state_saved, pool);
 }
 
 struct world *controller_pool_io_interface(struct pool *pool)
@@ -625,7 +627,8 @@ uint64_t controller_pool_hash_state(
         int64_t rest_ms = member->again_ms - pool_now_ms(pool);
 
         hash = hash_mix(
-            hash, (uint64_t)member->has << 2 | member->wanted << 1 | replicate_is_done(member));
+            hash, (uint64_t)member->has << 2 | member->wanted << 1 |
+                      is_group_state_saved_in_etcd(member));
         hash = hash_mix(hash, (uint64_t)(rest_ms > 0 ? rest_ms : 0));
         hash = hash_mix(hash, names->revision(names->arg, member->revision));
     }
@@ -637,7 +640,7 @@ const char *pool_own_controller_name(const struct pool *pool)
     return pool->self;
 }
 
-const char *pool_controller_name(const struct pool *pool, int i)
+const char *pool_get_controller_name_by_index(const struct pool *pool, int i)
 {
     return pool->name[i];
 }

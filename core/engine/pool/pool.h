@@ -24,7 +24,7 @@
 #include "engine/lease/protocol/client.h"
 
 #define POOL_ACQUIRES_MAX 16   /* maximum number of groups that are being acquired at once */
-#define POOL_RELEASES_MAX 16   /* groups released per second; no more than can be acquired */
+#define POOL_RELEASES_MAX 16   /* most groups that a controller hands over per second */
 #define POOL_REFUSED_MS   1000 /* retry interval for acquiring a group that is not free yet */
 
 struct pool;
@@ -47,7 +47,7 @@ struct pool_setup {
     const char *self;         /* this controller's name; borrowed, like the groups */
     int64_t ttl_ms, renew_ms; /* TTL and renewal interval of the lease */
     int64_t stop_ms;          /* groups are given up this long before the lease expires */
-    const char *first;        /* NULL, except in the simulator: this controller gets all groups */
+    const char *first;        /* for the simulator: the controller that gets all groups, or NULL */
     int n_groups;
     const struct site *group;
     pool_acquired_fn *on_acquired;
@@ -77,7 +77,7 @@ struct pool_state {
     int n_controllers; /* registered controllers, including this one; 0: not known yet */
     int n_groups, n_here;
     int64_t proven_ms; /* monotonic time until which the lease is surely valid; 0: it is not */
-    const char *other; /* a controller with different groups, so some may be unmanaged; or "" */
+    const char *other; /* name of a controller that is configured with other groups, or "" */
     const char *why;   /* why this controller has no groups, or the last error; or "" */
 };
 void controller_pool_get_state(const struct pool *pool, struct pool_state *state);
@@ -89,7 +89,7 @@ uint64_t controller_pool_hash_state(
 const char *pool_own_controller_name(const struct pool *pool);
 
 /* Returns the name of registered controller `i` (0 to n_controllers - 1), sorted by name. */
-const char *pool_controller_name(const struct pool *pool, int i);
+const char *pool_get_controller_name_by_index(const struct pool *pool, int i);
 
 /* Returns the name of the controller to which the group is assigned; "" if no controller is known
  * to be registered, NULL if there is no such group. */

@@ -63,7 +63,7 @@ static void on_group_state_save_reply(
         pool_drop_group_after_refused_save(member, result->detail);
         return;
     }
-    if (result->outcome == WORLD_UNKNOWN) { /* the write may have succeeded: resend the same text */
+    if (result->outcome == WORLD_UNKNOWN) { /* the write may have succeeded: resend it unchanged */
         member->save_request =
             pool_start_timer(member->pool, SAVE_RETRY_MS, on_state_save_retry_timer, member);
         return;
@@ -74,15 +74,15 @@ static void on_group_state_save_reply(
     member->text = NULL;
     run_callbacks_of_finished_writes(member);
     save_group_state_to_etcd(member);
-    if (replicate_is_done(member)) {
-        pool_continue_release_after_save(member);
+    if (is_group_state_saved_in_etcd(member)) {
+        pool_resume_group_release_after_save(member);
     }
 }
 
 static void save_group_state_to_etcd(struct pool_member *member)
 {
     if (!is_replicating_group_state(member) || member->save_request != 0 ||
-        replicate_is_done(member)) {
+        is_group_state_saved_in_etcd(member)) {
         return;
     }
     if (member->text == NULL) {
@@ -94,7 +94,7 @@ static void save_group_state_to_etcd(struct pool_member *member)
         on_group_state_save_reply, member);
 }
 
-bool replicate_is_done(const struct pool_member *member)
+bool is_group_state_saved_in_etcd(const struct pool_member *member)
 {
     return !is_replicating_group_state(member) ||
            (member->text == NULL && member->memory->seq_max <= member->seq);
@@ -108,7 +108,7 @@ void pool_keep_highest_record_and_move_id(
         own->move_id_max > memory->move_id_max ? own->move_id_max : memory->move_id_max;
 }
 
-void replicate_begin(struct pool_member *member, const char *text, int64_t revision)
+void begin_group_state_replication(struct pool_member *member, const char *text, int64_t revision)
 {
     const struct pool_setup *setup = &member->pool->setup;
     bool known = text[0] != '\0';
@@ -124,7 +124,7 @@ void replicate_begin(struct pool_member *member, const char *text, int64_t revis
     save_group_state_to_etcd(member);
 }
 
-void replicate_end(struct pool_member *member)
+void end_group_state_replication(struct pool_member *member)
 {
     pool_cancel_request(member->pool, &member->save_request);
     memory_free(member->text);
@@ -150,7 +150,7 @@ static void on_journal_write_done(void *arg, int64_t seq, const struct baton_err
     run_callbacks_of_finished_writes(job->member);
 }
 
-void replicate_journal_records(
+void replicate_write_journal_and_etcd_state(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {

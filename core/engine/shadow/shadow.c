@@ -15,7 +15,7 @@ struct blocked {
     uint64_t id;
     world_done_fn *done;
     void *arg;
-    bool housekeeping; /* only changes Baton's own files; fails without ending the status check */
+    bool housekeeping; /* the command changes only Baton's own files, so blocking it ends no task */
     char text[SHADOW_TEXT_MAX];
     struct blocked *prev, *next;
 };
@@ -71,15 +71,15 @@ static void describe_exec_request(const struct world_request *request, char *tex
     struct text_buffer out = {text, size, 0};
     char *c;
 
-    text_append(&out, "would run on %s", node == NULL ? "the controller" : node);
+    text_appendf_truncating(&out, "would run on %s", node == NULL ? "the controller" : node);
     if (request->u.exec.effect != NULL) {
-        text_append(&out, " (%s)", request->u.exec.effect);
+        text_appendf_truncating(&out, " (%s)", request->u.exec.effect);
     }
-    text_append(&out, ":");
+    text_appendf_truncating(&out, ":");
     for (; *argv != NULL && out.len < size; argv++) {
         bool quote = **argv == '\0' || strpbrk(*argv, " \t\n\"'$;&|<>()") != NULL;
 
-        text_append(&out, quote ? " '%s'" : " %s", *argv);
+        text_appendf_truncating(&out, quote ? " '%s'" : " %s", *argv);
     }
     while ((c = strpbrk(text, "\n\t")) != NULL) {
         *c = ' ';

@@ -16,8 +16,9 @@
 
 #define ADDRESS_FOUND_MAX 8 /* maximum entries for one address with different prefix lengths */
 
-/* Every operation first lists the existing addresses, ignoring the prefix length. An address that
- * was added as /32 still receives traffic, and a request to delete it as /24 would miss it. */
+/* Adding, deleting or checking an IP address begins by listing the interface's addresses, ignoring
+ * the prefix length. An address that was added as /32 still receives traffic, and a request to
+ * delete it as /24 would miss it. */
 enum stage {
     STAGE_LIST,
     STAGE_DEPRECATE,
@@ -31,7 +32,7 @@ struct address {
     int index;
     int family, prefix_len;
     struct sockaddr_storage sockaddr;
-    void *ip; /* the address bytes within `sockaddr` */
+    void *ip; /* the raw IP address; points into `sockaddr` */
     size_t ip_len;
     char text[INET6_ADDRSTRLEN];
     char interface[IF_NAMESIZE], label[IF_NAMESIZE];
@@ -84,7 +85,7 @@ static void record_address_if_matching(struct nl_object *object, void *arg)
     address->n_found++;
 }
 
-static int on_netlink_message(struct nl_msg *message, void *arg)
+static int on_netlink_address_entry(struct nl_msg *message, void *arg)
 {
     nl_msg_parse(message, record_address_if_matching, arg);
     return NL_OK;
@@ -187,7 +188,7 @@ static void deprecate_ipv6_address(struct address *address)
 
 /* ---- Handling netlink replies ---- */
 
-static void finish_with_error(struct address *address)
+static void end_request_with_netlink_error(struct address *address)
 {
     const char *verb = address->stage == STAGE_LIST          ? "looked up"
                        : address->op == WORLD_ADDRESS_DELETE ? "removed"
@@ -227,7 +228,7 @@ static void announce_address_and_end_request(struct address *address)
         address->text, what, address->interface, sent ? "" : ", but ", sent ? "" : why);
 }
 
-static void report_address_presence(struct address *address)
+static void end_request_with_address_presence(struct address *address)
 {
     if (address->n_found == 0) {
         live_request_end_printf(
@@ -241,7 +242,7 @@ static void report_address_presence(struct address *address)
     }
 }
 
-static void report_address_removal(struct address *address)
+static void end_request_with_removal_result(struct address *address)
 {
     if (address->n_found != 0) { /* the address is still listed after its deletion */
         live_request_end_printf(
@@ -253,8 +254,8 @@ static void report_address_removal(struct address *address)
     }
 }
 
-/* The next three functions return true if they sent a netlink request, and false if the address
- * operation has finished. */
+/* This function and the next two return true if they sent a further netlink request, and false if
+ * they ended the request to add, delete, check or announce the IP address. */
 static bool deprecate_or_announce_address(struct address *address)
 {
     if (address->family == AF_INET6 && has_address_without_dad_failure(address) &&
@@ -269,7 +270,7 @@ static bool deprecate_or_announce_address(struct address *address)
 static bool handle_address_list_reply(struct address *address)
 {
     if (address->error != 0) {
-        finish_with_error(address);
+        end_request_with_netlink_error(address);
         return false;
     }
     switch (address->op) {
@@ -284,16 +285,16 @@ static bool handle_address_list_reply(struct address *address)
             request_address_add_or_delete(address, address->found_len[0]);
             return true;
         }
-        report_address_removal(address);
+        end_request_with_removal_result(address);
         break;
     case WORLD_ADDRESS_PRESENT:
-        report_address_presence(address);
+        end_request_with_address_presence(address);
         break;
     case WORLD_ADDRESS_ANNOUNCE:
         if (address->n_found > 0) {
             return deprecate_or_announce_address(address);
         }
-        report_address_presence(address);
+        end_request_with_address_presence(address);
         break;
     case WORLD_ADDRESS_UNIQUE: /* handled by address_conflict.c */
         abort();
@@ -308,7 +309,7 @@ static bool handle_address_change_reply(struct address *address)
                 (address->op == WORLD_ADDRESS_DELETE && address->error == EADDRNOTAVAIL);
 
     if (!fine) {
-        finish_with_error(address);
+        end_request_with_netlink_error(address);
     } else if (address->op != WORLD_ADDRESS_DELETE) {
         announce_address_and_end_request(address);
     } else {
@@ -389,7 +390,7 @@ static bool open_netlink_socket(struct address *address)
     if (nl_connect(sock, NETLINK_ROUTE) != 0 || nl_socket_set_nonblocking(sock) != 0) {
         return false;
     }
-    nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, on_netlink_message, address);
+    nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, on_netlink_address_entry, address);
     nl_socket_modify_cb(sock, NL_CB_FINISH, NL_CB_CUSTOM, on_netlink_done_or_ack, address);
     nl_socket_modify_cb(sock, NL_CB_ACK, NL_CB_CUSTOM, on_netlink_done_or_ack, address);
     nl_socket_modify_err_cb(sock, NL_CB_CUSTOM, on_netlink_error, address);
@@ -400,7 +401,7 @@ static bool open_netlink_socket(struct address *address)
     return address->listening;
 }
 
-static bool local_address_start_request(
+static bool start_local_ip_address_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct address *address = (struct address *)request;
@@ -438,7 +439,7 @@ static bool local_address_start_request(
     return true;
 }
 
-static void local_address_stop_request(struct live_request *request)
+static void close_request_netlink_socket(struct live_request *request)
 {
     struct address *address = (struct address *)request;
 
@@ -450,8 +451,8 @@ static void local_address_stop_request(struct live_request *request)
 
 const struct live_kind live_kind_address = {
     .size = sizeof(struct address),
-    .start = local_address_start_request,
-    .stop = local_address_stop_request,
+    .start = start_local_ip_address_request,
+    .stop = close_request_netlink_socket,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -36,13 +36,13 @@ struct ndp_message {
     unsigned char mac[ETH_ALEN];
 };
 
-static void finish_without_conflict(struct conflict *conflict)
+static void report_no_address_conflict(struct conflict *conflict)
 {
     live_request_end_printf(
         &conflict->head, WORLD_OK, -1, "no other machine answers for %s", conflict->text);
 }
 
-static void finish_with_conflict(struct conflict *conflict, const char *mac)
+static void report_address_conflict(struct conflict *conflict, const char *mac)
 {
     char detail[128];
     struct world_result result = {
@@ -112,7 +112,7 @@ static bool send_neighbour_solicitation(struct conflict *conflict, const struct 
 }
 
 /* Reads one packet. Returns true, and the sender's `mac`, if it is a reply for the probed IP. */
-static bool read_neighbour_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
+static bool read_arp_or_ndp_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
 {
     struct ether_arp arp = {0};
     struct ndp_message ndp = {0};
@@ -142,12 +142,12 @@ static void on_conflict_reply_or_timeout(evutil_socket_t fd, short what, void *a
 
     (void)fd;
     if ((what & EV_TIMEOUT) != 0) {
-        finish_without_conflict(conflict);
+        report_no_address_conflict(conflict);
     } else if (
-        read_neighbour_reply(conflict, m) && find_ethernet_interface(conflict, 0, m) == NULL) {
+        read_arp_or_ndp_reply(conflict, m) && find_ethernet_interface(conflict, 0, m) == NULL) {
         snprintf(
             mac, sizeof mac, "%02x:%02x:%02x:%02x:%02x:%02x", m[0], m[1], m[2], m[3], m[4], m[5]);
-        finish_with_conflict(conflict, mac);
+        report_address_conflict(conflict, mac);
     }
 }
 
@@ -161,7 +161,7 @@ static bool has_carrier(const struct conflict *conflict, const char *interface)
     return true; /* An alias such as eth0:1 has no link entry of its own. */
 }
 
-static bool start_conflict_probe(
+static bool send_conflict_probe_and_listen(
     struct conflict *conflict, const char *interface, char *why, size_t why_size)
 {
     struct event_base *base = conflict->head.live->base;
@@ -208,7 +208,7 @@ static bool address_conflict_check_start(
         snprintf(why, why_size, "\"%.100s\" is not an address", address);
         return false;
     }
-    return start_conflict_probe(conflict, wanted->u.address.interface, why, why_size);
+    return send_conflict_probe_and_listen(conflict, wanted->u.address.interface, why, why_size);
 }
 
 static void address_conflict_check_stop(struct live_request *request)

@@ -185,7 +185,7 @@ static bool send_neighbour_advertisement(int index, const struct sockaddr_in6 *a
     return sent;
 }
 
-static bool send_announcement(
+static bool send_arp_or_ndp_announcement(
     struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     return address->ss_family == AF_INET
@@ -200,7 +200,7 @@ static void announcement_free(struct announcement *announcement)
     free(announcement);
 }
 
-static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
+static void repeat_address_announcement(evutil_socket_t fd, short what, void *arg)
 {
     struct announcement *announcement = arg;
 
@@ -210,7 +210,8 @@ static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
         announcement_free(announcement);
         return;
     }
-    send_announcement(announcement->announcer, announcement->index, &announcement->address);
+    send_arp_or_ndp_announcement(
+        announcement->announcer, announcement->index, &announcement->address);
     if (++announcement->sent == ANNOUNCE_REPEATS) {
         announcement_free(announcement);
     } else {
@@ -244,7 +245,7 @@ bool announce_address(
         snprintf(why, why_size, "the address is not on this host");
         return false;
     }
-    sent = send_announcement(announcer, index, address);
+    sent = send_arp_or_ndp_announcement(announcer, index, address);
     if (!sent) {
         snprintf(
             why, why_size, "not announced: %s",
@@ -255,7 +256,9 @@ bool announce_address(
         announcement->announcer = announcer;
         announcement->index = index;
         announcement->address = *address;
-        event_assign(&announcement->timer, announcer->base, -1, 0, on_announce_timer, announcement);
+        event_assign(
+            &announcement->timer, announcer->base, -1, 0, repeat_address_announcement,
+            announcement);
         DL_APPEND(announcer->running, announcement);
     }
     announcement->sent = 0;

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-struct announcer; /* the announcements that still have to be repeated */
+struct announcer; /* repeats the ARP and IPv6 announcements of moved IP addresses */
 
 struct announcer *announcer_new(struct event_base *base);
 void announcer_free(struct announcer *announcer);

@@ -56,7 +56,8 @@ void store_free_etcd_client(struct store *store)
     free(store);
 }
 
-static void set_http_headers(const struct store *store, struct curl_transfer *transfer, bool post)
+static void set_etcd_http_headers(
+    const struct store *store, struct curl_transfer *transfer, bool post)
 {
     char line[ETCD_TOKEN_MAX + 32];
 
@@ -91,7 +92,7 @@ bool store_start_etcd_transfer(
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 1L);
     curl_easy_setopt(easy, CURLOPT_TCP_NODELAY, 1L);
     curl_transfer_set_body_buffering(transfer, STORE_BODY_MAX - 1);
-    curl_transfer_set_verify(transfer, true, etcd->ca_file);
+    curl_transfer_set_tls_verification(transfer, true, etcd->ca_file);
     if (etcd->certificate_file != NULL) {
         curl_easy_setopt(easy, CURLOPT_SSLCERT, etcd->certificate_file);
         curl_easy_setopt(easy, CURLOPT_SSLKEY, etcd->key_file);
@@ -100,6 +101,6 @@ bool store_start_etcd_transfer(
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(post));
         curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, post);
     }
-    set_http_headers(store, transfer, post != NULL);
+    set_etcd_http_headers(store, transfer, post != NULL);
     return curl_transfer_start(transfer, to->origin.host, to->origin.port, false, why, why_size);
 }

@@ -27,8 +27,9 @@ struct store *store_create_etcd_client(struct live *live, char *why, size_t why_
 /* Frees the etcd client. All calls and streams must have been stopped. Accepts NULL. */
 void store_free_etcd_client(struct store *store);
 
-/* Receives the result from `endpoint`. `text` is the response body if `meaning` is ETCD_GOOD,
- * ETCD_NO_LEASE or ETCD_LEASE_THERE, and otherwise an error message. May stop the call. */
+/* Receives the result of an etcd call from the server `endpoint`. `text` is the response body if
+ * `meaning` is ETCD_GOOD, ETCD_NO_LEASE or ETCD_LEASE_THERE, and otherwise an error message. May
+ * free the call. */
 typedef void store_done_fn(
     void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint);
 
@@ -43,8 +44,8 @@ void store_cancel_and_free_etcd_call(struct store_call *call); /* accepts NULL *
 void store_format_etcd_timeout_error(
     const struct store_call *call, int64_t timeout_ms, char *text, size_t size);
 
-/* Callback of a watch, which runs on the etcd server that responded last. Called from the event
- * loop if a watched key has changed or the stream has `ended`. The caller then stops the stream. */
+/* Called from the event loop if a watched etcd key has changed, or the watch has `ended`. The
+ * callee then stops the watch. A watch connects to the etcd server that responded last. */
 typedef void store_watch_fn(void *arg, bool ended);
 struct store_stream *store_start_etcd_watch(
     struct store *store, char *body, store_watch_fn *on_event, void *arg);

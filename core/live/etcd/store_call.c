@@ -11,7 +11,7 @@
 #define TOKEN_TIMEOUT_US INT64_C(10000000)
 
 enum stage {
-    STAGE_IDLE = 0, /* this etcd server has not been tried in this round */
+    STAGE_IDLE = 0, /* this etcd server is untried in this round of retries */
     STAGE_VERSION,
     STAGE_TOKEN, /* waiting for the etcd login to return an auth token */
     STAGE_CALL,
@@ -22,7 +22,7 @@ struct attempt {
     struct curl_transfer transfer; /* must be first: the libcurl callback casts it */
     struct store_call *call;
     enum stage stage;
-    unsigned token;     /* generation of the etcd auth token that was sent */
+    unsigned token;     /* which login's auth token was sent (store.n_tokens) */
     bool token_renewed; /* the request was already retried with a new auth token */
     int64_t sent_us;
 };
@@ -44,14 +44,15 @@ struct store_call {
 };
 
 static void send_next_etcd_request(struct attempt *attempt);
-static void try_next_endpoint(struct store_call *call);
+static void try_next_etcd_server(struct store_call *call);
 
 static int get_endpoint_index(const struct attempt *attempt)
 {
     return (int)(attempt - attempt->call->attempt);
 }
 
-/* Returns true for key-value calls. etcd checks no token for keepalives and most status queries. */
+/* Returns true for etcd's key-value calls. etcd checks no auth token for lease renewals and most
+ * status queries. */
 static bool needs_etcd_auth_token(const struct store_call *call)
 {
     return strncmp(call->path, "/kv/", strlen("/kv/")) == 0;
@@ -59,7 +60,7 @@ static bool needs_etcd_auth_token(const struct store_call *call)
 
 /* Switches an unresponsive endpoint between its cached addresses and a new DNS lookup. A working
  * endpoint keeps using the cache, so that a DNS outage does not make etcd unreachable. */
-static void toggle_dns_cache_use(const struct attempt *attempt)
+static void toggle_cached_or_fresh_dns_lookup(const struct attempt *attempt)
 {
     struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
 
@@ -107,13 +108,13 @@ static void fail_attempt_and_try_next_server(struct attempt *attempt, const char
         call->first = (call->first + 1) % store->n_endpoints;
         util_set_timer_ms(&call->timer, STORE_RETRY_MS);
     } else {
-        try_next_endpoint(call);
+        try_next_etcd_server(call);
     }
 }
 
 /* ---- Stages of an attempt ---- */
 
-static void handle_version_response(struct attempt *attempt, const char *body)
+static void handle_etcd_version_response(struct attempt *attempt, const char *body)
 {
     struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
     char why[ETCD_DETAIL_MAX];
@@ -188,7 +189,7 @@ static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
         attempt->call->maybe_executed =
             attempt->call->maybe_executed || attempt->stage == STAGE_CALL;
         curl_transfer_classify_error(transfer, code, why, sizeof why);
-        toggle_dns_cache_use(attempt);
+        toggle_cached_or_fresh_dns_lookup(attempt);
         fail_attempt_and_try_next_server(attempt, why);
         return;
     }
@@ -199,15 +200,16 @@ static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
     curl_transfer_fini(transfer);
     secret_redact(body, strlen(body), attempt->call->store->token); /* error responses are logged */
     if (attempt->stage == STAGE_VERSION) {
-        handle_version_response(attempt, body);
+        handle_etcd_version_response(attempt, body);
     } else {
         meaning = etcd_classify_response((int)status, body, why, sizeof why);
-        handle_etcd_response(attempt, meaning, body, why); /* may free the call */
+        /* may free the etcd call and `attempt` */
+        handle_etcd_response(attempt, meaning, body, why);
     }
     free(body);
 }
 
-static void send_http_request(struct attempt *attempt, const char *path, const char *post)
+static void send_etcd_http_request(struct attempt *attempt, const char *path, const char *post)
 {
     struct store *store = attempt->call->store;
     const char *gateway = store->endpoint[get_endpoint_index(attempt)].gateway;
@@ -217,7 +219,7 @@ static void send_http_request(struct attempt *attempt, const char *path, const c
     if (!store_start_etcd_transfer(
             store, &attempt->transfer, get_endpoint_index(attempt), full, post, on_etcd_http_done,
             why, sizeof why)) {
-        toggle_dns_cache_use(attempt);
+        toggle_cached_or_fresh_dns_lookup(attempt);
         fail_attempt_and_try_next_server(attempt, why);
     }
 }
@@ -229,10 +231,10 @@ static void send_next_etcd_request(struct attempt *attempt)
     char why[ETCD_DETAIL_MAX];
 
     curl_transfer_fini(&attempt->transfer);
-    attempt->sent_us = live_now_us();
+    attempt->sent_us = live_uptime_us();
     if (store->endpoint[get_endpoint_index(attempt)].gateway == NULL) {
         attempt->stage = STAGE_VERSION;
-        send_http_request(attempt, "/version", NULL);
+        send_etcd_http_request(attempt, "/version", NULL);
     } else if (store->token[0] == 0 && !store->auth_disabled) {
         attempt->stage = STAGE_TOKEN;
         if (!store_start_etcd_login(
@@ -242,7 +244,7 @@ static void send_next_etcd_request(struct attempt *attempt)
     } else {
         attempt->stage = STAGE_CALL;
         attempt->token = store->n_tokens;
-        send_http_request(attempt, attempt->call->path, attempt->call->body);
+        send_etcd_http_request(attempt, attempt->call->path, attempt->call->body);
     }
 }
 
@@ -253,7 +255,7 @@ static void send_next_etcd_request(struct attempt *attempt)
 static bool is_etcd_request_recent(const struct attempt *attempt)
 {
     return attempt->stage != STAGE_FAILED &&
-           live_now_us() - attempt->sent_us < STORE_ATTEMPT_MS * INT64_C(1000);
+           live_uptime_us() - attempt->sent_us < STORE_ATTEMPT_MS * INT64_C(1000);
 }
 
 /* Restarts the oldest attempt when all servers have been tried and none has responded. A server may
@@ -274,13 +276,13 @@ static void resend_oldest_etcd_request(struct store_call *call)
     if (oldest != NULL) {
         call->maybe_executed = call->maybe_executed || oldest->stage == STAGE_CALL;
         if (oldest->stage != STAGE_FAILED) {
-            toggle_dns_cache_use(oldest);
+            toggle_cached_or_fresh_dns_lookup(oldest);
         }
         send_next_etcd_request(oldest);
     }
 }
 
-static void try_next_endpoint(struct store_call *call)
+static void try_next_etcd_server(struct store_call *call)
 {
     int n = call->store->n_endpoints;
 
@@ -303,13 +305,13 @@ static void on_etcd_retry_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (call->n_tried < call->store->n_endpoints) {
-        try_next_endpoint(call);
+        try_next_etcd_server(call);
     } else {
         resend_oldest_etcd_request(call);
     }
 }
 
-static bool is_waiting_for_login(const struct store_call *call)
+static bool is_call_waiting_for_etcd_login(const struct store_call *call)
 {
     int i = 0;
 
@@ -326,7 +328,7 @@ void store_resume_calls_after_login(struct store *store, int endpoint)
 
     DL_FOREACH(store->calls, call)
     {
-        if (!is_waiting_for_login(call)) {
+        if (!is_call_waiting_for_etcd_login(call)) {
             continue;
         }
         for (int i = 0; i < store->n_endpoints; i++) {
@@ -336,11 +338,11 @@ void store_resume_calls_after_login(struct store *store, int endpoint)
         }
         call->first = endpoint;
         call->n_tried = 0;
-        try_next_endpoint(call);
+        try_next_etcd_server(call);
     }
 }
 
-void store_handle_etcd_login_error(struct store *store, int endpoint, const char *why)
+void store_try_next_etcd_after_failed_login(struct store *store, int endpoint, const char *why)
 {
     struct store_call *call;
 
@@ -357,8 +359,8 @@ void store_handle_etcd_login_error(struct store *store, int endpoint, const char
 static void drop_token_if_etcd_unresponsive(struct store *store)
 {
     if (store->unanswered_us == 0) {
-        store->unanswered_us = live_now_us();
-    } else if (live_now_us() - store->unanswered_us > TOKEN_TIMEOUT_US) {
+        store->unanswered_us = live_uptime_us();
+    } else if (live_uptime_us() - store->unanswered_us > TOKEN_TIMEOUT_US) {
         explicit_bzero(store->token, sizeof store->token);
         store->unanswered_us = 0;
     }
@@ -410,7 +412,7 @@ void store_format_etcd_timeout_error(
 
     if (call != NULL && call->why[0] != 0) { /* report the last error even if a retry is running */
         why = call->why;
-    } else if (call != NULL && is_waiting_for_login(call)) {
+    } else if (call != NULL && is_call_waiting_for_etcd_login(call)) {
         why = "the login to etcd is still in progress";
     }
 

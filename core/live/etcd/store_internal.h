@@ -31,7 +31,7 @@ struct store {
     struct store_endpoint endpoint[STORE_ENDPOINTS_MAX];
     char token[ETCD_TOKEN_MAX]; /* etcd auth token; "": none yet */
     unsigned n_tokens;          /* number of successful logins so far */
-    int64_t unanswered_us;      /* start of the first etcd call since the last response; or 0 */
+    int64_t unanswered_us;      /* since when etcd has answered no key-value call; or 0 */
     bool auth_disabled;         /* etcd requires no authentication */
     struct store_call *calls;
 };
@@ -42,13 +42,13 @@ bool store_start_etcd_transfer(
     const char *post, curl_done_fn *done, char *why, size_t why_size);
 
 /* Starts a login at the endpoint, unless one is running. Its result goes to
- * store_resume_calls_after_login or store_handle_etcd_login_error. Returns false and fills `why` if
- * no login is possible now. */
+ * store_resume_calls_after_login or store_try_next_etcd_after_failed_login. Returns false and fills
+ * `why` if no login is possible now. */
 bool store_start_etcd_login(struct store_login *login, char *why, size_t why_size);
 void store_init_etcd_login(struct store_login *login, struct store *store, int endpoint);
 void store_reset_etcd_login_attempt(struct store_login *login);
 
 void store_resume_calls_after_login(struct store *store, int endpoint);
-void store_handle_etcd_login_error(struct store *store, int endpoint, const char *why);
+void store_try_next_etcd_after_failed_login(struct store *store, int endpoint, const char *why);
 
 #endif

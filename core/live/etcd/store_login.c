@@ -1,6 +1,6 @@
-/* Logs in to etcd. A login is deliberately slow (bcrypt), and costs a server more than a minute of
- * calls. So all calls share one login, and a call that times out neither cancels nor restarts it: a
- * server that is busy with many logins would never finish any. */
+/* Logs in to etcd. A login is deliberately slow (bcrypt): it costs a server more CPU time than a
+ * minute of ordinary calls. So all calls share one login, and a call that times out neither cancels
+ * nor restarts it: a server that is busy with many logins would never finish any. */
 #include "live/etcd/store_internal.h"
 #include "live/secret.h"
 
@@ -12,7 +12,7 @@
 #define LOGIN_MAX_MS   32000
 #define LOGIN_RETRY_MS 1000 /* delay before a refused login is retried */
 
-static void on_etcd_login_timer(evutil_socket_t fd, short what, void *arg)
+static void reset_etcd_login_on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct store_login *login = arg;
 
@@ -29,7 +29,7 @@ void store_init_etcd_login(struct store_login *login, struct store *store, int e
     login->store = store;
     login->endpoint = endpoint;
     login->timeout_ms = LOGIN_FIRST_MS;
-    event_assign(&login->timer, store->live->base, -1, 0, on_etcd_login_timer, login);
+    event_assign(&login->timer, store->live->base, -1, 0, reset_etcd_login_on_timeout, login);
 }
 
 void store_reset_etcd_login_attempt(struct store_login *login)
@@ -40,7 +40,7 @@ void store_reset_etcd_login_attempt(struct store_login *login)
     login->refused[0] = 0;
 }
 
-static void handle_login_success(struct store_login *login)
+static void resume_etcd_calls_after_login(struct store_login *login)
 {
     struct store *store = login->store;
 
@@ -52,7 +52,7 @@ static void handle_login_success(struct store_login *login)
     store_resume_calls_after_login(store, login->endpoint);
 }
 
-static void handle_login_response(struct store_login *login, int status, const char *body)
+static void handle_etcd_login_response(struct store_login *login, int status, const char *body)
 {
     struct store *store = login->store;
     char why[ETCD_DETAIL_MAX] = "etcd returned no usable authentication token";
@@ -62,16 +62,16 @@ static void handle_login_response(struct store_login *login, int status, const c
     store->auth_disabled = meaning == ETCD_NO_USERS;
     if (store->auth_disabled ||
         (meaning == ETCD_GOOD && etcd_parse_auth_token(body, store->token))) {
-        handle_login_success(login);
+        resume_etcd_calls_after_login(login);
         return;
     }
     snprintf(login->refused, sizeof login->refused, "login refused: %.400s", why);
     util_set_timer_ms(&login->timer, LOGIN_RETRY_MS);
-    store_handle_etcd_login_error(store, login->endpoint, login->refused);
+    store_try_next_etcd_after_failed_login(store, login->endpoint, login->refused);
 }
 
 /* Redacts the password from a login response, because error responses are logged. */
-static void redact_password(const struct store_login *login, char *body)
+static void redact_etcd_password(const struct store_login *login, char *body)
 {
     const struct config *config = login->store->live->config;
     const char *secret = config_etcd(config)->password_secret;
@@ -92,22 +92,22 @@ static void on_etcd_login_done(struct curl_transfer *transfer, CURLcode code)
     if (code != CURLE_OK) {
         curl_transfer_classify_error(transfer, code, why, sizeof why);
         store_reset_etcd_login_attempt(login);
-        store_handle_etcd_login_error(login->store, login->endpoint, why);
+        store_try_next_etcd_after_failed_login(login->store, login->endpoint, why);
         return;
     }
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     login->transfer.body = NULL;
     if (body == NULL) {
-        handle_login_response(login, (int)status, "");
+        handle_etcd_login_response(login, (int)status, "");
         return;
     }
-    redact_password(login, body);
-    handle_login_response(login, (int)status, body);
+    redact_etcd_password(login, body);
+    handle_etcd_login_response(login, (int)status, body);
     explicit_bzero(body, strlen(body));
     free(body);
 }
 
-static char *build_login_request(const struct store *store, char *why, size_t why_size)
+static char *build_etcd_login_request(const struct store *store, char *why, size_t why_size)
 {
     const struct config *config = store->live->config;
     const struct config_etcd *etcd = config_etcd(config);
@@ -133,7 +133,7 @@ bool store_start_etcd_login(struct store_login *login, char *why, size_t why_siz
         snprintf(why, why_size, "%s", login->refused);
         return false;
     }
-    body = build_login_request(login->store, why, why_size);
+    body = build_etcd_login_request(login->store, why, why_size);
     if (body == NULL) {
         return false;
     }

@@ -23,7 +23,7 @@ struct store_survey {
     struct etcd_report report;
 };
 
-static void count_finished_etcd_query(struct store_survey *survey)
+static void end_health_check_if_last_query(struct store_survey *survey)
 {
     if (--survey->n_running == 0) {
         event_active(&survey->end, EV_TIMEOUT, 0);
@@ -60,7 +60,7 @@ static void on_etcd_member_list_response(
         meaning == ETCD_REFUSED ? text : "etcd returned an empty member list");
     store_cancel_and_free_etcd_call(survey->members);
     survey->members = NULL;
-    count_finished_etcd_query(survey);
+    end_health_check_if_last_query(survey);
 }
 
 static void on_etcd_status_response(
@@ -74,7 +74,7 @@ static void on_etcd_status_response(
     }
     store_cancel_and_free_etcd_call(survey->status);
     survey->status = NULL;
-    count_finished_etcd_query(survey);
+    end_health_check_if_last_query(survey);
 }
 
 static void fetch_etcd_diagnostic_page(struct page *page, const char *path, curl_done_fn *done)
@@ -85,32 +85,33 @@ static void fetch_etcd_diagnostic_page(struct page *page, const char *path, curl
     if (!store_start_etcd_transfer(
             page->survey->store, &page->transfer, page->endpoint, path, NULL, done, why,
             sizeof why)) {
-        count_finished_etcd_query(page->survey);
+        end_health_check_if_last_query(page->survey);
     }
 }
 
-static void on_metrics_response(struct curl_transfer *transfer, CURLcode code)
+static void on_etcd_metrics_response(struct curl_transfer *transfer, CURLcode code)
 {
     struct page *page = (struct page *)transfer;
 
     if (code == CURLE_OK && page->transfer.body != NULL) {
-        etcd_parse_metrics(page->transfer.body, &page->survey->report.server[page->endpoint]);
+        etcd_parse_db_size_metrics(
+            page->transfer.body, &page->survey->report.server[page->endpoint]);
     }
-    count_finished_etcd_query(page->survey);
+    end_health_check_if_last_query(page->survey);
 }
 
-static void on_debug_vars_response(struct curl_transfer *transfer, CURLcode code)
+static void on_etcd_debug_vars_response(struct curl_transfer *transfer, CURLcode code)
 {
     struct page *page = (struct page *)transfer;
     struct etcd_server *server = &page->survey->report.server[page->endpoint];
 
     if (code != CURLE_OK) {
-        count_finished_etcd_query(page->survey);
+        end_health_check_if_last_query(page->survey);
         return;
     }
     server->silent = false;
-    etcd_parse_debug_vars(page->transfer.body != NULL ? page->transfer.body : "", server);
-    fetch_etcd_diagnostic_page(page, "/metrics", on_metrics_response);
+    etcd_parse_auto_compaction_flag(page->transfer.body != NULL ? page->transfer.body : "", server);
+    fetch_etcd_diagnostic_page(page, "/metrics", on_etcd_metrics_response);
 }
 
 struct store_survey *store_start_etcd_health_check(
@@ -142,7 +143,7 @@ struct store_survey *store_start_etcd_health_check(
         report->server[i].silent = true;
         survey->page[i].survey = survey;
         survey->page[i].endpoint = i;
-        fetch_etcd_diagnostic_page(&survey->page[i], "/debug/vars", on_debug_vars_response);
+        fetch_etcd_diagnostic_page(&survey->page[i], "/debug/vars", on_etcd_debug_vars_response);
     }
     return survey;
 }

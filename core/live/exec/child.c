@@ -87,7 +87,7 @@ static void on_child_exited(evutil_socket_t fd, short what, void *arg)
     }
     if (child->done != NULL) {
         event_del(child->exited);
-        streams_drain(&child->streams);
+        streams_drain_and_close_output(&child->streams);
         child_peek_output(child, &result);
         if (info.si_code == CLD_EXITED) {
             result.code = info.si_status;
@@ -99,7 +99,7 @@ static void on_child_exited(evutil_socket_t fd, short what, void *arg)
     child_free(child);
 }
 
-static void on_sigterm_timer(evutil_socket_t fd, short what, void *arg)
+static void send_sigterm_on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct child *child = arg;
 
@@ -113,7 +113,7 @@ static void on_sigterm_timer(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-bool child_write(struct child *child, const char *data, size_t len)
+bool child_queue_stdin_data(struct child *child, const char *data, size_t len)
 {
     return streams_queue_stdin_data(&child->streams, data, len);
 }
@@ -136,7 +136,7 @@ void child_kill_and_detach(struct child *child)
     if (child->pid == 0) {
         runner_send_control_byte(child->watched, RUNNER_STOP);
     } else if (child->reaped) {
-        reaper_stop(child->pid);
+        reaper_kill_program_tree(child->pid);
     } else {
         spawn_kill_process_group(child->pid);
     }
@@ -157,7 +157,7 @@ static bool watch_child_exit(struct child *child, int64_t term_ms)
         base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST,
         on_child_exited, child);
     if (term_ms > 0) {
-        child->term = event_new(base, -1, 0, on_sigterm_timer, child);
+        child->term = event_new(base, -1, 0, send_sigterm_on_timeout, child);
         util_set_timer_ms(child->term, term_ms);
     }
     return event_add(child->exited, child->watched >= 0 ? NULL : &poll) == 0;
@@ -241,7 +241,7 @@ struct children *children_new(struct event_base *base)
     return children;
 }
 
-void children_free(struct children *children, int timeout_ms)
+void children_kill_all_and_free(struct children *children, int timeout_ms)
 {
     const struct timespec pause = {0, 5000000};
     struct child *child, *next;

@@ -40,7 +40,7 @@ struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool keep_stdin;            /* keep stdin open for child_write */
+    bool keep_stdin;            /* keep stdin open for child_queue_stdin_data */
     size_t output_max;          /* bytes to keep of stdout, and of stderr */
     size_t errors_min;          /* bytes of stderr to keep even if output_max is smaller */
     int64_t term_ms;            /* delay until the process group gets SIGTERM; 0: never */
@@ -53,20 +53,20 @@ struct child_setup {
     void *output_arg;
 };
 
-/* sh's exit codes for "can't execute" and "not found". */
+/* Tests for the shell's exit codes "can't execute" (126) and "not found" (127). */
 #define CHILD_CODE_NOT_RUN(code) ((code) == 126 || (code) == 127)
 
 struct children *children_new(struct event_base *base);
 
 /* Kills all process groups and waits at most `timeout_ms` for the children. Calls no `done`. */
-void children_free(struct children *children, int timeout_ms);
+void children_kill_all_and_free(struct children *children, int timeout_ms);
 
 /* Starts a child process; `setup` need not outlive the call. Returns NULL with a message in `why`
  * on failure. `done` is never called before this function returns. */
 struct child *child_start(
     struct children *children, const struct child_setup *setup, char *why, size_t why_size);
 
-/* Sends SIGKILL to the child's process group or, with program.reaped, to all its descendants.
+/* Sends SIGKILL to the child's process group or, if program.reaped is set, to all its descendants.
  * `done` is not called, and the caller must not use `child` again. Accepts NULL. */
 void child_kill_and_detach(struct child *child);
 
@@ -75,7 +75,7 @@ void child_kill_and_detach(struct child *child);
 void child_detach_and_close_pipes(struct child *child);
 
 /* Queues data for stdin (needs keep_stdin). Returns false if stdin is closed or the buffer full. */
-bool child_write(struct child *child, const char *data, size_t len);
+bool child_queue_stdin_data(struct child *child, const char *data, size_t len);
 
 /* Fills `result` with the output that the child has produced so far. */
 void child_peek_output(const struct child *child, struct child_result *result);

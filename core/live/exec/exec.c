@@ -33,7 +33,7 @@ static void copy_redacted_child_output(
     result->truncated = child->truncated;
 }
 
-static void on_exec_ended(void *arg, const struct child_result *child)
+static void on_local_program_exited(void *arg, const struct child_result *child)
 {
     struct exec *exec = arg;
     char text[1024];
@@ -64,8 +64,9 @@ static void set_env_variable(char **env, char *assignment)
     *env = assignment;
 }
 
-/* Builds the program's environment, including secrets. The caller frees it with secrets_free. */
-static char **make_environment(const struct world_request *wanted, char *const *secrets)
+/* Builds the program's environment, including secrets. The caller frees it with
+ * secrets_wipe_and_free. */
+static char **build_program_environment(const struct world_request *wanted, char *const *secrets)
 {
     const struct world_pair *pair = wanted->u.exec.env;
     int count = wanted->u.exec.n_env + wanted->u.exec.n_secrets;
@@ -84,7 +85,7 @@ static char **make_environment(const struct world_request *wanted, char *const *
     return env;
 }
 
-static bool exec_start(
+static bool start_local_program(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct exec *exec = (struct exec *)request;
@@ -98,23 +99,23 @@ static bool exec_start(
         .errors_min = EXEC_ERRORS_MIN,
         .term_ms = request->timeout_ms - (grace_ms < EXEC_GRACE_MS ? grace_ms : EXEC_GRACE_MS),
         .runner = request->live->runner,
-        .done = on_exec_ended,
+        .done = on_local_program_exited,
         .arg = exec,
         .on_stdout = wanted->u.exec.on_output,
         .output_arg = wanted->u.exec.output_arg,
     };
     char **env = NULL;
 
-    exec->secrets = secrets_read(request->live->config, wanted, why, why_size);
+    exec->secrets = secrets_read_for_command(request->live->config, wanted, why, why_size);
     if (exec->secrets == NULL) {
         return false;
     }
     if (wanted->u.exec.n_env + wanted->u.exec.n_secrets > 0) {
-        env = make_environment(wanted, exec->secrets);
+        env = build_program_environment(wanted, exec->secrets);
         setup.program.env = (const char *const *)env;
     }
     exec->child = child_start(request->live->children, &setup, why, why_size);
-    secrets_free(env);
+    secrets_wipe_and_free(env);
     return exec->child != NULL;
 }
 
@@ -127,18 +128,18 @@ static void collect_output_on_timeout(struct live_request *request, struct world
     copy_redacted_child_output(exec, &child, result);
 }
 
-static void exec_stop(struct live_request *request)
+static void kill_local_program(struct live_request *request)
 {
     struct exec *exec = (struct exec *)request;
 
     child_kill_and_detach(exec->child);
-    secrets_free(exec->secrets);
+    secrets_wipe_and_free(exec->secrets);
 }
 
 const struct live_kind live_kind_exec = {
     .size = sizeof(struct exec),
-    .start = exec_start,
-    .stop = exec_stop,
+    .start = start_local_program,
+    .stop = kill_local_program,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
     .at_deadline = collect_output_on_timeout,

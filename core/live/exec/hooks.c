@@ -62,13 +62,13 @@ static void append_to_failure_summary(struct hook *hook, const char *name, const
 }
 
 /* Passes the result of one hook program to the request's optional `ended` callback. */
-static void report_hook_result(
+static void report_single_hook_result(
     struct hook *hook, const char *name, const struct world_hook_end *ended)
 {
     struct world_hook_end end = *ended;
 
     end.name = name;
-    end.took_us = hook->program_began_us > 0 ? live_now_us() - hook->program_began_us : 0;
+    end.took_us = hook->program_began_us > 0 ? live_uptime_us() - hook->program_began_us : 0;
     end.detail = end.detail != NULL ? end.detail : "";
     end.out = end.out != NULL ? end.out : "";
     end.err = end.err != NULL ? end.err : "";
@@ -90,7 +90,7 @@ static void report_rejected_hook_file(struct hook *hook, const char *name, const
     char text[512];
 
     record_unknown_hook_outcome(hook, name, why);
-    report_hook_result(hook, name, &(struct world_hook_end){.detail = why});
+    report_single_hook_result(hook, name, &(struct world_hook_end){.detail = why});
     snprintf(text, sizeof text, "%s/%s %s", hook->directory, name, why);
     live_log(hook->head.live, WORLD_WARNING, "hook", text);
 }
@@ -100,7 +100,7 @@ static void collect_hook_programs(struct hook *hook)
     struct hooks_folder folder;
     int i;
 
-    hooks_folder_read(hook->directory, &folder);
+    hooks_scan_directory(hook->directory, &folder);
     if (folder.error != 0 && folder.error != ENOENT) {
         record_unknown_hook_outcome(hook, hook->directory, strerror(folder.error));
     }
@@ -135,7 +135,8 @@ static void build_hook_environment(struct hook *hook, const struct world_request
 {
     const struct hooks_user *user = &hook->user;
     const char *const *common = spawn_build_default_environment();
-    /* baton-runner adds the default environment variables itself. */
+    /* baton-runner, which starts hooks as another user, adds the default environment variables
+     * itself. */
     bool by_runner = hook->head.live->runner != NULL;
     char name[80], when[DATE_SIZE];
     int i;
@@ -202,7 +203,7 @@ static void copy_hook_output(const struct hook *hook, struct world_result *resul
     result->truncated = hook->truncated;
 }
 
-static void finish_hook_request(struct hook *hook)
+static void report_combined_hook_outcome(struct hook *hook)
 {
     char text[128];
     struct world_result result = {.outcome = WORLD_OK, .code = hook->n_ok > 0 ? 0 : -1};
@@ -213,7 +214,8 @@ static void finish_hook_request(struct hook *hook)
         result.code = hook->first_exit_code;
     } else if (hook->n_unknown > 0) {
         result.outcome = WORLD_UNKNOWN;
-    } else if (hooks_get_role_of_event(hook->event) == HOOKS_CONFIRM && hook->n_ok == 0) {
+    } else if (
+        hooks_classify_notify_veto_or_confirm(hook->event) == HOOKS_CONFIRM && hook->n_ok == 0) {
         result.outcome = WORLD_UNKNOWN;
         append_to_failure_summary(
             hook, hook->directory,
@@ -228,7 +230,8 @@ static void finish_hook_request(struct hook *hook)
 static void run_next_hook(struct hook *hook);
 
 /* Replaces the shell's error for a hook that could not be run, if a more exact cause is found. */
-static void explain_exec_failure(const struct hook *hook, const char *name, char *text, size_t size)
+static void describe_hook_shebang_problem(
+    const struct hook *hook, const char *name, char *text, size_t size)
 {
     char path[4096], what[200];
 
@@ -261,9 +264,9 @@ static void on_hook_exited(void *arg, const struct child_result *child)
     if (child->timed_out) {
         snprintf(text, sizeof text, "timed out after %.6g s", (double)hook->limit_ms / 1000);
     } else if (CHILD_CODE_NOT_RUN(child->code)) {
-        explain_exec_failure(hook, name, text, sizeof text);
+        describe_hook_shebang_problem(hook, name, text, sizeof text);
     }
-    report_hook_result(hook, name, &end);
+    report_single_hook_result(hook, name, &end);
     if (!end.exited) {
         record_unknown_hook_outcome(hook, name, text);
     } else if (child->code == HOOKS_EXIT_SKIP) {
@@ -289,7 +292,7 @@ static void on_hook_timeout(evutil_socket_t fd, short what, void *arg)
     (void)what;
     snprintf(text, sizeof text, "timed out after %.6g s, killed", (double)hook->limit_ms / 1000);
     child_peek_output(hook->child, &output);
-    report_hook_result(
+    report_single_hook_result(
         hook, name, &(struct world_hook_end){.detail = text, .out = output.out, .err = output.err});
     child_kill_and_detach(hook->child);
     hook->child = NULL;
@@ -301,7 +304,7 @@ static void on_hook_timeout(evutil_socket_t fd, short what, void *arg)
  * does not starve later ones. 5 % of the time is reserved for reporting the result. */
 static void set_hook_timeout(struct hook *hook)
 {
-    int64_t left_ms = hook->head.timeout_ms - (live_now_us() - hook->head.began_us) / 1000;
+    int64_t left_ms = hook->head.timeout_ms - (live_uptime_us() - hook->head.began_us) / 1000;
 
     hook->limit_ms = (left_ms - left_ms / 20) / (hook->n - hook->next);
     if (hook->limit_max_ms > 0 && hook->limit_ms > hook->limit_max_ms) {
@@ -336,7 +339,7 @@ static bool start_hook_program(struct hook *hook, const char *name)
     snprintf(path, sizeof path, "%s/%s", hook->directory, name);
     hook->child = child_start(hook->head.live->children, &setup, why, sizeof why);
     if (hook->child == NULL) {
-        report_hook_result(hook, name, &(struct world_hook_end){.detail = why});
+        report_single_hook_result(hook, name, &(struct world_hook_end){.detail = why});
         record_unknown_hook_outcome(hook, name, why);
     }
     return hook->child != NULL;
@@ -345,7 +348,7 @@ static bool start_hook_program(struct hook *hook, const char *name)
 /* Returns true if a hook that may veto a move did not succeed. Later hooks are then skipped. */
 static bool is_move_vetoed(const struct hook *hook)
 {
-    return hooks_get_role_of_event(hook->event) == HOOKS_VETO &&
+    return hooks_classify_notify_veto_or_confirm(hook->event) == HOOKS_VETO &&
            (hook->n_failed > 0 || hook->n_unknown > 0);
 }
 
@@ -354,7 +357,7 @@ static void run_next_hook(struct hook *hook)
     while (hook->next < hook->n && !is_move_vetoed(hook)) {
         const char *name = hook->name[hook->next];
 
-        hook->program_began_us = live_now_us();
+        hook->program_began_us = live_uptime_us();
         set_hook_timeout(hook);
         hook->next++;
         if (start_hook_program(hook, name)) {
@@ -362,7 +365,7 @@ static void run_next_hook(struct hook *hook)
         }
         event_del(hook->limit);
     }
-    finish_hook_request(hook);
+    report_combined_hook_outcome(hook);
 }
 
 /* ---- The request kind ---- */
@@ -381,8 +384,9 @@ static bool start_hooks_for_event(
     }
     snprintf(hook->event, sizeof hook->event, "%s", event);
     /* The configured hook timeout does not apply to hooks that a policy runs, such as fences. */
-    hook->limit_max_ms =
-        hooks_get_role_of_event(event) == HOOKS_CONFIRM ? 0 : config->hooks_deadline_ms;
+    hook->limit_max_ms = hooks_classify_notify_veto_or_confirm(event) == HOOKS_CONFIRM
+                             ? 0
+                             : config->hooks_deadline_ms;
     hook->user = request->live->hooks_user;
     hook->ended = wanted->u.hook.ended;
     hook->ended_arg = wanted->u.hook.ended_arg;
@@ -416,7 +420,7 @@ static void fill_hook_result_on_timeout(struct live_request *request, struct wor
     copy_hook_output(hook, result);
 }
 
-static void kill_hook_and_free_request(struct live_request *request)
+static void kill_hook_and_free_its_state(struct live_request *request)
 {
     struct hook *hook = (struct hook *)request;
     int i;
@@ -438,7 +442,7 @@ static void kill_hook_and_free_request(struct live_request *request)
 const struct live_kind live_kind_hook = {
     .size = sizeof(struct hook),
     .start = start_hooks_for_event,
-    .stop = kill_hook_and_free_request,
+    .stop = kill_hook_and_free_its_state,
     .on_deadline = WORLD_UNKNOWN,
     .at_deadline = fill_hook_result_on_timeout,
 };

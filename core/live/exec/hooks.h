@@ -38,7 +38,7 @@ extern const struct hooks_event hooks_events[];
 extern const size_t hooks_n_events;
 
 /* Returns the role of an event's hooks; HOOKS_CONFIRM for an event that a policy defines. */
-enum hook_role hooks_get_role_of_event(const char *event);
+enum hook_role hooks_classify_notify_veto_or_confirm(const char *event);
 
 /* ---- The user that runs hooks ---- */
 
@@ -66,7 +66,7 @@ enum hooks_state {
     HOOKS_ON = 0,
     HOOKS_OFF,     /* disabled by its name: "10-mail.disabled", "10-mail~" */
     HOOKS_NOT_RUN, /* the file is not executable */
-    HOOKS_REFUSED, /* writable by an untrusted user, or a broken link; the result is unknown */
+    HOOKS_REFUSED, /* hook writable by an untrusted user, or a broken symlink */
 };
 
 struct hooks_file {
@@ -83,7 +83,7 @@ struct hooks_folder {
 };
 
 /* Lists the files of a hook directory. The caller must always call hooks_folder_fini. */
-void hooks_folder_read(const char *path, struct hooks_folder *folder);
+void hooks_scan_directory(const char *path, struct hooks_folder *folder);
 void hooks_folder_fini(struct hooks_folder *folder);
 
 /* Checks a hook's #! line, and returns a problem such as "its interpreter /bin/bsh is missing", or

@@ -56,7 +56,7 @@ enum baton_err hooks_look_up_user_account(
 }
 
 /* Returns true if the name marks a disabled hook or a leftover of an editor or package manager. */
-static bool is_backup_name(const char *name)
+static bool is_disabled_or_backup_file_name(const char *name)
 {
     static const char *const ends[] = {"~",     ".bak", ".orig", ".rej",     ".old",
                                        ".save", ".swp", ".tmp",  ".disabled"};
@@ -89,7 +89,8 @@ static bool is_path_untrusted(const char *path, enum trust_rule rule, char why[H
     return why[0] != '\0';
 }
 
-static void add_hook_file(struct hooks_folder *folder, const char *folder_path, const char *name)
+static void classify_and_add_hook_file(
+    struct hooks_folder *folder, const char *folder_path, const char *name)
 {
     struct hooks_file file = {.state = HOOKS_ON};
     char path[PATH_MAX];
@@ -108,7 +109,7 @@ static void add_hook_file(struct hooks_folder *folder, const char *folder_path, 
     } else if (is_path_untrusted(path, TRUST_FILE, file.why)) {
         file.state = HOOKS_REFUSED;
     }
-    if (is_backup_name(name)) {
+    if (is_disabled_or_backup_file_name(name)) {
         file.state = HOOKS_OFF;
     }
     file.name = strdup(name);
@@ -121,7 +122,7 @@ static int compare_hook_names(const void *a, const void *b)
     return strcmp(((const struct hooks_file *)a)->name, ((const struct hooks_file *)b)->name);
 }
 
-void hooks_folder_read(const char *path, struct hooks_folder *folder)
+void hooks_scan_directory(const char *path, struct hooks_folder *folder)
 {
     const struct dirent *entry;
     DIR *directory;
@@ -133,7 +134,7 @@ void hooks_folder_read(const char *path, struct hooks_folder *folder)
     } else {
         is_path_untrusted(path, TRUST_DIRECTORY, folder->refused);
         while (folder->n <= HOOKS_FILES_MAX && (entry = readdir(directory)) != NULL) {
-            add_hook_file(folder, path, entry->d_name);
+            classify_and_add_hook_file(folder, path, entry->d_name);
         }
         if (folder->n > HOOKS_FILES_MAX) {
             snprintf(
@@ -227,7 +228,7 @@ const struct hooks_event hooks_events[] = {
 };
 const size_t hooks_n_events = sizeof hooks_events / sizeof hooks_events[0];
 
-enum hook_role hooks_get_role_of_event(const char *event)
+enum hook_role hooks_classify_notify_veto_or_confirm(const char *event)
 {
     size_t i;
 
@@ -236,5 +237,5 @@ enum hook_role hooks_get_role_of_event(const char *event)
             return hooks_events[i].role;
         }
     }
-    return HOOKS_CONFIRM; /* a policy relies on its own hooks, so a missing hook is no success */
+    return HOOKS_CONFIRM; /* a policy's own event: it must fail if no hook exists */
 }

@@ -9,14 +9,15 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define SEND_BUFFER_BYTES (1 << 20) /* requests queue in this buffer, as sending never blocks */
+#define SEND_BUFFER_BYTES (1 << 20) /* size of the socket buffer for requests to baton-runner */
 
 struct runner_link {
     int fd;             /* socket to the runner; -1: not connected */
     const char *socket; /* baton-runner's socket path; NULL if batond started it itself */
 };
 
-static void exec_runner(int fd, const struct hooks_user *user, const char *program)
+static void drop_privileges_and_exec_runner(
+    int fd, const struct hooks_user *user, const char *program)
 {
     const struct privileges_user as = {user->uid, user->gid, user->n_groups, user->group};
     const char *argv[] = {"baton-runner", NULL};
@@ -54,7 +55,7 @@ enum baton_err runner_fork_helper_process(
     }
     pid = fork();
     if (pid == 0) {
-        exec_runner(pair[1], user, program);
+        drop_privileges_and_exec_runner(pair[1], user, program);
     }
     close(pair[1]);
     if (pid < 0) {

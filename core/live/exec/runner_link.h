@@ -9,8 +9,8 @@
 
 struct runner_link;
 
-/* Starts a private runner as `user`, and stores the socket to it in `out`. Called by root before it
- * drops its privileges. */
+/* Starts baton-runner, the helper that runs hooks, as `user`, and stores the socket to it in `out`.
+ * Called by root before it drops its privileges. */
 enum baton_err runner_fork_helper_process(
     const struct hooks_user *user, int *out, struct baton_error *error);
 
@@ -19,8 +19,8 @@ enum baton_err runner_fork_helper_process(
 struct runner_link *runner_link_new(int fd, const char *socket);
 void runner_link_free(struct runner_link *link);
 
-/* Starts a program through the runner. Returns the socket that reports its exit, or -1 and
- * `why`. */
+/* Asks baton-runner to start a program. Returns the socket that reports the program's exit, or -1
+ * with an error in `why`. */
 int runner_request_program_spawn(
     struct runner_link *link, const struct program *program, const struct spawn_pipes *pipes,
     char *why, size_t why_size);

@@ -24,7 +24,7 @@ static void stream_close(struct stream *stream)
 }
 
 /* Reads once from the stream. Returns false if no data is available, at EOF, or on an error. */
-static bool stream_read(struct streams *streams, struct stream *stream)
+static bool read_output_pipe_once(struct streams *streams, struct stream *stream)
 {
     static char buffer[STREAM_READ_MAX];
     ssize_t got = read(stream->fd, buffer, sizeof buffer);
@@ -45,7 +45,7 @@ static bool stream_read(struct streams *streams, struct stream *stream)
     return false;
 }
 
-static void on_throttle_timer(evutil_socket_t fd, short what, void *arg)
+static void resume_reading_output_pipes(evutil_socket_t fd, short what, void *arg)
 {
     struct streams *streams = arg;
 
@@ -59,12 +59,13 @@ static void on_throttle_timer(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-/* Pauses reading briefly. The flooding child blocks on its full pipe, which frees the event
- * loop. */
-static void throttle_stream(struct streams *streams, struct stream *stream)
+/* Briefly stops reading from a child that floods its output. The child then blocks on its full
+ * pipe, and the event loop has time for other work. */
+static void pause_reading_output_pipe(struct streams *streams, struct stream *stream)
 {
     if (streams->throttle_timer == NULL) {
-        streams->throttle_timer = event_new(streams->base, -1, 0, on_throttle_timer, streams);
+        streams->throttle_timer =
+            event_new(streams->base, -1, 0, resume_reading_output_pipes, streams);
     }
     util_set_timer_us(streams->throttle_timer, STREAM_PAUSE_US);
     event_del(stream->event);
@@ -76,16 +77,17 @@ static void on_output_readable(evutil_socket_t fd, short what, void *arg)
     struct stream *stream = fd == streams->out.fd ? &streams->out : &streams->err;
 
     (void)what;
-    if (stream_read(streams, stream) && streams->throttle && stream->len == stream->max) {
-        throttle_stream(streams, stream);
+    if (read_output_pipe_once(streams, stream) && streams->throttle && stream->len == stream->max) {
+        pause_reading_output_pipe(streams, stream);
     }
 }
 
-static void stream_drain(struct streams *streams, struct stream *stream)
+static void drain_and_close_output_pipe(struct streams *streams, struct stream *stream)
 {
     int i;
 
-    for (i = 0; i < STREAM_DRAIN_MAX && stream->event != NULL && stream_read(streams, stream);
+    for (i = 0;
+         i < STREAM_DRAIN_MAX && stream->event != NULL && read_output_pipe_once(streams, stream);
          i++) {
     }
     stream_close(stream);
@@ -146,7 +148,7 @@ bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t 
 
 /* ---- All three streams ---- */
 
-static bool watch_output(struct streams *streams, struct stream *stream, int *fd)
+static bool start_reading_output_pipe(struct streams *streams, struct stream *stream, int *fd)
 {
     stream->event =
         event_new(streams->base, *fd, EV_READ | EV_PERSIST, on_output_readable, streams);
@@ -187,15 +189,15 @@ void streams_init(struct streams *streams, struct event_base *base, const struct
 bool streams_register_pipe_events(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes)
 {
-    return watch_output(streams, &streams->out, &pipes->out[0]) &&
-           watch_output(streams, &streams->err, &pipes->err[0]) &&
+    return start_reading_output_pipe(streams, &streams->out, &pipes->out[0]) &&
+           start_reading_output_pipe(streams, &streams->err, &pipes->err[0]) &&
            start_writing_child_stdin(streams, setup, &pipes->in[1]);
 }
 
-void streams_drain(struct streams *streams)
+void streams_drain_and_close_output(struct streams *streams)
 {
-    stream_drain(streams, &streams->out);
-    stream_drain(streams, &streams->err);
+    drain_and_close_output_pipe(streams, &streams->out);
+    drain_and_close_output_pipe(streams, &streams->err);
 }
 
 void streams_close(struct streams *streams)

@@ -40,7 +40,7 @@ bool streams_register_pipe_events(
 bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t len);
 /* Reads the remaining output and closes the pipes. Does not wait for EOF, because another process,
  * such as a service that the program started, may keep a pipe open. */
-void streams_drain(struct streams *streams);
+void streams_drain_and_close_output(struct streams *streams);
 void streams_close(struct streams *streams);
 /* Closes the pipes and frees the captured output. */
 void streams_free(struct streams *streams);

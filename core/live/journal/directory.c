@@ -78,7 +78,7 @@ static bool is_lock_owner_alive(int fd)
 
 /* Locks the file and returns 0 or an errno. Retries if the lock's owner has exited: a child shares
  * its parent's lock between fork and exec, so the lock can briefly outlive a controller. */
-static int lock_file(int fd)
+static int flock_retrying_if_owner_died(int fd)
 {
     for (int tries = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
         int failed = errno;
@@ -106,7 +106,7 @@ static enum baton_err report_directory_in_use(const char *path, int fd, struct b
         path, who);
 }
 
-enum baton_err directory_lock(const char *path, int *fd, struct baton_error *error)
+enum baton_err directory_create_and_lock(const char *path, int *fd, struct baton_error *error)
 {
     char file[PATH_MAX], pid[32];
     enum baton_err err = create_and_check_state_directory(path, error);
@@ -125,7 +125,7 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
             error, BATON_IO, "lock %s can't be opened: %s; it must be a file that batond may write",
             file, strerror(errno));
     }
-    failed = lock_file(lock);
+    failed = flock_retrying_if_owner_died(lock);
     if (failed != 0) {
         err = failed == EWOULDBLOCK
                   ? report_directory_in_use(path, lock, error)

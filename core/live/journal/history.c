@@ -120,7 +120,8 @@ static void append_probe_result_select_sql(char *sql, const struct journal_query
 
     append_sql(sql, "SELECT * FROM (SELECT " OBSERVATION_COLUMNS " FROM observation WHERE ");
     append_sql(sql, by_time ? "+id > ?4" : "id > ?4");
-    /* The unary "+" stops SQLite from replacing each grp with ?1, which would defeat the index. */
+    /* The unary "+" stops SQLite from substituting ?1 for the column grp in the next condition,
+     * which would then no longer match the index. */
     append_optional_sql_condition(sql, query->group != NULL, "+grp = ?1");
     append_optional_sql_condition(
         sql, query->group != NULL && by_time, STORE_BUCKET("grp") " = " STORE_BUCKET("?1"));
@@ -149,7 +150,7 @@ static void build_history_sql(char *sql, const struct journal_query *query, bool
 
 /* Returns the i-th name that a history query accepts as `kind`: first record kinds, then move
  * kinds, then "observation". */
-const char *journal_record_kind_name(int i)
+const char *journal_nth_filter_kind_name(int i)
 {
     if (i <= GROUP_REC_DRILL) {
         return group_record_kind_name((enum group_record_kind)i);
@@ -166,8 +167,8 @@ static enum baton_err report_unknown_record_kind(
 {
     char known[512] = "";
 
-    for (int i = 0; journal_record_kind_name(i) != NULL; i++) {
-        names_append_with_comma(known, sizeof known, journal_record_kind_name(i));
+    for (int i = 0; journal_nth_filter_kind_name(i) != NULL; i++) {
+        names_append_with_comma(known, sizeof known, journal_nth_filter_kind_name(i));
     }
     return baton_fail(
         error, BATON_INVALID, "the history has no kind \"%.*s\"; valid kinds are: %s",
@@ -184,13 +185,13 @@ static enum baton_err parse_record_kind_list(
 
     for (name = kinds; name != NULL; name = name[len] == ',' ? name + len + 1 : NULL) {
         len = strcspn(name, ",");
-        for (i = 0; journal_record_kind_name(i) != NULL; i++) {
-            if (strlen(journal_record_kind_name(i)) == len &&
-                strncmp(name, journal_record_kind_name(i), len) == 0) {
+        for (i = 0; journal_nth_filter_kind_name(i) != NULL; i++) {
+            if (strlen(journal_nth_filter_kind_name(i)) == len &&
+                strncmp(name, journal_nth_filter_kind_name(i), len) == 0) {
                 break;
             }
         }
-        if (journal_record_kind_name(i) == NULL) {
+        if (journal_nth_filter_kind_name(i) == NULL) {
             return report_unknown_record_kind(name, len, error);
         }
     }

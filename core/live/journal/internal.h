@@ -67,7 +67,7 @@ struct journal {
     char warning[GROUP_TEXT_MAX]; /* pending text for journal_pop_warning */
     /* Fields used by the event loop's thread. */
     int64_t last_id;
-    int64_t ran_ms, boot_ms; /* batond's run time and the uptime at the last probe result */
+    int64_t ran_ms, boot_ms; /* batond's total run time; uptime at the last probe result */
     /* Fields used by the worker thread. */
     struct batch writing; /* probe results being written; kept if the write fails */
     int64_t retry_ms, pruned_ms, newest_ran_ms, reported_ms;
@@ -84,7 +84,7 @@ struct journal {
 /* Returns CLOCK_MONOTONIC in milliseconds, the clock of the worker's timeouts. */
 int64_t worker_now_ms(void);
 
-enum baton_err worker_create_thread(
+enum baton_err worker_spawn_reader_or_writer_thread(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error);
 enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error);
 
@@ -107,10 +107,12 @@ enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error
 /* Finishes the queued queries with a short timeout, and joins the reader. Call after
  * journal_stop_worker_thread. */
 void journal_stop_reader_thread(struct journal *j);
-/* Queues a history query for the reader thread. Only the worker thread, while it runs, may call. */
+/* Queues a history query for the journal's reader thread. While the worker thread runs, no other
+ * thread may call this. */
 void journal_queue_history_query(struct journal *j, struct job *job);
 
-/* Moves a finished job to `done` and wakes the event loop. The caller must not hold the mutex. */
+/* Moves a finished journal job to the list `done`, and wakes the event loop. The caller must not
+ * hold the mutex. */
 void worker_complete_job(struct journal *j, struct job *job);
 
 #endif

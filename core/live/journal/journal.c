@@ -18,9 +18,9 @@
 #define JOBS_MAX         1024  /* maximum queued jobs; further ones are refused */
 #define OBSERVATIONS_MAX 4096  /* maximum queued probe results; newer ones are dropped */
 #define BATCH_DELAY_MS   10000 /* delay for batching probe results into one write */
-#define RECORD_MS        1000  /* maximum delay of probe results after an event is recorded */
-#define CLOSE_ROUNDS     16    /* at close, callbacks may queue new jobs this many times */
-#define HISTORY_ROW_US   20    /* delay per delivered row before the next history result */
+#define RECORD_MS        1000  /* a journal record makes queued probe results due in this time */
+#define CLOSE_ROUNDS     16    /* limit on rounds of jobs that callbacks queue during close */
+#define HISTORY_ROW_US   20    /* pause between history query results, per row delivered */
 #define QUERY_TEXTS      5     /* number of string fields in struct journal_query */
 
 static const char **get_query_string_field(struct journal_query *query, int i)
@@ -48,7 +48,8 @@ static void job_free(struct job *job)
 
 /* ---- Completion callbacks, on the event loop ---- */
 
-/* Removes and returns the next completed job, or NULL. Records go first, as moves wait for them. */
+/* Removes and returns the journal's next completed job, or NULL. Record writes come before history
+ * queries, because a failover waits for its records. */
 static struct job *pop_completed_job(struct journal *j, bool history)
 {
     struct job *job;
@@ -69,7 +70,7 @@ static struct job *pop_completed_job(struct journal *j, bool history)
     return job;
 }
 
-static void deliver_job_result(struct job *job)
+static void call_job_callback_and_free(struct job *job)
 {
     const struct baton_error *failed = job->err != BATON_OK ? &job->error : NULL;
 
@@ -84,12 +85,12 @@ static void deliver_job_result(struct job *job)
     job_free(job);
 }
 
-static void deliver_all_results(struct journal *j)
+static void deliver_completed_journal_jobs(struct journal *j)
 {
     struct job *job;
 
     while ((job = pop_completed_job(j, true)) != NULL) {
-        deliver_job_result(job);
+        call_job_callback_and_free(job);
     }
 }
 
@@ -103,7 +104,7 @@ static void deliver_history_result(struct journal *j)
 
     if (job != NULL) {
         delay.tv_usec = (suseconds_t)json_array_size(job->rows) * HISTORY_ROW_US;
-        deliver_job_result(job);
+        call_job_callback_and_free(job);
         event_add(j->history_timer, &delay);
     }
 }
@@ -118,14 +119,14 @@ static void on_journal_wakeup(evutil_socket_t fd, short what, void *arg)
         return;
     }
     while ((job = pop_completed_job(j, false)) != NULL) {
-        deliver_job_result(job);
+        call_job_callback_and_free(job);
     }
     deliver_history_result(j);
 }
 
 /* ---- Open and close ---- */
 
-static enum baton_err create_wakeup_events(
+static enum baton_err create_job_completion_eventfd(
     struct journal *j, struct event_base *base, struct baton_error *error)
 {
     j->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -187,19 +188,19 @@ enum baton_err journal_open(
     enum baton_err err;
 
     j->keep_ms = setup->keep_ms;
-    err = directory_lock(setup->directory, &j->lock, error);
+    err = directory_create_and_lock(setup->directory, &j->lock, error);
     if (err == BATON_OK) {
         snprintf(file, sizeof file, "%s/%s", setup->directory, JOURNAL_FILE);
-        err = store_open(file, &j->store, error);
+        err = store_open_or_create_journal(file, &j->store, error);
     }
     if (err == BATON_OK) {
-        err = store_read_last_id(j->store, &j->last_id, error);
+        err = store_read_highest_row_id(j->store, &j->last_id, error);
     }
     if (err == BATON_OK) {
-        err = store_read_daemon_run_time(j->store, &j->ran_ms, error);
+        err = store_read_total_daemon_uptime(j->store, &j->ran_ms, error);
     }
     if (err == BATON_OK) {
-        err = create_wakeup_events(j, setup->base, error);
+        err = create_job_completion_eventfd(j, setup->base, error);
     }
     if (err == BATON_OK) {
         err = journal_start_reader_thread(j, error);
@@ -228,7 +229,7 @@ void journal_close(struct journal *j)
     journal_stop_worker_thread(j);
     journal_stop_reader_thread(j);
     for (round = 0; round < CLOSE_ROUNDS && (j->done != NULL || j->jobs != NULL); round++) {
-        deliver_all_results(j);
+        deliver_completed_journal_jobs(j);
         pthread_mutex_lock(&j->mutex);
         while (j->jobs != NULL) {
             worker_run_next_journal_job(j);
@@ -246,7 +247,7 @@ void journal_close(struct journal *j)
 /* ---- Submitting jobs ---- */
 
 /* Queues a job for the worker. If the queue is full, the job completes at once with an error. */
-static void submit_job(struct journal *j, struct job *job)
+static void queue_job_for_journal_worker(struct journal *j, struct job *job)
 {
     int64_t soon_ms = worker_now_ms() + RECORD_MS;
     bool full;
@@ -271,7 +272,7 @@ static void submit_job(struct journal *j, struct job *job)
     }
 }
 
-static void copy_optional_text(char *to, size_t size, const char *text)
+static void copy_text_or_empty_to_buffer(char *to, size_t size, const char *text)
 {
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
@@ -285,19 +286,22 @@ static const char *get_record_outcome_name(const struct group_record *record)
 
 /* Stores a record's source and target (nodes or states) as names, because indexes are valid only
  * for this process and configuration. */
-static void copy_record_source_and_target(
+static void copy_record_from_and_to_names(
     struct store_record *to, const struct group *group, const struct group_record *record)
 {
     to->row = record->row;
     if (record->kind == GROUP_REC_TRANSITION) {
-        copy_optional_text(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
-        copy_optional_text(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
+        copy_text_or_empty_to_buffer(
+            to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
+        copy_text_or_empty_to_buffer(
+            to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
     } else if (record->kind == GROUP_REC_MOVE_BEGIN) {
         if (record->from != GROUP_NOBODY) {
-            copy_optional_text(to->from, sizeof to->from, group_node_name(group, record->from));
+            copy_text_or_empty_to_buffer(
+                to->from, sizeof to->from, group_node_name(group, record->from));
         }
         if (record->to != GROUP_NOBODY) {
-            copy_optional_text(to->to, sizeof to->to, group_node_name(group, record->to));
+            copy_text_or_empty_to_buffer(to->to, sizeof to->to, group_node_name(group, record->to));
         }
     }
 }
@@ -306,7 +310,7 @@ static void convert_record_to_db_row(
     struct store_record *to, const char *name, const struct group *group,
     const struct group_record *record)
 {
-    copy_optional_text(to->group, sizeof to->group, name);
+    copy_text_or_empty_to_buffer(to->group, sizeof to->group, name);
     to->seq = record->seq;
     to->start_record = util_strdup_or_null(record->start_record);
     to->epoch = record->epoch;
@@ -319,11 +323,12 @@ static void convert_record_to_db_row(
     to->step = record->step;
     to->attempt = record->attempt;
     if (record->node != GROUP_NOBODY) {
-        copy_optional_text(to->node, sizeof to->node, group_node_name(group, record->node));
+        copy_text_or_empty_to_buffer(
+            to->node, sizeof to->node, group_node_name(group, record->node));
     }
-    copy_record_source_and_target(to, group, record);
-    copy_optional_text(to->name, sizeof to->name, record->name);
-    copy_optional_text(to->text, sizeof to->text, record->text);
+    copy_record_from_and_to_names(to, group, record);
+    copy_text_or_empty_to_buffer(to->name, sizeof to->name, record->name);
+    copy_text_or_empty_to_buffer(to->text, sizeof to->text, record->text);
     for (int i = 0; i < 2; i++) {
         bool zero_counts = record->kind == GROUP_REC_DRILL || record->kind == GROUP_REC_BELIEF;
 
@@ -352,7 +357,7 @@ void journal_queue_record_write(
     job->seq = records[count - 1].seq;
     job->on_recorded = done;
     job->arg = arg;
-    submit_job(journal, job);
+    queue_job_for_journal_worker(journal, job);
 }
 
 void journal_query_history(
@@ -370,7 +375,7 @@ void journal_query_history(
     job->kind = JOB_HISTORY;
     job->on_rows = done;
     job->arg = arg;
-    submit_job(journal, job);
+    queue_job_for_journal_worker(journal, job);
 }
 
 enum baton_err journal_load_group_state(
@@ -383,7 +388,7 @@ enum baton_err journal_load_group_state(
     job->kind = JOB_RECALL;
     job->site = site;
     job->memory = memory;
-    submit_job(journal, job);
+    queue_job_for_journal_worker(journal, job);
     pthread_mutex_lock(&journal->mutex);
     while (!job->recalled) {
         pthread_cond_wait(&journal->recalled, &journal->mutex);
@@ -399,7 +404,7 @@ enum baton_err journal_load_group_state(
 
 /* ---- Observations ---- */
 
-static struct store_observation *allocate_probe_result_queue_slot(struct journal *j)
+static struct store_observation *append_empty_probe_result_row(struct journal *j)
 {
     struct batch *b = &j->waiting;
 
@@ -433,7 +438,7 @@ bool journal_pop_warning(struct journal *j, char *text, size_t size)
 
     pthread_mutex_lock(&j->mutex);
     any = j->warning[0] != '\0';
-    copy_optional_text(text, size, j->warning);
+    copy_text_or_empty_to_buffer(text, size, j->warning);
     j->warning[0] = '\0';
     pthread_mutex_unlock(&j->mutex);
     return any;
@@ -448,7 +453,7 @@ void journal_queue_probe_result(
     int count;
 
     pthread_mutex_lock(&journal->mutex);
-    o = allocate_probe_result_queue_slot(journal);
+    o = append_empty_probe_result_row(journal);
     count = journal->waiting.count;
     if (o != NULL) {
         o->id = ++journal->last_id;
@@ -456,10 +461,10 @@ void journal_queue_probe_result(
         o->ran_ms = update_daemon_run_time(journal, boot_ms);
         o->latency_us = latency_us;
         o->outcome = group_outcome_name(outcome);
-        copy_optional_text(o->group, sizeof o->group, group);
-        copy_optional_text(o->node, sizeof o->node, node);
-        copy_optional_text(o->probe, sizeof o->probe, probe);
-        copy_optional_text(o->detail, sizeof o->detail, detail);
+        copy_text_or_empty_to_buffer(o->group, sizeof o->group, group);
+        copy_text_or_empty_to_buffer(o->node, sizeof o->node, node);
+        copy_text_or_empty_to_buffer(o->probe, sizeof o->probe, probe);
+        copy_text_or_empty_to_buffer(o->detail, sizeof o->detail, detail);
         if (count == 1) {
             journal->due_ms = worker_now_ms() + BATCH_DELAY_MS;
         }

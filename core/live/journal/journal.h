@@ -2,7 +2,7 @@
  *
  * One worker thread does all writes, so that fsync never blocks the event loop. Jobs run in the
  * order of submission. Each job of records is one transaction, acknowledged once it is on disk;
- * records survive kill -9 at any instant. Observations are not acknowledged, and are written in
+ * records survive kill -9 at any instant. Probe results are not acknowledged, and are written in
  * batches: every 10 s, a second after a record, or when 512 are queued.
  *
  * The state directory is locked (flock) while the journal is open, so a second controller is
@@ -75,9 +75,9 @@ void journal_queue_probe_result(
     int64_t wall_ms);
 
 /* Filter for history rows; NULL fields match everything. The result is the newest `limit` rows,
- * oldest first, merged with observations if `observations` is set. Each row has the applicable ones
- * of the keys "id", "time" (RFC 3339, UTC), "wall_ms", "group", "kind", "epoch", "move_id",
- * "move_kind", "node", "step", "attempt", "name", "from", "to", "row", "outcome", "text". */
+ * oldest first, with probe results if `observations` is set. A row has some of the keys "id",
+ * "time" (RFC 3339, UTC), "wall_ms", "group", "kind", "epoch", "move_id", "move_kind", "node",
+ * "step", "attempt", "name", "from", "to", "row", "outcome", "latency_us", "text". */
 struct journal_query {
     const char *group;
     const char *node; /* rows of this node, including moves from and to it */
@@ -100,7 +100,7 @@ json_t *journal_read_history_as_json(
     const char *file, const struct journal_query *query, struct baton_error *error);
 
 /* Returns the i-th record kind by which a history query can filter; NULL after the last. */
-const char *journal_record_kind_name(int i);
+const char *journal_nth_filter_kind_name(int i);
 
 /* Gets the time at which the group's last planned move (a failback or an operator's move)
  * succeeded; 0: never. Reads one indexed row from `file`, without a daemon. Blocks. */

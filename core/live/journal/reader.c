@@ -1,5 +1,5 @@
 /* Runs history queries on a separate thread with its own SQLite connection. A search may scan
- * millions of observations, and must not delay the records of a move. */
+ * millions of probe results, and must not delay the journal writes of a failover. */
 #include "internal.h"
 
 #include <utlist.h>
@@ -70,7 +70,8 @@ static void *run_reader_thread(void *arg)
 
 enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error *error)
 {
-    enum baton_err err = worker_create_thread(&j->reader, run_reader_thread, j, error);
+    enum baton_err err =
+        worker_spawn_reader_or_writer_thread(&j->reader, run_reader_thread, j, error);
 
     j->reader_running = err == BATON_OK;
     return err;

@@ -24,14 +24,14 @@ static int find_node_index(const struct site *site, const char *name)
     return node != GROUP_NOBODY || name[0] == '\0' ? node : REMOVED_NODE;
 }
 
-static int parse_outcome(const char *name)
+static int parse_ok_fail_or_unknown(const char *name)
 {
     return strcmp(name, group_outcome_name(GROUP_OK)) == 0     ? GROUP_OK
            : strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL
                                                                : GROUP_UNKNOWN;
 }
 
-static int64_t get_column_number(sqlite3_stmt *stmt, int column)
+static int64_t read_sqlite_column_as_int64(sqlite3_stmt *stmt, int column)
 {
     return sqlite3_column_type(stmt, column) == SQLITE_NULL ? -1
                                                             : sqlite3_column_int64(stmt, column);
@@ -50,11 +50,11 @@ static bool convert_row_to_record(
     record->move_id = sqlite3_column_int64(stmt, 3);
     record->move_kind = (int)group_parse_move_kind(get_column_text(stmt, 4));
     record->node = find_node_index(site, get_column_text(stmt, 5));
-    record->outcome = parse_outcome(get_column_text(stmt, 7));
+    record->outcome = parse_ok_fail_or_unknown(get_column_text(stmt, 7));
     snprintf(record->name, sizeof record->name, "%s", get_column_text(stmt, 6));
     snprintf(record->text, sizeof record->text, "%s", get_column_text(stmt, 8));
-    record->value[0] = get_column_number(stmt, 10);
-    record->value[1] = get_column_number(stmt, 11);
+    record->value[0] = read_sqlite_column_as_int64(stmt, 10);
+    record->value[1] = read_sqlite_column_as_int64(stmt, 11);
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->move_id >= 0 &&
            record->move_id <= GROUP_NUMBER_MAX;
@@ -62,7 +62,7 @@ static bool convert_row_to_record(
 
 /* Replays a journal record into the group's state, ignoring data of nodes that are no longer
  * configured. If such a node owns the group, its name is stored in `removed_owner`. */
-static void replay_record(
+static void apply_record_to_group_state(
     struct group_memory *memory, struct group_record *record, const char *node, int64_t wall_ms,
     char removed_owner[GROUP_NAME_MAX])
 {
@@ -80,7 +80,7 @@ static void replay_record(
         memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 would mean "never" */
 }
 
-static enum baton_err replay_all_records(
+static enum baton_err replay_journal_into_group_state(
     struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
     char removed_owner[GROUP_NAME_MAX], struct baton_error *error)
 {
@@ -92,7 +92,7 @@ static enum baton_err replay_all_records(
             return store_report_damaged_journal(
                 store->file, "a record has an invalid sequence number, epoch or move id", error);
         }
-        replay_record(
+        apply_record_to_group_state(
             memory, &record, get_column_text(stmt, 5), sqlite3_column_int64(stmt, 9),
             removed_owner);
     }
@@ -147,7 +147,7 @@ enum baton_err store_load_group_state(
     group_memory_init_empty(memory);
     if (err == BATON_OK) {
         sqlite3_bind_text(stmt, 1, site->group, -1, SQLITE_STATIC);
-        err = replay_all_records(store, stmt, site, memory, removed_owner, error);
+        err = replay_journal_into_group_state(store, stmt, site, memory, removed_owner, error);
     }
     sqlite3_finalize(stmt);
     if (err == BATON_OK) {

@@ -24,7 +24,7 @@ static size_t decode_utf8(const char *text, wint_t *c)
     *c = len == 1 ? lead : lead & (0x7FU >> len);
     for (i = 1; i < len; i++) {
         if (((unsigned char)text[i] & 0xC0) != 0x80) {
-            return 1; /* also stops at the terminating NUL */
+            return 1; /* malformed or truncated UTF-8 sequence */
         }
         *c = *c << 6 | ((unsigned char)text[i] & 0x3F);
     }

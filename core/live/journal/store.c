@@ -110,7 +110,7 @@ enum baton_err store_exec_sql(
     return BATON_OK;
 }
 
-static enum baton_err query_integer(
+static enum baton_err query_single_sql_integer(
     struct store *store, const char *sql, int64_t *value, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
@@ -164,7 +164,7 @@ void store_close(struct store *store)
     free(store);
 }
 
-static enum baton_err check_integrity(struct store *store, struct baton_error *error)
+static enum baton_err run_sqlite_quick_check(struct store *store, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
     enum baton_err err =
@@ -187,10 +187,11 @@ static enum baton_err check_journal_format(
     struct store *store, bool thorough, struct baton_error *error)
 {
     int64_t application = 0, version = 0;
-    enum baton_err err = query_integer(store, "PRAGMA application_id", &application, error);
+    enum baton_err err =
+        query_single_sql_integer(store, "PRAGMA application_id", &application, error);
 
     if (err == BATON_OK) {
-        err = query_integer(store, "PRAGMA user_version", &version, error);
+        err = query_single_sql_integer(store, "PRAGMA user_version", &version, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -209,10 +210,10 @@ static enum baton_err check_journal_format(
             "service",
             store->file, (long long)version, STORE_VERSION);
     }
-    return thorough ? check_integrity(store, error) : BATON_OK;
+    return thorough ? run_sqlite_quick_check(store, error) : BATON_OK;
 }
 
-static enum baton_err sync_path(
+static enum baton_err fsync_file_or_directory(
     const char *path, const char *file, const char *what, struct baton_error *error)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC), failed = fd < 0 || fsync(fd) != 0 ? errno : 0;
@@ -231,7 +232,7 @@ static enum baton_err sync_parent_directory(const char *file, struct baton_error
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s", file);
-    return sync_path(dirname(path), file, "its directory", error);
+    return fsync_file_or_directory(dirname(path), file, "its directory", error);
 }
 
 static void remove_database_files(const char *file)
@@ -247,7 +248,7 @@ static void remove_database_files(const char *file)
 }
 
 /* Returns true if the open database file has been deleted, renamed or replaced. */
-static bool has_database_moved(struct store *store)
+static bool was_database_deleted_or_replaced(struct store *store)
 {
     int moved = 0;
 
@@ -265,8 +266,8 @@ static void rename_unexpected_journal_file(struct store *store)
     snprintf(memory, sizeof memory, "%s-shm", store->file);
     snprintf(kept, sizeof kept, "%s.found-%lld", store->file, (long long)time(NULL));
     snprintf(kept_log, sizeof kept_log, "%s-wal", kept);
-    if (has_database_moved(store) && rename(store->file, kept) == 0 && stat(log, &st) == 0 &&
-        st.st_size > 0) {
+    if (was_database_deleted_or_replaced(store) && rename(store->file, kept) == 0 &&
+        stat(log, &st) == 0 && st.st_size > 0) {
         rename(log, kept_log);
     }
     unlink(log);
@@ -318,7 +319,7 @@ static enum baton_err create_journal_file(
     }
     store_close(store);
     if (err == BATON_OK) { /* one fsync here replaces the eight that SQLite would do */
-        err = sync_path(temporary, file, "the new file", error);
+        err = fsync_file_or_directory(temporary, file, "the new file", error);
     }
     if (err == BATON_OK && from != NULL) {
         rename_unexpected_journal_file(from);
@@ -359,7 +360,8 @@ static enum baton_err check_journal_file(const char *file, bool *exists, struct 
     return BATON_OK;
 }
 
-enum baton_err store_open(const char *file, struct store **out, struct baton_error *error)
+enum baton_err store_open_or_create_journal(
+    const char *file, struct store **out, struct baton_error *error)
 {
     static const char set_up[] =
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -256;"
@@ -375,7 +377,7 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
     if (err == BATON_OK) {
         err = open_sqlite_connection(file, SQLITE_OPEN_READWRITE, &store, error);
     }
-    if (err == BATON_OK) { /* a refused file must stay unchanged, so don't checkpoint on close */
+    if (err == BATON_OK) { /* a rejected journal must stay unchanged: no checkpoint on close */
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
         err = check_journal_format(store, true, error);
     }
@@ -394,7 +396,8 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
     return BATON_OK;
 }
 
-/* Swaps two SQLite connections. `file` stays, because the reader thread may be using it. */
+/* Swaps the SQLite connections of two stores, but not their file names, which the reader thread may
+ * be using. */
 static void swap_sqlite_connections(struct store *store, struct store *other)
 {
     struct store old = *store;
@@ -419,14 +422,14 @@ enum baton_err store_recreate_deleted_database(
 
     *restored = false;
     snprintf(log, sizeof log, "%s-wal", store->file);
-    if (!has_database_moved(store) && access(log, F_OK) == 0) {
+    if (!was_database_deleted_or_replaced(store) && access(log, F_OK) == 0) {
         return BATON_OK;
     }
     /* Empty the old WAL, so that it can't be mistaken for the WAL of the new file. */
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     err = create_journal_file(store->file, store, error);
     if (err == BATON_OK) {
-        err = store_open(store->file, &other, error);
+        err = store_open_or_create_journal(store->file, &other, error);
     }
     if (err == BATON_OK) {
         swap_sqlite_connections(store, other);
@@ -442,7 +445,7 @@ void store_checkpoint_wal(struct store *store)
 }
 
 /* Checks that the journal is readable, and that SQLite won't block on a FIFO named FILE-journal. */
-static enum baton_err check_readable(const char *file, struct baton_error *error)
+static enum baton_err check_journal_is_readable(const char *file, struct baton_error *error)
 {
     char rollback[PATH_MAX];
     struct stat st;
@@ -467,14 +470,14 @@ static enum baton_err check_readable(const char *file, struct baton_error *error
     return err;
 }
 
-/* SQLite may open or create files next to the journal at any time, so root keeps the identity of
- * the directory's owner until store_close. */
+/* Root opens the journal as the owner of its directory, and keeps that user ID until store_close,
+ * because SQLite may create files next to the journal at any time. */
 enum baton_err store_open_read_only(const char *file, struct store **out, struct baton_error *error)
 {
     struct store *store = NULL;
     struct owner_saved owner;
     enum baton_err err = owner_impersonate_path_owner(file, TRUST_NO_USER, &owner)
-                             ? check_readable(file, error)
+                             ? check_journal_is_readable(file, error)
                              : baton_fail(error, BATON_IO, "journal %s: %s", file, strerror(errno));
 
     if (err == BATON_OK) {
@@ -494,19 +497,20 @@ enum baton_err store_open_read_only(const char *file, struct store **out, struct
     return BATON_OK;
 }
 
-enum baton_err store_read_last_id(struct store *store, int64_t *id, struct baton_error *error)
+enum baton_err store_read_highest_row_id(
+    struct store *store, int64_t *id, struct baton_error *error)
 {
-    return query_integer(
+    return query_single_sql_integer(
         store,
         "SELECT max(coalesce((SELECT max(id) FROM record), 0),"
         " coalesce((SELECT max(id) FROM observation), 0))",
         id, error);
 }
 
-enum baton_err store_read_daemon_run_time(
+enum baton_err store_read_total_daemon_uptime(
     struct store *store, int64_t *ran_ms, struct baton_error *error)
 {
-    return query_integer(
+    return query_single_sql_integer(
         store, "SELECT coalesce((SELECT boot_ms FROM observation ORDER BY id DESC LIMIT 1), 0)",
         ran_ms, error);
 }

@@ -21,7 +21,8 @@
     "(unicode(" name ") + 3 * unicode(substr(" name ", -1)) + 7 * unicode(substr(" name            \
     ", -2))) % 32"
 
-/* A group record with names instead of indexes. Empty strings and NULL are stored as SQL NULL. */
+/* A record of a group's history as a database row, with names instead of indexes. Empty strings and
+ * NULL are stored as SQL NULL. */
 struct store_record {
     int64_t id; /* row id; records and probe results share one counter */
     int64_t wall_ms, boot_ms;
@@ -40,7 +41,7 @@ struct store_observation {
     int64_t id;
     int64_t wall_ms, latency_us;
     int64_t ran_ms;      /* batond's total run time since the journal was created */
-    const char *outcome; /* static string */
+    const char *outcome; /* outcome of the probe as text; not to be freed */
     char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX], probe[GROUP_NAME_MAX];
     char detail[GROUP_TEXT_MAX / 2];
 };
@@ -55,7 +56,8 @@ struct store {
 
 /* Opens the database, creating it if it is missing. A file that has another schema version, is
  * damaged or is not a journal is refused and left unchanged. */
-enum baton_err store_open(const char *file, struct store **out, struct baton_error *error);
+enum baton_err store_open_or_create_journal(
+    const char *file, struct store **out, struct baton_error *error);
 
 /* Opens the database read-only; the daemon may be running. */
 enum baton_err store_open_read_only(
@@ -86,11 +88,12 @@ enum baton_err store_prune_probe_results(
     struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error);
 
 /* Gets batond's total run time as saved with the newest probe result, or 0 if there is none. */
-enum baton_err store_read_daemon_run_time(
+enum baton_err store_read_total_daemon_uptime(
     struct store *store, int64_t *ran_ms, struct baton_error *error);
 
 /* Gets the highest row id in the journal, or 0 if the journal is empty. */
-enum baton_err store_read_last_id(struct store *store, int64_t *id, struct baton_error *error);
+enum baton_err store_read_highest_row_id(
+    struct store *store, int64_t *id, struct baton_error *error);
 
 /* Synchronous implementations of journal_load_group_state and journal_query_history. */
 enum baton_err store_load_group_state(

@@ -15,7 +15,7 @@
 
 #define RETRY_MS    5000   /* delay before a failed write of probe results is retried */
 #define PRUNE_MS    60000  /* interval between deletions of old probe results */
-#define PRUNE_SLICE 200    /* rows deleted at a time; bounds the delay of a record */
+#define PRUNE_SLICE 200    /* rows deleted at a time, so that new writes wait only briefly */
 #define WARN_MS     600000 /* interval between warnings about unwritten probe results */
 #define STACK_SIZE  (256 * 1024)
 
@@ -32,7 +32,7 @@ static void set_journal_warning(struct journal *j, const char *text)
 }
 
 /* Locks the state directory again if the lock file was deleted, to keep other controllers out. */
-static enum baton_err restore_directory_lock(struct journal *j, struct baton_error *error)
+static enum baton_err relock_if_lock_file_deleted(struct journal *j, struct baton_error *error)
 {
     char file[PATH_MAX];
     struct stat st;
@@ -43,7 +43,7 @@ static enum baton_err restore_directory_lock(struct journal *j, struct baton_err
         return BATON_OK;
     }
     snprintf(file, sizeof file, "%s", j->store->file);
-    err = directory_lock(dirname(file), &lock, error);
+    err = directory_create_and_lock(dirname(file), &lock, error);
     if (err == BATON_OK) {
         directory_unlock(j->lock);
         j->lock = lock;
@@ -55,7 +55,7 @@ enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_err
 {
     struct baton_error notice;
     bool restored = false;
-    enum baton_err err = restore_directory_lock(j, error);
+    enum baton_err err = relock_if_lock_file_deleted(j, error);
 
     if (err == BATON_OK) {
         err = store_recreate_deleted_database(j->store, &restored, error);
@@ -129,7 +129,7 @@ static void prune_old_probe_results(struct journal *j)
 }
 
 /* Runs a job and completes it, or passes a history query on to the reader thread. */
-static void run_job(struct journal *j, struct job *job)
+static void run_journal_job(struct journal *j, struct job *job)
 {
     switch (job->kind) {
     case JOB_RECORD:
@@ -211,7 +211,7 @@ bool worker_run_next_journal_job(struct journal *j)
     }
     pthread_mutex_unlock(&j->mutex);
     if (job != NULL) {
-        run_job(j, job);
+        run_journal_job(j, job);
     }
     if (due) {
         worker_flush_probe_results(j);
@@ -239,7 +239,7 @@ static void *run_worker_thread(void *arg)
     return NULL;
 }
 
-enum baton_err worker_create_thread(
+enum baton_err worker_spawn_reader_or_writer_thread(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error)
 {
     int failed = util_start_thread(thread, STACK_SIZE, run, j);
@@ -252,7 +252,7 @@ enum baton_err worker_create_thread(
 
 enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error)
 {
-    return worker_create_thread(&j->thread, run_worker_thread, j, error);
+    return worker_spawn_reader_or_writer_thread(&j->thread, run_worker_thread, j, error);
 }
 
 void journal_stop_worker_thread(struct journal *j)

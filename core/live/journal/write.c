@@ -37,7 +37,7 @@ enum baton_err store_prepare_write_statements(struct store *store, struct baton_
     return err;
 }
 
-static void bind_text(sqlite3_stmt *stmt, int at, const char *text)
+static void bind_text_or_null(sqlite3_stmt *stmt, int at, const char *text)
 {
     if (text == NULL || text[0] == '\0') {
         sqlite3_bind_null(stmt, at);
@@ -46,7 +46,7 @@ static void bind_text(sqlite3_stmt *stmt, int at, const char *text)
     }
 }
 
-static void bind_number(sqlite3_stmt *stmt, int at, int64_t value, int64_t none)
+static void bind_number_or_null(sqlite3_stmt *stmt, int at, int64_t value, int64_t none)
 {
     if (value == none) {
         sqlite3_bind_null(stmt, at);
@@ -55,37 +55,37 @@ static void bind_number(sqlite3_stmt *stmt, int at, int64_t value, int64_t none)
     }
 }
 
-static void bind_record(sqlite3_stmt *stmt, const struct store_record *r)
+static void bind_record_sql_parameters(sqlite3_stmt *stmt, const struct store_record *r)
 {
     sqlite3_bind_int64(stmt, 1, r->id);
     sqlite3_bind_int64(stmt, 2, r->wall_ms);
     sqlite3_bind_int64(stmt, 3, r->boot_ms);
-    bind_text(stmt, 4, r->group);
+    bind_text_or_null(stmt, 4, r->group);
     sqlite3_bind_int64(stmt, 5, r->seq);
-    bind_text(stmt, 6, r->kind);
+    bind_text_or_null(stmt, 6, r->kind);
     sqlite3_bind_int64(stmt, 7, r->epoch);
-    bind_number(stmt, 8, r->move_id, 0);
-    bind_text(stmt, 9, r->move_kind);
-    bind_text(stmt, 10, r->node);
-    bind_number(stmt, 11, r->step, -1);
-    bind_number(stmt, 12, r->attempt, -1);
-    bind_text(stmt, 13, r->name);
-    bind_text(stmt, 14, r->from);
-    bind_text(stmt, 15, r->to);
-    bind_number(stmt, 16, r->row, 0);
-    bind_text(stmt, 17, r->outcome);
-    bind_text(stmt, 18, r->text);
-    bind_number(stmt, 19, r->value[0], -1);
-    bind_number(stmt, 20, r->value[1], -1);
+    bind_number_or_null(stmt, 8, r->move_id, 0);
+    bind_text_or_null(stmt, 9, r->move_kind);
+    bind_text_or_null(stmt, 10, r->node);
+    bind_number_or_null(stmt, 11, r->step, -1);
+    bind_number_or_null(stmt, 12, r->attempt, -1);
+    bind_text_or_null(stmt, 13, r->name);
+    bind_text_or_null(stmt, 14, r->from);
+    bind_text_or_null(stmt, 15, r->to);
+    bind_number_or_null(stmt, 16, r->row, 0);
+    bind_text_or_null(stmt, 17, r->outcome);
+    bind_text_or_null(stmt, 18, r->text);
+    bind_number_or_null(stmt, 19, r->value[0], -1);
+    bind_number_or_null(stmt, 20, r->value[1], -1);
 }
 
-static enum baton_err write_record(
+static enum baton_err insert_record_unless_present(
     struct store *store, const struct store_record *r, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     bool same;
 
-    bind_record(store->insert_record, r);
+    bind_record_sql_parameters(store->insert_record, r);
     if (sqlite3_step(store->insert_record) != SQLITE_DONE) {
         err = store_format_sqlite_error(store, "write", error);
     }
@@ -93,7 +93,7 @@ static enum baton_err write_record(
     if (err != BATON_OK || sqlite3_changes(store->db) == 1) {
         return err;
     }
-    bind_record(store->same_record, r);
+    bind_record_sql_parameters(store->same_record, r);
     same = sqlite3_step(store->same_record) == SQLITE_ROW;
     sqlite3_reset(store->same_record);
     return same ? BATON_OK
@@ -112,8 +112,8 @@ static enum baton_err save_start_commands(
         store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
 
     if (err == BATON_OK) {
-        bind_text(stmt, 1, r->group);
-        bind_text(stmt, 2, r->start_record);
+        bind_text_or_null(stmt, 1, r->group);
+        bind_text_or_null(stmt, 2, r->start_record);
         err = sqlite3_step(stmt) == SQLITE_DONE ? BATON_OK
                                                 : store_format_sqlite_error(store, "write", error);
     }
@@ -130,12 +130,12 @@ static enum baton_err insert_probe_result(
     sqlite3_bind_int64(stmt, 1, o->id);
     sqlite3_bind_int64(stmt, 2, o->wall_ms);
     sqlite3_bind_int64(stmt, 3, o->ran_ms);
-    bind_text(stmt, 4, o->group);
-    bind_text(stmt, 5, o->node);
-    bind_text(stmt, 6, o->probe);
-    bind_text(stmt, 7, o->outcome);
+    bind_text_or_null(stmt, 4, o->group);
+    bind_text_or_null(stmt, 5, o->node);
+    bind_text_or_null(stmt, 6, o->probe);
+    bind_text_or_null(stmt, 7, o->outcome);
     sqlite3_bind_int64(stmt, 8, o->latency_us);
-    bind_text(stmt, 9, o->detail);
+    bind_text_or_null(stmt, 9, o->detail);
     if (sqlite3_step(stmt) != SQLITE_DONE) {
         err = store_format_sqlite_error(store, "write", error);
     }
@@ -155,9 +155,9 @@ static enum baton_err commit_or_roll_back(
     return err;
 }
 
-/* A file next to the journal reserves space for records, and is deleted when the disk is full. A
- * move must be recorded before it is made, and a full disk on the controller must not prevent it.
- * Observations, which are most of the data, are not written until the space is reserved again. */
+/* A file next to the journal reserves disk space, and is deleted when the disk is full. A failover
+ * must be recorded before it is made, and a full disk on the controller must not prevent it. Probe
+ * results, which are most of the data, are not written until the space is reserved again. */
 #define RESERVE_BYTES (2 << 20)
 
 static void format_reserved_space_file_path(const struct store *store, char *name, size_t size)
@@ -196,7 +196,7 @@ static bool delete_reserved_space_file(struct store *store)
     return unlink(name) == 0; /* the file may be left from before a restart */
 }
 
-static enum baton_err write_records(
+static enum baton_err insert_records_in_transaction(
     struct store *store, const struct store_record *record, int count, struct baton_error *error)
 {
     enum baton_err err =
@@ -207,7 +207,7 @@ static enum baton_err write_records(
         return err;
     }
     for (i = 0; i < count && err == BATON_OK; i++) {
-        err = write_record(store, &record[i], error);
+        err = insert_record_unless_present(store, &record[i], error);
         if (err == BATON_OK && record[i].start_record != NULL) {
             err = save_start_commands(store, &record[i], error);
         }
@@ -218,10 +218,10 @@ static enum baton_err write_records(
 enum baton_err store_write_records(
     struct store *store, const struct store_record *record, int count, struct baton_error *error)
 {
-    enum baton_err err = write_records(store, record, count, error);
+    enum baton_err err = insert_records_in_transaction(store, record, count, error);
 
     return err == BATON_IO && delete_reserved_space_file(store)
-               ? write_records(store, record, count, error)
+               ? insert_records_in_transaction(store, record, count, error)
                : err;
 }
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MARKER_COST 4096 /* a stray frame marker counts as this many bytes of output */
+#define MARKER_COST 4096 /* each "#baton:ID" line counts as this much discarded output */
 
 void frame_wipe_and_free_string(char *text)
 {
@@ -18,7 +18,7 @@ void frame_wipe_and_free_string(char *text)
     }
 }
 
-void frame_add_field(struct frame_request *request, const char *key, const char *value)
+void frame_add_request_field(struct frame_request *request, const char *key, const char *value)
 {
     const char *before = request->fields != NULL ? request->fields : "";
     char *fields = malloc(strlen(before) + strlen(key) + 2 * strlen(value) + sizeof " \n");
@@ -94,7 +94,7 @@ static void append_command_output(
     output->text[output->len] = '\0';
 }
 
-static bool parse_number(const char **text, int64_t min, int64_t max, int64_t *number)
+static bool parse_int64_in_range(const char **text, int64_t min, int64_t max, int64_t *number)
 {
     const char *begin = *text;
     char *end;
@@ -126,13 +126,13 @@ static bool parse_response_end_line(struct frame_response *answer, const char *t
         }
     }
     text += strlen(names[status]);
-    if (!parse_number(&text, INT_MIN, INT_MAX, &code)) {
+    if (!parse_int64_in_range(&text, INT_MIN, INT_MAX, &code)) {
         return false;
     }
     answer->status = (enum frame_status)status;
     answer->code = (int)code;
-    return parse_number(&text, 0, FRAME_NUMBER_MAX, &answer->uptime_ms) &&
-           parse_number(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
+    return parse_int64_in_range(&text, 0, FRAME_NUMBER_MAX, &answer->uptime_ms) &&
+           parse_int64_in_range(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
 }
 
 static void parse_response_marker_line(struct frame_response *answer, struct frame_stream *stream)

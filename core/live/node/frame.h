@@ -32,9 +32,9 @@
 struct frame_request {
     int64_t id;
     const char *verb;            /* "run", "address" or "token" */
-    char scope[FRAME_SCOPE_MAX]; /* "GROUP@NODE", within which operations are numbered */
+    char scope[FRAME_SCOPE_MAX]; /* "GROUP@NODE"; each has its own request numbering */
     int64_t operation;    /* increasing number by which a node rejects stale requests; or 0 */
-    bool changes;         /* the request modifies the node; a newer operation kills it */
+    bool changes;         /* the request modifies the node; a newer one kills it */
     bool starts;          /* the request starts a resource; refused if it is outdated */
     int64_t deadline_ms;  /* deadline, as a value of the node's uptime */
     int64_t timeout_ms;   /* timeout from arrival on the node; capped by deadline_ms */
@@ -42,7 +42,7 @@ struct frame_request {
     char *fields, *input; /* field lines and base64 stdin; malloc'd, or NULL */
 };
 
-void frame_add_field(struct frame_request *request, const char *key, const char *value);
+void frame_add_request_field(struct frame_request *request, const char *key, const char *value);
 /* Serializes a request. The result may contain secrets: free it with frame_wipe_and_free_string. */
 char *frame_serialize_request(const struct frame_request *request);
 /* Zeroes and frees a string. Accepts NULL. */
@@ -73,11 +73,11 @@ struct frame_response {
     void *arg;
     size_t noise_len;
     bool begun; /* the first marker line of the node's response has arrived */
-    /* Values from the response's final marker line on stdout: */
+    /* Values from the line "#baton:ID end …" that ends the node's response: */
     enum frame_status status;
     int code;
     int64_t uptime_ms;
-    int64_t newest; /* highest operation number recorded on the node; 0 if not read */
+    int64_t newest; /* highest frame_request.operation that the node has seen; 0 if not read */
 
     char prefix[32];
     struct frame_stream {

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *local_transport_create_state(struct live *live)
+static void *local_transport_create_noop(struct live *live)
 {
     return live;
 }
@@ -82,10 +82,11 @@ static bool local_spawn_shell(
 
 static bool local_write_to_child_stdin(struct channel *channel, const char *data, size_t len)
 {
-    return child_write(channel->handle, data, len);
+    return child_queue_stdin_data(channel->handle, data, len);
 }
 
-/* Closes stdin without killing the script, which must first terminate its running command. */
+/* Closes the stdin of the local node's helper script without killing the script, which must first
+ * terminate the command that it is running. */
 static void local_close_child_pipes(struct channel *channel, bool abandoned)
 {
     (void)abandoned;
@@ -93,7 +94,7 @@ static void local_close_child_pipes(struct channel *channel, bool abandoned)
 }
 
 const struct transport local_transport = {
-    local_transport_create_state, local_transport_reload_noop, local_transport_destroy_noop,
-    local_format_empty_endpoint,  local_spawn_shell,           local_write_to_child_stdin,
+    local_transport_create_noop, local_transport_reload_noop, local_transport_destroy_noop,
+    local_format_empty_endpoint, local_spawn_shell,           local_write_to_child_stdin,
     local_close_child_pipes,
 };

@@ -21,8 +21,8 @@
 #define BUILTIN_MAX    256   /* maximum output of an address or fencing token request, in bytes */
 #define SHARE_RETRY_US 50000
 
-/* Maximum amount by which a node's epoch may exceed the controller's. `baton resume` continues from
- * the highest reported epoch, so a node could otherwise push it beyond what other nodes accept. */
+/* Maximum amount by which the epoch in a node's fencing token may exceed the controller's. `baton
+ * resume` continues from the highest epoch, which one node could otherwise push out of range. */
 #define EPOCH_LEAD_MAX INT64_C(1000000000)
 
 /* Exit codes of node.sh and node.ps1. */
@@ -41,7 +41,7 @@ struct node_call {
         enum world_address_op op;
         char ip[INET6_ADDRSTRLEN], interface[IF_NAMESIZE];
     } address;
-    struct {                          /* separate share login; Windows does not delegate logins */
+    struct {                          /* login to a file share; Windows does not pass on our own */
         char *path, *user, *password; /* NULL if unused or not configured */
         struct lockout_attempt attempt;
         bool attempting;
@@ -51,7 +51,7 @@ struct node_call {
     char detail[512];
 };
 
-__attribute__((format(printf, 2, 3))) static void set_detail(
+__attribute__((format(printf, 2, 3))) static void printf_result_detail(
     struct node_call *call, const char *format, ...)
 {
     va_list args;
@@ -87,18 +87,19 @@ static void copy_redacted_output(
 }
 
 /* Maps an exit code to an outcome, which is unknown if the command was not run or was killed. */
-static enum world_outcome interpret_exit_code(struct node_call *call, int code)
+static enum world_outcome convert_exit_code_to_outcome(struct node_call *call, int code)
 {
     int signal = code - CODE_SIGNAL;
 
     if (!call->windows && signal > 0 && signal <= SIGTERM) {
-        set_detail(call, "killed by signal %d (%s)", signal, strsignal(signal));
+        printf_result_detail(call, "killed by signal %d (%s)", signal, strsignal(signal));
         return WORLD_UNKNOWN;
     }
     if (code == 0 && call->job.new_login) {
-        set_detail(call, "%s", call->job.login);
+        printf_result_detail(call, "%s", call->job.login);
     } else {
-        set_detail(call, "exit %d%s%s", code, colon_if_nonempty(call->last_line), call->last_line);
+        printf_result_detail(
+            call, "exit %d%s%s", code, colon_if_nonempty(call->last_line), call->last_line);
     }
     return code == 0                                    ? WORLD_OK
            : !call->windows && CHILD_CODE_NOT_RUN(code) ? WORLD_UNKNOWN
@@ -117,19 +118,20 @@ static enum world_outcome interpret_floating_ip_result(
 
     child_copy_last_line(result->out, result->out_len, name, sizeof name);
     if (!yes && result->code != CODE_NO) {
-        set_detail(call, "can't check %s on %s%s%s", ip, node, colon_if_nonempty(error), error);
+        printf_result_detail(
+            call, "can't check %s on %s%s%s", ip, node, colon_if_nonempty(error), error);
         return WORLD_UNKNOWN;
     }
     if (op == WORLD_ADDRESS_UNIQUE) {
-        set_detail(call, "%s answers for %s", yes ? "no other machine" : name, ip);
+        printf_result_detail(call, "%s answers for %s", yes ? "no other machine" : name, ip);
     } else if (op == WORLD_ADDRESS_DELETE) {
-        set_detail(
+        printf_result_detail(
             call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, colon_if_nonempty(error),
             error);
     } else if (op == WORLD_ADDRESS_PRESENT) {
-        set_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
+        printf_result_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
     } else {
-        set_detail(
+        printf_result_detail(
             call, "%s is %s on %s on %s%s%s", ip, yes ? "announced" : "not",
             yes ? name : call->address.interface, node, colon_if_nonempty(error), error);
     }
@@ -147,33 +149,34 @@ static enum world_outcome interpret_fencing_token_result(
     sscanf(result->out, "%18" SCNd64 "%*1[ ]%16" SCNx64 "%n", &token->epoch, &token->token, &end);
     if (!answered || end == 0 || result->out[end] != '\0' || token->epoch < 0 ||
         token->epoch > call->epoch + EPOCH_LEAD_MAX) {
-        set_detail(
+        printf_result_detail(
             call, "%s: can't read or write the fencing token: %s", call->job.node,
             answered ? "the file holds no valid fencing token" : call->last_line);
         return WORLD_UNKNOWN;
     }
     if (result->code == 0) {
-        set_detail(call, "epoch %" PRId64, token->epoch);
+        printf_result_detail(call, "epoch %" PRId64, token->epoch);
         return WORLD_OK;
     }
-    set_detail(
+    printf_result_detail(
         call, "%s has a fencing token with epoch %" PRId64 " from another controller",
         call->job.node, token->epoch);
     return WORLD_FAIL;
 }
 
-/* Reports a rejected share login as a script failure, so that policies need no special case. */
+/* Reports a rejected login to a Windows file share like a failed command, so that policies need no
+ * special case. */
 static void report_share_login_denied(
     struct node_call *call, bool remembered, struct world_result *result)
 {
     if (call->share.user == NULL) {
-        set_detail(
+        printf_result_detail(
             call,
             "%s is denied access to %.100s: Windows does not pass Baton's login on to the share. "
             "Add the share's own user= and password= to <share>",
             call->job.node, call->share.path != NULL ? call->share.path : "the share");
     } else {
-        set_detail(
+        printf_result_detail(
             call,
             "%.100s refuses the account %.64s from %s: correct user= of <share>, or its <secret>. "
             "%s",
@@ -188,39 +191,39 @@ static void report_share_login_denied(
                               .err_len = strlen(call->detail)};
 }
 
-static void interpret_response(
+static void convert_node_response_to_result(
     struct node_call *call, const struct frame_response *response, struct world_result *result)
 {
     switch (response->status) {
     case FRAME_EXITED:
         result->code = response->code;
-        result->outcome = call->kind == WORLD_EXEC ? interpret_exit_code(call, response->code)
-                          : call->kind == WORLD_ADDRESS
-                              ? interpret_floating_ip_result(call, result)
-                              : interpret_fencing_token_result(call, result);
+        result->outcome =
+            call->kind == WORLD_EXEC      ? convert_exit_code_to_outcome(call, response->code)
+            : call->kind == WORLD_ADDRESS ? interpret_floating_ip_result(call, result)
+                                          : interpret_fencing_token_result(call, result);
         break;
     case FRAME_TIMEOUT:
         result->terminated = true;
-        set_detail(
+        printf_result_detail(
             call, "timed out after %.6g s: the command was terminated%s%s",
             (double)call->head.timeout_ms / 1000, colon_if_nonempty(call->last_line),
             call->last_line);
         break;
     case FRAME_LATE:
-        set_detail(call, WORLD_LATE);
+        printf_result_detail(call, WORLD_LATE);
         break;
     case FRAME_SUPERSEDED:
-        set_detail(call, WORLD_SUPERSEDED);
+        printf_result_detail(call, WORLD_SUPERSEDED);
         break;
     case FRAME_BLOCKED:
-        set_detail(
+        printf_result_detail(
             call,
             "an abandoned command is still running on %s (%s) and can't be killed: stop it "
             "manually. If it uses sudo, set sudo=\"true\"",
             call->job.node, call->last_line);
         break;
     case FRAME_FORBIDDEN:
-        set_detail(
+        printf_result_detail(
             call, "not run: the restricted key on %s does not allow it; run `baton restrict` again",
             call->job.node);
         break;
@@ -277,7 +280,8 @@ static void on_share_login_retry_timer(evutil_socket_t fd, short what, void *arg
     submit_request_to_node(arg);
 }
 
-static void on_job_done(struct session_job *job, struct frame_response *response, const char *error)
+static void on_node_request_done(
+    struct session_job *job, struct frame_response *response, const char *error)
 {
     struct node_call *call = (struct node_call *)((char *)job - offsetof(struct node_call, job));
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = -1, .detail = call->detail};
@@ -286,12 +290,12 @@ static void on_job_done(struct session_job *job, struct frame_response *response
         copy_redacted_output(call, response, &result);
     }
     if (response != NULL && error == NULL) {
-        interpret_response(call, response, &result);
+        convert_node_response_to_result(call, response, &result);
         record_share_login_result(
             call, response->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
                   : result.outcome == WORLD_OK            ? LOCKOUT_ACCEPTED
                                                           : LOCKOUT_UNANSWERED);
-    } else if (call->detail[0] == '\0') { /* keep the error from the attempt without sudo */
+    } else if (call->detail[0] == '\0') { /* keep the error from the earlier try without sudo */
         result.detail = error;
     }
     /* Retry with sudo: root owns the fencing token's directory, even if the group needs no sudo. */
@@ -320,8 +324,8 @@ static bool add_share_credentials_to_request(
         live_request_end_printf(&call->head, WORLD_FAIL, 1, "%s", why);
         return false;
     }
-    frame_add_field(&call->job.request, "user", call->share.user);
-    frame_add_field(&call->job.request, "password", call->share.password);
+    frame_add_request_field(&call->job.request, "user", call->share.user);
+    frame_add_request_field(&call->job.request, "password", call->share.password);
     return true;
 }
 
@@ -337,13 +341,13 @@ static bool set_job_options_and_read_secrets(
     job->arg = wanted->u.exec.output_arg;
     job->new_login = wanted->u.exec.fresh;
     job->urgent = job->urgent || job->new_login || wanted->u.exec.urgent;
-    call->secrets = secrets_read(call->head.live->config, wanted, why, why_size);
+    call->secrets = secrets_read_for_command(call->head.live->config, wanted, why, why_size);
     return call->secrets != NULL &&
            (!call->windows || !wanted->u.exec.share || group->share == NULL ||
             add_share_credentials_to_request(call, group, why, why_size));
 }
 
-static bool node_call_start(
+static bool start_request_on_node(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct node_call *call = (struct node_call *)request;
@@ -354,7 +358,7 @@ static bool node_call_start(
 
     call->kind = wanted->kind;
     call->windows = config_node_is_windows(node);
-    call->can_sudo = config_node_can_sudo(node);
+    call->can_sudo = config_node_transport_supports_sudo(node);
     call->job = (struct session_job){
         .began_ms = request->began_us / 1000,
         .timeout_ms = request->timeout_ms,
@@ -364,7 +368,7 @@ static bool node_call_start(
         .urgent = wanted->acts,
         .out_max = BUILTIN_MAX,
         .err_max = ERRORS_MIN,
-        .done = on_job_done,
+        .done = on_node_request_done,
     };
     text_copy(call->job.group, sizeof call->job.group, group->name);
     text_copy(call->job.node, sizeof call->job.node, node->name);
@@ -391,20 +395,20 @@ static bool node_call_start(
 static void on_node_call_timeout(struct live_request *request, struct world_result *result)
 {
     struct node_call *call = (struct node_call *)request;
-    struct frame_response *response = session_peek_response(&call->job);
+    struct frame_response *response = session_get_partial_response(&call->job);
     const char *wait = session_get_wait_reason(&call->job);
 
     if (response != NULL) {
         copy_redacted_output(call, response, result);
     } else if (wait != NULL) {
-        set_detail(
+        printf_result_detail(
             call, "timed out after %.6g s, waiting for a session: %s",
             (double)request->timeout_ms / 1000, wait);
         result->detail = call->detail;
     }
 }
 
-static void node_call_stop(struct live_request *request)
+static void cancel_request_on_node(struct live_request *request)
 {
     struct node_call *call = (struct node_call *)request;
 
@@ -419,13 +423,13 @@ static void node_call_stop(struct live_request *request)
     frame_wipe_and_free_string(call->share.password);
     frame_wipe_and_free_string(call->job.request.fields);
     frame_wipe_and_free_string(call->job.request.input);
-    secrets_free(call->secrets);
+    secrets_wipe_and_free(call->secrets);
 }
 
 const struct live_kind live_kind_node = {
     .size = sizeof(struct node_call),
-    .start = node_call_start,
-    .stop = node_call_stop,
+    .start = start_request_on_node,
+    .stop = cancel_request_on_node,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
     .at_deadline = on_node_call_timeout,

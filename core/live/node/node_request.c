@@ -18,7 +18,7 @@ static void add_name_value_field(
 {
     char *assignment = text_format_alloc("%s=%s", name, value);
 
-    frame_add_field(out, key, assignment);
+    frame_add_request_field(out, key, assignment);
     frame_wipe_and_free_string(assignment);
 }
 
@@ -30,7 +30,7 @@ static bool argv_starts_with(const char *const *argv, const char *first, const c
 
 /* Adds a Windows command to the request. The session's own PowerShell runs { "powershell.exe",
  * "-Command", SCRIPT }, and cmd.exe runs any other command. */
-static enum baton_err build_windows_command(
+static enum baton_err add_windows_command_to_request(
     const struct config_group *group, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
 {
@@ -39,12 +39,12 @@ static enum baton_err build_windows_command(
     enum baton_err err = BATON_OK;
 
     if (wanted->u.exec.share && group->share != NULL) {
-        frame_add_field(out, "share", group->share);
+        frame_add_request_field(out, "share", group->share);
     }
     if (argv_starts_with(argv, "powershell.exe", "-Command") && argv[3] == NULL) {
-        frame_add_field(out, "script", argv[2]);
+        frame_add_request_field(out, "script", argv[2]);
     } else if ((err = wsman_format_command_line(argv, &line, error)) == BATON_OK) {
-        frame_add_field(out, "line", line);
+        frame_add_request_field(out, "line", line);
     }
     free(line);
     return err;
@@ -54,8 +54,9 @@ bool node_request_uses_sudo(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted)
 {
-    return wanted->login.user != NULL ? wanted->login.sudo && config_node_can_sudo(node)
-                                      : config_uses_sudo(group, node);
+    return wanted->login.user != NULL
+               ? wanted->login.sudo && config_node_transport_supports_sudo(node)
+               : config_node_uses_sudo(group, node);
 }
 
 static enum baton_err add_command_fields_to_request(
@@ -79,16 +80,16 @@ static enum baton_err add_command_fields_to_request(
             out, "secret", wanted->u.exec.secret[i].name, secrets != NULL ? secrets[i] : "");
     }
     if (config_node_is_windows(node)) {
-        return build_windows_command(group, wanted, out, error);
+        return add_windows_command_to_request(group, wanted, out, error);
     }
     /* Drop a leading "sudo -n", because the session already runs under sudo. */
     if (node_request_uses_sudo(group, node, wanted) && argv_starts_with(argv, "sudo", "-n") &&
         argv[2][0] != '-' && strchr(argv[2], '=') == NULL) {
-        frame_add_field(out, "user", "root");
+        frame_add_request_field(out, "user", "root");
         argv += 2;
     }
     for (; *argv != NULL; argv++) {
-        frame_add_field(out, "arg", *argv);
+        frame_add_request_field(out, "arg", *argv);
     }
     return BATON_OK;
 }
@@ -141,11 +142,11 @@ static enum baton_err build_address_request(
     }
     out->verb = "address";
     out->changes = op == WORLD_ADDRESS_ADD || op == WORLD_ADDRESS_DELETE;
-    frame_add_field(out, "arg", operations[op]);
-    frame_add_field(out, "arg", address);
-    frame_add_field(out, "arg", name);
+    frame_add_request_field(out, "arg", operations[op]);
+    frame_add_request_field(out, "arg", address);
+    frame_add_request_field(out, "arg", name);
     if (label != NULL) {
-        frame_add_field(out, "arg", label);
+        frame_add_request_field(out, "arg", label);
     }
     return BATON_OK;
 }
@@ -162,13 +163,13 @@ static enum baton_err build_fencing_token_request(
     }
     out->verb = "token";
     snprintf(text, sizeof text, "%s%s", out->scope, op == WORLD_FENCING_TOKEN_TRY ? "@try" : "");
-    frame_add_field(out, "arg", directory);
-    frame_add_field(out, "arg", text);
+    frame_add_request_field(out, "arg", directory);
+    frame_add_request_field(out, "arg", text);
     if (op != WORLD_FENCING_TOKEN_READ && wanted->u.fencing_token.epoch != 0) {
         snprintf(
             text, sizeof text, "%" PRId64 " %016" PRIx64, wanted->u.fencing_token.epoch,
             wanted->u.fencing_token.token);
-        frame_add_field(out, "token", text);
+        frame_add_request_field(out, "token", text);
     }
     return BATON_OK;
 }

@@ -11,12 +11,12 @@ struct node_script {
     char *(*format)(void);              /* returns the script to send; malloc'd */
     const char *(*advise)(int code);    /* returns a hint if the script exits during startup */
     bool ends_stderr;                   /* responses have an end marker on stderr too */
-    bool leaks;                         /* a failed command may leave files open */
+    bool leaks;                         /* a failed command may leave files open in the session */
     /* Session limits for one login on one node. They depend on the cost of a session. */
     int sessions_max, starting_max; /* maximum open and starting sessions, for non-urgent jobs */
     int urgent_max, idle_max;
     int idle_ms, spare_ms; /* idle timeouts: the first session to a node; further ones */
-    int64_t patience_ms;   /* time to wait for a busy session before opening another */
+    int64_t patience_ms;   /* how long a job waits before one more session is opened */
 };
 
 extern const struct node_script node_script_posix, node_script_windows;

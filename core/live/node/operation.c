@@ -10,13 +10,14 @@
 
 struct operation_scope {
     char name[FRAME_SCOPE_MAX];
-    int64_t offset;    /* operation number = start time + offset */
+    int64_t offset;    /* sequence number = an operation's start time + offset */
     int64_t latest_ms; /* start time of the newest operation */
     bool observed;     /* the node has reported its highest operation number */
     UT_hash_handle hh;
 };
 
-/* The fastest response bounds the clock offset best. A suspended node's uptime falls behind. */
+/* Keeps the best estimate of the offset to a node's uptime, which the fastest response gives.
+ * Starts over if a response contradicts the estimate, as after the node was suspended. */
 void operation_update_clock_offset(
     struct node_clock *clock, int64_t uptime_ms, int64_t sent_ms, int64_t received_ms)
 {
@@ -46,7 +47,7 @@ int64_t operation_get_sequence_number(
     return began_ms + scope->offset;
 }
 
-/* An operation number in the upper half of the range is ignored, because no clock produces one.
+/* Ignores a node's sequence number in the upper half of the range, because no clock produces one.
  * Continuing above it could exhaust the range, and then not even a stop could be sent. */
 bool operation_resync_sequence_number(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
@@ -67,7 +68,7 @@ bool operation_resync_sequence_number(
     return first;
 }
 
-void operation_free_number_table(struct operation_scope *scopes)
+void operation_free_sequence_counters(struct operation_scope *scopes)
 {
     struct operation_scope *scope = scopes, *next;
 

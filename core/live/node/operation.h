@@ -1,5 +1,5 @@
-/* Computes the values by which a node rejects late operations: the deadline on the node's clock,
- * and the operation number. node.sh describes the node's side. Does no I/O. */
+/* Computes the values by which a node rejects late requests: the deadline on the node's clock, and
+ * the sequence number of the operation (such as a start). See node.sh. Does no I/O. */
 #ifndef BATON_LIVE_NODE_OPERATION_H
 #define BATON_LIVE_NODE_OPERATION_H
 
@@ -24,13 +24,13 @@ struct operation_scope;
  * the wall time (`began_ms` + `wall_ahead_ms`), so they also increase across a restart. */
 int64_t operation_get_sequence_number(
     struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms);
-/* Records `newest`, the highest operation number that the node reports. If that number lies in the
- * future, the scope's numbers continue above it.
+/* Records `newest`, the highest sequence number that a node has seen. If it is ahead of our
+ * numbers, which are based on the clock, the numbers for that group and node continue above it.
  *
- * Returns true if the node's first report was in the future: the wall clock was set back, and the
- * caller may resend a refused request. In later reports such a number is another controller's. */
+ * Returns true if the node's first report was ahead: the wall clock was set back, and the caller
+ * may resend a refused request. In later reports such a number is another controller's. */
 bool operation_resync_sequence_number(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms);
-void operation_free_number_table(struct operation_scope *scopes);
+void operation_free_sequence_counters(struct operation_scope *scopes);
 
 #endif

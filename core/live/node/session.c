@@ -15,7 +15,7 @@
 #include <utlist.h>
 
 #define START_MS 60000 /* timeout for the login and the script's startup */
-/* Urgent jobs wait for a starting session only if it began at most this long ago. */
+/* An urgent job waits for a shell session that is starting only if it began this recently. */
 #define RECENT_MS     1000
 #define DRAIN_MS      2000  /* wait for a cancelled job's response, to reuse its session */
 #define LOGIN_TEST_MS 60000 /* idle timeout of a session opened to test the login */
@@ -23,7 +23,7 @@
 #define SESSION_AGE_MAX_MS      3600000
 #define DISPATCH_MS             50        /* interval for assigning waiting jobs to sessions */
 #define GRACE_MS                1000      /* maximum time from SIGTERM to the deadline */
-#define NOISE_MAX               (1 << 20) /* maximum stray output per request, in bytes */
+#define NOISE_MAX               (1 << 20) /* limit on a node's output outside of responses */
 #define ERRORS_MAX              8192      /* bytes of output kept if the script fails to start */
 
 #define TRANSPORT_ROW(ID, name) &name##_transport,
@@ -74,10 +74,10 @@ struct sessions {
 
 static int64_t session_now_ms(void)
 {
-    return live_now_us() / 1000;
+    return live_uptime_us() / 1000;
 }
 
-static void enqueue_job(struct session_pool *pool, struct session_job *job)
+static void add_job_to_pool_queue(struct session_pool *pool, struct session_job *job)
 {
     job->pool = pool;
     job->failed = false;
@@ -100,7 +100,7 @@ static void unlink_job_from_queue_or_session(struct session_job *job)
 
 /* Fails the queued jobs whose `failed` flag is set. The scan restarts after each callback, which
  * may change the queue. */
-static void fail_flagged_waiting_jobs(struct session_pool *pool, const char *error)
+static void report_failure_of_marked_jobs(struct session_pool *pool, const char *error)
 {
     for (struct session_job *job = pool->waiting; job != NULL;) {
         if (job->failed) {
@@ -125,7 +125,7 @@ static int count_sessions_in_state(const struct session_pool *pool, enum session
 
 /* ---- One session ---- */
 
-static void close_session(struct session *session, bool abandoned)
+static void close_node_shell_session(struct session *session, bool abandoned)
 {
     struct session_pool *pool = session->pool;
 
@@ -154,7 +154,7 @@ __attribute__((format(printf, 2, 3))) static void set_session_error(
     event_active(session->timer, EV_TIMEOUT, 0);
 }
 
-static void on_channel_data(struct channel *channel, int stream, const char *data, size_t len)
+static void on_node_script_output(struct channel *channel, int stream, const char *data, size_t len)
 {
     struct session *session = (struct session *)channel;
     struct frame_response *response = &session->response;
@@ -173,7 +173,7 @@ static void on_channel_data(struct channel *channel, int stream, const char *dat
     }
 }
 
-static void on_channel_end(struct channel *channel, int code, const char *error, bool unread)
+static void on_node_script_ended(struct channel *channel, int code, const char *error, bool unread)
 {
     struct session *session = (struct session *)channel;
     const struct session_pool *pool = session->pool;
@@ -202,7 +202,7 @@ static void on_channel_end(struct channel *channel, int code, const char *error,
 /* Closes a failed session. An idle session may have died unnoticed; its job is then retried, unless
  * the job modifies the node and may have started. If a session fails to start, the waiting jobs
  * fail too, unless another session can run them: the node may limit the number of sessions. */
-static void handle_session_error(struct session *session)
+static void close_failed_session(struct session *session)
 {
     struct session_pool *pool = session->pool;
     struct session_job *job = session->job;
@@ -211,7 +211,7 @@ static void handle_session_error(struct session *session)
     if (job != NULL) {
         unlink_job_from_queue_or_session(job);
         if (session->used && !session->response.begun && !abandoned) {
-            enqueue_job(pool, job);
+            add_job_to_pool_queue(pool, job);
         } else {
             job->done(job, &session->response, session->error);
         }
@@ -232,9 +232,9 @@ static void handle_session_error(struct session *session)
         {
             job->failed = others == 0 || job->new_login;
         }
-        fail_flagged_waiting_jobs(pool, session->error);
+        report_failure_of_marked_jobs(pool, session->error);
     }
-    close_session(session, abandoned);
+    close_node_shell_session(session, abandoned);
 }
 
 static void handle_session_response(struct session *session)
@@ -256,14 +256,14 @@ static void handle_session_response(struct session *session)
         if (operation_resync_sequence_number(
                 pool->all->scopes, job->request.scope, response->newest, session_now_ms()) &&
             response->status == FRAME_SUPERSEDED) {
-            enqueue_job(pool, job);
+            add_job_to_pool_queue(pool, job);
         } else {
             job->done(job, response, NULL);
         }
     }
     if (retires || (pool->waiting == NULL &&
                     count_sessions_in_state(pool, SESSION_IDLE) >= pool->script->idle_max)) {
-        close_session(session, false);
+        close_node_shell_session(session, false);
         return;
     }
     session->state = SESSION_IDLE;
@@ -272,7 +272,7 @@ static void handle_session_response(struct session *session)
 }
 
 /* Handles a complete response, an error, or the session's timeout. */
-static void on_session_timer(evutil_socket_t fd, short what, void *arg)
+static void on_session_result_or_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct session *session = arg;
     const struct session_pool *pool = session->pool;
@@ -296,7 +296,7 @@ static void on_session_timer(evutil_socket_t fd, short what, void *arg)
     if (answered && !(starting && session->error[0] != '\0')) {
         handle_session_response(session);
     } else {
-        handle_session_error(session);
+        close_failed_session(session);
     }
 }
 
@@ -314,7 +314,8 @@ static void write_to_session_stdin(struct session *session, char *text)
     frame_wipe_and_free_string(text);
 }
 
-static void open_session(struct session_pool *pool, const struct config_node *node, bool new_login)
+static void open_node_shell_session(
+    struct session_pool *pool, const struct config_node *node, bool new_login)
 {
     struct session *session = calloc(1, sizeof *session);
 
@@ -324,20 +325,20 @@ static void open_session(struct session_pool *pool, const struct config_node *no
     session->channel = (struct channel){
         .command = pool->sudo ? pool->script->sudo_command : pool->script->command,
         .new_login = new_login,
-        .on_data = on_channel_data,
-        .on_end = on_channel_end,
+        .on_data = on_node_script_output,
+        .on_end = on_node_script_ended,
     };
-    session->timer = evtimer_new(pool->all->live->base, on_session_timer, session);
+    session->timer = evtimer_new(pool->all->live->base, on_session_result_or_timeout, session);
     util_set_timer_ms(session->timer, START_MS);
     frame_reset_response_parser(&session->response, 0, ERRORS_MAX, ERRORS_MAX);
     DL_APPEND(pool->sessions, session);
     session->is_open = pool->transport->open(
-        sessions_transport_state(pool->all, node->transport), node, &session->channel,
+        session_get_or_create_transport(pool->all, node->transport), node, &session->channel,
         session->error, sizeof session->error);
     write_to_session_stdin(session, pool->script->format());
 }
 
-static void send_job(struct session *session, struct session_job *job)
+static void send_job_to_node_session(struct session *session, struct session_job *job)
 {
     struct sessions *all = session->pool->all;
     struct world *world = &all->live->world;
@@ -412,7 +413,7 @@ static bool needs_new_session(
 
     for (const struct session *one = pool->sessions; one != NULL; one = one->next) {
         if (one->state == SESSION_STARTING && one->error[0] != '\0') {
-            return false; /* The pending session error is handled first, and may fail the job. */
+            return false; /* The session failed to start, which may yet fail the job. */
         }
         count++;
         starting_count += one->state == SESSION_STARTING && can_session_run_job(one, job) &&
@@ -429,11 +430,12 @@ static bool needs_new_session(
 }
 
 /* Sends the job to an idle session, or opens one. Returns false if the job must keep waiting. */
-static bool dispatch_job(struct session_pool *pool, struct session_job *job, int ahead)
+static bool assign_job_or_open_session(
+    struct session_pool *pool, struct session_job *job, int ahead)
 {
     for (struct session *one = pool->sessions; one != NULL; one = one->next) {
         if (one->state == SESSION_IDLE && can_session_run_job(one, job)) {
-            send_job(one, job);
+            send_job_to_node_session(one, job);
             return true;
         }
     }
@@ -444,7 +446,7 @@ static bool dispatch_job(struct session_pool *pool, struct session_job *job, int
 
         job->failed = !is_session_pool_for_node(pool, node);
         if (!job->failed) {
-            open_session(pool, node, job->new_login);
+            open_node_shell_session(pool, node, job->new_login);
         }
     }
     return false;
@@ -454,7 +456,7 @@ static void free_session_pool(struct session_pool *pool)
 {
     assert(pool->waiting == NULL);
     while (pool->sessions != NULL) {
-        close_session(pool->sessions, false);
+        close_node_shell_session(pool->sessions, false);
     }
     HASH_DEL(pool->all->pools, pool);
     event_free(pool->dispatch_timer);
@@ -473,12 +475,12 @@ static void dispatch_waiting_jobs(evutil_socket_t fd, short what, void *arg)
     for (int urgent = 1; urgent >= 0; urgent--) {
         DL_FOREACH_SAFE(pool->waiting, job, next)
         {
-            ahead += job->urgent == urgent && !dispatch_job(pool, job, ahead);
+            ahead += job->urgent == urgent && !assign_job_or_open_session(pool, job, ahead);
         }
     }
     if (pool->waiting != NULL) {
         util_set_timer_ms(pool->dispatch_timer, DISPATCH_MS);
-        fail_flagged_waiting_jobs(pool, "not run: a reload has changed the node's login");
+        report_failure_of_marked_jobs(pool, "not run: a reload has changed the node's login");
     } else if (pool->sessions == NULL) {
         free_session_pool(pool);
     }
@@ -504,10 +506,10 @@ void session_enqueue_job(
         HASH_ADD_KEYPTR(hh, all->pools, pool->key, strlen(key), pool);
     }
     free(key);
-    enqueue_job(pool, job);
+    add_job_to_pool_queue(pool, job);
 }
 
-struct frame_response *session_peek_response(const struct session_job *job)
+struct frame_response *session_get_partial_response(const struct session_job *job)
 {
     return job->session != NULL ? &job->session->response : NULL;
 }
@@ -528,7 +530,7 @@ void session_cancel_job(struct session_job *job)
 
     unlink_job_from_queue_or_session(job);
     if (session != NULL && job->request.changes) {
-        close_session(session, true);
+        close_node_shell_session(session, true);
     } else if (session != NULL && !evtimer_pending(session->timer, NULL)) {
         util_set_timer_ms(session->timer, DRAIN_MS);
     }
@@ -536,7 +538,7 @@ void session_cancel_job(struct session_job *job)
 
 /* ---- All pools ---- */
 
-struct sessions *sessions_new(struct live *live)
+struct sessions *session_create_pool_table(struct live *live)
 {
     struct sessions *all = calloc(1, sizeof *all);
 
@@ -544,7 +546,7 @@ struct sessions *sessions_new(struct live *live)
     return all;
 }
 
-void *sessions_transport_state(struct sessions *all, enum config_transport transport)
+void *session_get_or_create_transport(struct sessions *all, enum config_transport transport)
 {
     if (all->transport_state[transport] == NULL) {
         all->transport_state[transport] = transports[transport]->create(all->live);
@@ -561,7 +563,7 @@ void sessions_reload_transport_config(struct sessions *all)
     }
 }
 
-void sessions_free(struct sessions *all)
+void session_close_all_and_free_pools(struct sessions *all)
 {
     if (all == NULL) {
         return;
@@ -574,6 +576,6 @@ void sessions_free(struct sessions *all)
             transports[i]->destroy(all->transport_state[i]);
         }
     }
-    operation_free_number_table(all->scopes);
+    operation_free_sequence_counters(all->scopes);
     free(all);
 }

@@ -17,11 +17,11 @@ struct live;
 struct sessions;
 
 struct session_job {
-    /* Set by the caller. The session layer fills in the request's id, operation and times. */
+    /* A request for a node's script. The caller fills it in, except for id, operation and times. */
     struct frame_request request;
     char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
     int64_t began_ms, timeout_ms; /* start time and timeout of the job */
-    int64_t operation_ms;         /* start time of the operation that includes this job; 0: none */
+    int64_t operation_ms;         /* when the start or stop that this job is part of began; or 0 */
     bool sudo;                    /* the job needs a session that runs under sudo */
     char *ssh_user;               /* overrides the SSH user; see world_request.login.user */
     bool urgent;                  /* a failover may be waiting for this job */
@@ -40,19 +40,19 @@ struct session_job {
     struct session_job *prev, *next;
 };
 
-struct sessions *sessions_new(struct live *live);
+struct sessions *session_create_pool_table(struct live *live);
 /* Applies a new configuration. Sessions of a removed login are closed when they are idle. */
 void sessions_reload_transport_config(struct sessions *all);
 /* Closes all sessions. All jobs must have ended. Accepts NULL. */
-void sessions_free(struct sessions *all);
+void session_close_all_and_free_pools(struct sessions *all);
 /* Returns the state of a transport, creating it on first use. */
-void *sessions_transport_state(struct sessions *all, enum config_transport transport);
+void *session_get_or_create_transport(struct sessions *all, enum config_transport transport);
 
 /* Queues a job. `node` is the job's node, and must have a transport. */
 void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job);
 /* Returns the partial response received so far, or NULL if the job has not been sent. */
-struct frame_response *session_peek_response(const struct session_job *job);
+struct frame_response *session_get_partial_response(const struct session_job *job);
 /* Returns the reason why the job has no session yet, or NULL if the job is not waiting. */
 const char *session_get_wait_reason(const struct session_job *job);
 /* Cancels a job without calling `done`. The node kills a modifying job at once, and any other job

@@ -24,7 +24,7 @@ struct channel {
     /* Called once at the end. If `error` is NULL, the program has exited with `code`. `unread`
      * means that the program certainly did not read all input. Must not close the channel. */
     void (*on_end)(struct channel *channel, int code, const char *error, bool unread);
-    bool expects_data; /* set by the caller while output is due; for polling transports */
+    bool expects_data; /* output is awaited, so a transport that polls must poll */
     /* Set by the transport: */
     void *handle;
     const char *login; /* login method for messages: "by NTLM, encrypted, on port 5985" */

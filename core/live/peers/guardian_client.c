@@ -1,4 +1,5 @@
-/* Implements WORLD_GUARD, the requests to this node's guardian; see guardian_client.h. */
+/* Implements WORLD_GUARD: arms, disarms and queries baton-guardian, the process that stops the
+ * service if batond hangs. */
 #include "live/peers/guardian_client.h"
 
 #include "live/request.h"
@@ -16,7 +17,7 @@ struct guard {
 
 static void format_guardian_state(const struct guardian_answer *answer, char *text, size_t size)
 {
-    int64_t ago_ms = live_now_us() / 1000 - answer->fired_ms;
+    int64_t ago_ms = live_uptime_us() / 1000 - answer->fired_ms;
 
     switch (answer->state) {
     case GUARDIAN_ARMED:
@@ -101,13 +102,13 @@ static bool start_guardian_request(
     }
     guard->call.on_response = on_guardian_response;
     guard->call.arg = guard;
-    guardian_link_submit(live->guard, &guard->call);
+    guardian_link_queue_request(live->guard, &guard->call);
     return true;
 }
 
 static void on_guardian_request_timeout(struct live_request *request, struct world_result *result)
 {
-    const char *why = guardian_link_error(request->live->guard);
+    const char *why = guardian_link_get_error_text(request->live->guard);
 
     if (why[0] != 0) {
         result->detail = why;

@@ -1,4 +1,4 @@
-/* The connection to this node's guardian (system/guardian/protocol.h), shared by all groups.
+/* The connection to baton-guardian, which stops a service if batond fails to renew its deadline.
  *
  * The connection is opened on first use and then kept. If no guardian is listening, one is started,
  * which outlives the daemon. The watchdog configuration is sent on every connect, and a new
@@ -39,11 +39,11 @@ void guardian_link_free(struct guardian_link *link);
 void guardian_link_resend_config(struct guardian_link *link);
 
 /* Sends a call once a guardian is connected, and again if the guardian dies before responding. */
-void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call);
+void guardian_link_queue_request(struct guardian_link *link, struct guardian_link_call *call);
 /* Cancels a call, so that its callback is not invoked. Does nothing if the call has ended. */
 void guardian_link_remove_request(struct guardian_link_call *call);
 
 /* Returns the reason why no guardian is connected, or "" if one is. */
-const char *guardian_link_error(const struct guardian_link *link);
+const char *guardian_link_get_error_text(const struct guardian_link *link);
 
 #endif

@@ -28,7 +28,7 @@ struct armed { /* the last stop deadline that the guardian accepted for a group 
     struct guardian_request request;
     char *stop_list;
     bool known;       /* the guardian has the stop commands, so a renewal omits them */
-    bool must_resend; /* must be resent to a new guardian, even if the deadline has passed */
+    bool must_resend; /* send this deadline to a restarted guardian, even if it has passed */
 };
 
 struct guardian_link {
@@ -48,7 +48,7 @@ struct guardian_link {
     char why[256]; /* current error, or ""; logged only when it changes */
 };
 
-__attribute__((format(printf, 2, 3))) static void report_link_error(
+__attribute__((format(printf, 2, 3))) static void log_guardian_error_if_new(
     struct guardian_link *link, const char *format, ...)
 {
     char text[sizeof link->why];
@@ -196,7 +196,8 @@ static void complete_guardian_request(
     }
 }
 
-static void handle_setup_response(struct guardian_link *link, const struct guardian_answer *answer)
+static void handle_guardian_config_reply(
+    struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool refused = answer->result == GUARDIAN_REFUSED;
 
@@ -213,7 +214,7 @@ static void handle_setup_response(struct guardian_link *link, const struct guard
                 "resources; give baton-guardian.service the same drop-in as batond.service");
         }
         if (answer->text[0] != 0) {
-            report_link_error(link, "hardware watchdog: %s", answer->text);
+            log_guardian_error_if_new(link, "hardware watchdog: %s", answer->text);
         }
     }
     if (answer->head.number == link->setup_number && link->phase == LINK_CONFIGURING) {
@@ -249,23 +250,23 @@ static void log_service_stop_by_guardian(
 static void handle_guardian_message(struct guardian_link *link, const void *message, size_t size)
 {
     const struct guardian_answer *answer = message;
-    const char *error = guardian_answer_check(message, size);
+    const char *error = guardian_validate_answer(message, size);
 
     if (error != NULL) {
-        report_link_error(link, "%s", error);
+        log_guardian_error_if_new(link, "%s", error);
         disconnect_guardian(link);
         util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
     if (answer->result == GUARDIAN_BUSY || answer->result == GUARDIAN_BAD_REQUEST) {
-        report_link_error(link, "baton-guardian rejected the connection: %s", answer->text);
+        log_guardian_error_if_new(link, "baton-guardian rejected the connection: %s", answer->text);
         disconnect_guardian(link);
         util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
     log_service_stop_by_guardian(link, answer);
     if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG) {
-        handle_setup_response(link, answer);
+        handle_guardian_config_reply(link, answer);
     } else {
         complete_guardian_request(link, answer);
     }
@@ -283,7 +284,7 @@ static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
         if (n > 0) {
             handle_guardian_message(link, &answer, (size_t)n);
         } else if (n == 0 || errno != EAGAIN) {
-            report_link_error(link, "lost the connection to baton-guardian");
+            log_guardian_error_if_new(link, "lost the connection to baton-guardian");
             disconnect_guardian(link);
             event_active(link->retry_timer, EV_TIMEOUT, 0);
         } else {
@@ -292,7 +293,7 @@ static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-static bool format_socket_path(struct guardian_link *link, char *path, size_t size)
+static bool format_guardian_socket_path(struct guardian_link *link, char *path, size_t size)
 {
     const struct config *config = link->live->config;
     int len = config->peers->guardian_socket != NULL
@@ -310,12 +311,12 @@ static void on_guardian_launcher_exited(void *arg, const struct child_result *re
     link->starter = NULL;
     if (result->code != 0) {
         child_format_exit_status(result, text, sizeof text);
-        report_link_error(link, "baton-guardian could not be started: %s", text);
+        log_guardian_error_if_new(link, "baton-guardian could not be started: %s", text);
     }
     event_active(link->retry_timer, EV_TIMEOUT, 0);
 }
 
-static void start_guardian(struct guardian_link *link)
+static void spawn_guardian_process(struct guardian_link *link)
 {
     char program[512], log[512], to[sizeof((struct sockaddr_un *)NULL)->sun_path];
     const char *argv[] = {program, "--detach", "--socket", to, "--log", log, NULL};
@@ -327,11 +328,11 @@ static void start_guardian(struct guardian_link *link)
         .done = on_guardian_launcher_exited,
         .arg = link,
     };
-    int64_t now_ms = live_now_us() / 1000;
+    int64_t now_ms = live_uptime_us() / 1000;
     char why[200] = "";
 
     if (link->starter != NULL || now_ms - link->started_ms < LINK_START_MS ||
-        !format_socket_path(link, to, sizeof to)) {
+        !format_guardian_socket_path(link, to, sizeof to)) {
         return;
     }
     link->started_ms = now_ms;
@@ -340,7 +341,7 @@ static void start_guardian(struct guardian_link *link)
     snprintf(log, sizeof log, "%s/guardian.log", link->live->config->state_directory);
     link->starter = child_start(link->live->children, &setup, why, sizeof why);
     if (link->starter == NULL) {
-        report_link_error(link, "baton-guardian could not be started: %s", why);
+        log_guardian_error_if_new(link, "baton-guardian could not be started: %s", why);
     }
 }
 
@@ -348,8 +349,8 @@ static bool open_guardian_socket(struct guardian_link *link)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
 
-    if (!format_socket_path(link, to.sun_path, sizeof to.sun_path)) {
-        report_link_error(
+    if (!format_guardian_socket_path(link, to.sun_path, sizeof to.sun_path)) {
+        log_guardian_error_if_new(
             link, "the path of baton-guardian's socket is too long; configure a shorter one");
         return false;
     }
@@ -361,9 +362,9 @@ static bool open_guardian_socket(struct guardian_link *link)
                event_add(link->readable, NULL) == 0;
     }
     if (errno == ENOENT || errno == ECONNREFUSED) {
-        start_guardian(link);
+        spawn_guardian_process(link);
     } else {
-        report_link_error(
+        log_guardian_error_if_new(
             link, "can't connect to baton-guardian at %s: %s", to.sun_path, strerror(errno));
     }
     return false;
@@ -444,7 +445,7 @@ void guardian_link_resend_config(struct guardian_link *link)
     }
 }
 
-void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call)
+void guardian_link_queue_request(struct guardian_link *link, struct guardian_link_call *call)
 {
     call->link = link;
     call->sent = false;
@@ -468,7 +469,7 @@ void guardian_link_remove_request(struct guardian_link_call *call)
     }
 }
 
-const char *guardian_link_error(const struct guardian_link *link)
+const char *guardian_link_get_error_text(const struct guardian_link *link)
 {
     return link->why;
 }

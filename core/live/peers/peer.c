@@ -1,4 +1,5 @@
-/* Implements WORLD_PEER: sends and answers failsafe requests between peers; see peer.h. */
+/* Implements WORLD_PEER: peers ask each other for consent to keep running without etcd; see
+ * peer.h. */
 #include "live/peers/peer.h"
 
 #include "base/text_json.h"
@@ -24,7 +25,7 @@ struct peer {
 };
 
 /* Parses a peer's response. Without status 200 and a boolean "yes", the outcome is unknown. */
-static void parse_peer_response(struct peer *peer, int status)
+static void end_request_with_peer_answer(struct peer *peer, int status)
 {
     json_t *body =
         json_loadb(peer->transfer.body, peer->transfer.body_len, JSON_REJECT_DUPLICATES, NULL);
@@ -56,7 +57,7 @@ static void on_peer_transfer_done(struct curl_transfer *transfer, CURLcode code)
 
     if (code == CURLE_OK) {
         curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-        parse_peer_response(peer, (int)status);
+        end_request_with_peer_answer(peer, (int)status);
         return;
     }
     curl_transfer_classify_error(transfer, code, text, sizeof text);
@@ -77,7 +78,7 @@ static void set_peer_request_body(struct peer *peer, const struct world_request 
     curl_transfer_add_header(&peer->transfer, "Content-Type: application/json");
 }
 
-/* Sends a failsafe request to a node's address; the certificate must match the node's name. */
+/* Asks another peer for consent to run without etcd. Its certificate must match its node name. */
 static bool send_peer_request(
     struct peer *peer, const struct world_request *wanted, const struct config_peers *peers,
     char *why, size_t why_size)
@@ -103,12 +104,12 @@ static bool send_peer_request(
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(easy, CURLOPT_SSLCERT, peers->failsafe_certificate);
     curl_easy_setopt(easy, CURLOPT_SSLKEY, peers->failsafe_key);
-    curl_transfer_set_verify(&peer->transfer, true, peers->failsafe_ca);
+    curl_transfer_set_tls_verification(&peer->transfer, true, peers->failsafe_ca);
     return curl_transfer_start(
         &peer->transfer, node->address, peers->failsafe_port, true, why, why_size);
 }
 
-static void on_peer_request(void *arg, const struct world_question *question)
+static void on_incoming_peer_request(void *arg, const struct world_question *question)
 {
     struct peer *peer = arg;
     struct world_result result = {.outcome = WORLD_OK, .code = -1, .detail = "asked"};
@@ -123,7 +124,7 @@ static void on_peer_request(void *arg, const struct world_question *question)
 static void register_peer_request_waiter(struct peer *peer, const struct world_request *wanted)
 {
     snprintf(peer->wait.group, sizeof peer->wait.group, "%s", wanted->group);
-    peer->wait.on_request = on_peer_request;
+    peer->wait.on_request = on_incoming_peer_request;
     peer->wait.arg = peer;
     peer_listener_add_request_waiter(peer->head.live->listener, &peer->wait);
 }
@@ -141,7 +142,7 @@ static void send_peer_response(struct peer *peer, const struct world_request *wa
     }
 }
 
-static bool start_peer_request(
+static bool send_await_or_answer_peer_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct peer *peer = (struct peer *)request;
@@ -171,8 +172,9 @@ static void on_peer_request_timeout(struct live_request *request, struct world_r
 {
     struct peer *peer = (struct peer *)request;
 
-    if (peer->op == WORLD_PEER_LISTEN && peer_listener_error(request->live->listener)[0] != 0) {
-        result->detail = peer_listener_error(request->live->listener);
+    if (peer->op == WORLD_PEER_LISTEN &&
+        peer_listener_get_error_text(request->live->listener)[0] != 0) {
+        result->detail = peer_listener_get_error_text(request->live->listener);
     }
 }
 
@@ -186,7 +188,7 @@ static void stop_peer_request(struct live_request *request)
 
 const struct live_kind live_kind_peer = {
     .size = sizeof(struct peer),
-    .start = start_peer_request,
+    .start = send_await_or_answer_peer_request,
     .stop = stop_peer_request,
     .on_deadline = WORLD_UNKNOWN,
     .at_deadline = on_peer_request_timeout,

@@ -37,7 +37,7 @@ struct peer_listener;
  * peer_listener_add_request_waiter. */
 typedef void peer_request_fn(void *arg, const struct world_question *question);
 
-struct peer_wait { /* a registration for a peer's next request; embedded in the caller */
+struct peer_wait { /* a wait for a peer's next request; part of the caller's struct */
     struct peer_listener *listener; /* NULL if not waiting */
     char group[GROUP_NAME_MAX];
     peer_request_fn *on_request;
@@ -50,7 +50,7 @@ struct peer_listener *peer_listener_new(struct live *live);
 /* Closes the listener and cancels all waits. Accepts NULL. */
 void peer_listener_free(struct peer_listener *listener);
 /* Closes all connections and reopens the listener with the new configuration. */
-void peer_listener_reload(struct peer_listener *listener);
+void peer_listener_close_and_reopen(struct peer_listener *listener);
 
 /* Waits for a request for wait->group. If undelivered requests are queued, the oldest is delivered
  * at once. If the listener can't be opened, each call tries again. */
@@ -62,7 +62,7 @@ bool peer_listener_respond(
     struct peer_listener *listener, uint64_t ticket, bool yes, const char *why);
 
 /* Returns the reason why the listener is closed, or "" if it is open. */
-const char *peer_listener_error(const struct peer_listener *listener);
+const char *peer_listener_get_error_text(const struct peer_listener *listener);
 
 /* A peer's HTTP request for permission to keep running a group without etcd (failsafe mode). */
 

@@ -16,10 +16,10 @@
 #define REJECT_LOG_MS 10000 /* minimum interval between log lines about rejections */
 
 /* Logs a rejected connection, rate-limited so that unauthenticated clients can't fill the log. */
-static void log_rejection(struct peer_connection *conn, const char *why)
+static void log_rejected_peer_connection(struct peer_connection *conn, const char *why)
 {
     struct peer_listener *listener = conn->listener;
-    int64_t now_ms = live_now_us() / 1000;
+    int64_t now_ms = live_uptime_us() / 1000;
     char text[384];
 
     if (now_ms - listener->logged_ms >= REJECT_LOG_MS) {
@@ -60,7 +60,7 @@ void peer_connection_free(struct peer_connection *conn)
     free(conn);
 }
 
-static void set_connection_stage(
+static void set_connection_state_and_timeout(
     struct peer_connection *conn, enum peer_stage stage, int timeout_ms)
 {
     conn->stage = stage;
@@ -80,12 +80,12 @@ void peer_connection_respond(struct peer_connection *conn, int status, bool yes,
         "Connection: close\r\n\r\n%s",
         status, http_reason_phrase(status), strlen(text), text);
     free(text);
-    set_connection_stage(conn, PEER_RESPONDING, PEER_CLOSE_MS);
+    set_connection_state_and_timeout(conn, PEER_RESPONDING, PEER_CLOSE_MS);
 }
 
-static void reject_request(struct peer_connection *conn, int status, const char *why)
+static void reject_peer_http_request(struct peer_connection *conn, int status, const char *why)
 {
-    log_rejection(conn, why);
+    log_rejected_peer_connection(conn, why);
     peer_connection_respond(conn, status, false, why);
 }
 
@@ -100,7 +100,7 @@ static void on_connection_timeout(evutil_socket_t fd, short what, void *arg)
         return;
     }
     if (conn->stage == PEER_READING) {
-        log_rejection(conn, "timed out reading the request");
+        log_rejected_peer_connection(conn, "timed out reading the request");
     }
     peer_connection_free(conn);
 }
@@ -114,7 +114,7 @@ void peer_pass_request_to_waiter(struct peer_connection *conn, struct peer_wait 
         .consent_ms = conn->request.consent_ms,
     };
 
-    set_connection_stage(conn, PEER_DELIVERED, PEER_UNANSWERED_MS);
+    set_connection_state_and_timeout(conn, PEER_DELIVERED, PEER_UNANSWERED_MS);
     peer_listener_cancel_wait(wait);
     wait->on_request(wait->arg, &question);
 }
@@ -153,7 +153,7 @@ static int authorize_peer_request(struct peer_connection *conn, const char **why
                : 403;
 }
 
-static void handle_peer_request(struct peer_connection *conn)
+static void authorize_and_queue_peer_request(struct peer_connection *conn)
 {
     struct peer_listener *listener = conn->listener;
     struct peer_wait *wait;
@@ -161,12 +161,12 @@ static void handle_peer_request(struct peer_connection *conn)
     int status = authorize_peer_request(conn, &why);
 
     if (status != 200) {
-        reject_request(conn, status, why);
+        reject_peer_http_request(conn, status, why);
         return;
     }
     bufferevent_disable(conn->io, EV_READ); /* only one request per connection */
     conn->ticket = ++listener->last_ticket;
-    set_connection_stage(conn, PEER_WAITING, PEER_QUEUED_MS);
+    set_connection_state_and_timeout(conn, PEER_WAITING, PEER_QUEUED_MS);
     DL_FOREACH(listener->waits, wait)
     {
         if (strcmp(wait->group, conn->request.group) == 0) {
@@ -176,7 +176,7 @@ static void handle_peer_request(struct peer_connection *conn)
     }
 }
 
-static void on_connection_read(struct bufferevent *io, void *arg)
+static void on_peer_request_data(struct bufferevent *io, void *arg)
 {
     struct peer_connection *conn = arg;
     struct evbuffer *input = bufferevent_get_input(io);
@@ -186,13 +186,13 @@ static void on_connection_read(struct bufferevent *io, void *arg)
         conn->stage == PEER_READING ? peer_parse_http_request(text, len, &conn->request) : 0;
 
     if (status == 200) {
-        handle_peer_request(conn);
+        authorize_and_queue_peer_request(conn);
     } else if (status != 0) {
-        reject_request(conn, status, "invalid request");
+        reject_peer_http_request(conn, status, "invalid request");
     }
 }
 
-static void on_connection_written(struct bufferevent *io, void *arg)
+static void close_after_response_is_sent(struct bufferevent *io, void *arg)
 {
     struct peer_connection *conn = arg;
 
@@ -202,7 +202,7 @@ static void on_connection_written(struct bufferevent *io, void *arg)
     }
 }
 
-static void on_connection_event(struct bufferevent *io, short what, void *arg)
+static void on_peer_connection_eof_or_error(struct bufferevent *io, short what, void *arg)
 {
     struct peer_connection *conn = arg;
     char text[256];
@@ -215,7 +215,7 @@ static void on_connection_event(struct bufferevent *io, short what, void *arg)
 
         tls_format_error(error, text, sizeof text);
         if (error != 0) {
-            log_rejection(conn, text);
+            log_rejected_peer_connection(conn, text);
         }
     }
     peer_connection_free(conn);
@@ -259,7 +259,8 @@ static bool start_tls_handshake(struct peer_connection *conn, evutil_socket_t fd
     bufferevent_openssl_set_allow_dirty_shutdown(conn->io, 1);
     bufferevent_setwatermark(conn->io, EV_READ, 0, PEER_BYTES_MAX);
     bufferevent_setcb(
-        conn->io, on_connection_read, on_connection_written, on_connection_event, conn);
+        conn->io, on_peer_request_data, close_after_response_is_sent,
+        on_peer_connection_eof_or_error, conn);
     return bufferevent_enable(conn->io, EV_READ | EV_WRITE) == 0;
 }
 
@@ -271,7 +272,7 @@ void peer_connection_new(
     conn->listener = listener;
     store_client_address(from, conn);
     if (is_over_connection_limit(listener, conn)) {
-        log_rejection(conn, "too many connections");
+        log_rejected_peer_connection(conn, "too many connections");
         close(fd);
         free(conn);
         return;
@@ -279,7 +280,7 @@ void peer_connection_new(
     DL_APPEND(listener->connections, conn);
     listener->n_connections++;
     if (start_tls_handshake(conn, fd)) {
-        set_connection_stage(conn, PEER_READING, PEER_READ_MS);
+        set_connection_state_and_timeout(conn, PEER_READING, PEER_READ_MS);
     } else {
         peer_connection_free(conn);
     }

@@ -11,7 +11,7 @@
 
 enum peer_stage {
     PEER_READING = 0, /* in the TLS handshake, or reading the request */
-    PEER_WAITING,     /* request queued until the group's controller waits for one */
+    PEER_WAITING,     /* request queued until the group is ready to receive it */
     PEER_DELIVERED,   /* request delivered; waiting for the controller's decision */
     PEER_RESPONDING,  /* sending the response */
 };

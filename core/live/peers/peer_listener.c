@@ -12,7 +12,7 @@
 
 #define LISTENER_PAUSE_MS 500 /* pause after accept() fails for lack of descriptors */
 
-static void on_listener_resume(evutil_socket_t fd, short what, void *arg)
+static void resume_accepting_connections(evutil_socket_t fd, short what, void *arg)
 {
     struct peer_listener *listener = arg;
 
@@ -160,7 +160,7 @@ struct peer_listener *peer_listener_new(struct live *live)
 
     listener->live = live;
     listener->logged_ms = INT64_MIN / 2;
-    listener->resume_timer = event_new(live->base, -1, 0, on_listener_resume, listener);
+    listener->resume_timer = event_new(live->base, -1, 0, resume_accepting_connections, listener);
     return listener;
 }
 
@@ -177,7 +177,7 @@ void peer_listener_free(struct peer_listener *listener)
     free(listener);
 }
 
-void peer_listener_reload(struct peer_listener *listener)
+void peer_listener_close_and_reopen(struct peer_listener *listener)
 {
     const struct config_peers *peers = listener->live->config->peers;
 
@@ -226,7 +226,7 @@ bool peer_listener_respond(
     return false;
 }
 
-const char *peer_listener_error(const struct peer_listener *listener)
+const char *peer_listener_get_error_text(const struct peer_listener *listener)
 {
     return listener->why;
 }

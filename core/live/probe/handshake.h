@@ -11,7 +11,7 @@
 
 struct handshake;
 
-/* Receives the expiry as wall time (0 without a certificate), after the handshake is freed. */
+/* Receives the wall time at which the server's certificate expires, or 0 if none was received. */
 typedef void handshake_done_fn(void *arg, int64_t ends_ms);
 
 /* Starts a TLS handshake with `url` on the live world, presenting the client certificate of `etcd`

@@ -23,7 +23,7 @@ struct http {
     char **secrets; /* secrets as sent, to redact them in the response; NULL-terminated */
 };
 
-static bool has_expected_text(const struct http *http)
+static bool body_contains_expected_text(const struct http *http)
 {
     const char *body = http->transfer.body, *match = http->match;
 
@@ -40,7 +40,7 @@ static enum world_outcome evaluate_http_response(
         snprintf(text, size, "HTTP status %d instead of %d", status, http->expect);
     } else if (!wanted) {
         snprintf(text, size, "HTTP status %d", status);
-    } else if (!has_expected_text(http)) {
+    } else if (!body_contains_expected_text(http)) {
         snprintf(
             text, size, "HTTP status %d, but \"%.100s\" is not in %s", status, http->match,
             http->transfer.truncated ? "the first part of the response body" : "the body");
@@ -76,7 +76,7 @@ static void on_http_done(struct curl_transfer *transfer, CURLcode code)
     live_request_end(&http->head, &result);
 }
 
-static bool set_http_method(CURL *easy, const struct world_request *wanted)
+static bool set_http_method_and_body(CURL *easy, const struct world_request *wanted)
 {
     const char *method = wanted->u.http.method != NULL ? wanted->u.http.method : "GET";
     bool body = wanted->u.http.body != NULL;
@@ -161,9 +161,9 @@ static char *escape_json_string(const char *secret)
 
     for (const unsigned char *c = (const unsigned char *)secret; *c != '\0'; c++) {
         if (*c < 32) {
-            text_append(&escaped, "\\u%04x", *c);
+            text_appendf_truncating(&escaped, "\\u%04x", *c);
         } else {
-            text_append(&escaped, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
+            text_appendf_truncating(&escaped, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
         }
     }
     return escaped.text;
@@ -215,13 +215,14 @@ static bool insert_secret_into_body(
         snprintf(why, why_size, "secret %.64s: the body has no " PLACEHOLDER, name);
         return false;
     }
-    /* libcurl does not copy this buffer, so only one copy must be wiped. */
+    /* libcurl does not copy this request body, so it leaves no second copy of the secret to
+     * wipe. */
     curl_easy_setopt(http->transfer.easy, CURLOPT_POSTFIELDSIZE, (long)http->sent_len);
     curl_easy_setopt(http->transfer.easy, CURLOPT_POSTFIELDS, http->sent);
     return true;
 }
 
-static bool http_start(
+static bool start_http_probe(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct http *http = (struct http *)request;
@@ -244,7 +245,7 @@ static bool http_start(
     http->expect = wanted->u.http.expect;
     http->match = match != NULL && match[0] != 0 ? strdup(match) : NULL;
     curl_transfer_init(&http->transfer, request->live, on_http_done);
-    if (!set_http_method(http->transfer.easy, wanted) || !set_http_headers(http, wanted)) {
+    if (!set_http_method_and_body(http->transfer.easy, wanted) || !set_http_headers(http, wanted)) {
         snprintf(why, why_size, "invalid HTTP method or header");
         return false;
     }
@@ -253,7 +254,8 @@ static bool http_start(
     curl_easy_setopt(
         http->transfer.easy, CURLOPT_TCP_NODELAY, (long)(tls || wanted->u.http.body != NULL));
     curl_transfer_set_body_buffering(&http->transfer, body_max != 0 ? body_max : HTTP_BODY_DEFAULT);
-    curl_transfer_set_verify(&http->transfer, wanted->u.http.verify, wanted->u.http.ca_file);
+    curl_transfer_set_tls_verification(
+        &http->transfer, wanted->u.http.verify, wanted->u.http.ca_file);
     if (wanted->u.http.secret != NULL &&
         !set_bearer_token(http, wanted->u.http.secret, why, why_size)) {
         return false;
@@ -293,7 +295,7 @@ static bool http_is_connected(struct live_request *request)
     return curl_transfer_is_connected(&((struct http *)request)->transfer);
 }
 
-static void http_stop(struct live_request *request)
+static void stop_http_probe(struct live_request *request)
 {
     struct http *http = (struct http *)request;
 
@@ -302,14 +304,14 @@ static void http_stop(struct live_request *request)
         explicit_bzero(http->sent, http->sent_len);
         free(http->sent);
     }
-    secrets_free(http->secrets);
+    secrets_wipe_and_free(http->secrets);
     free(http->match);
 }
 
 const struct live_kind live_kind_http = {
     .size = sizeof(struct http),
-    .start = http_start,
-    .stop = http_stop,
+    .start = start_http_probe,
+    .stop = stop_http_probe,
     .on_deadline = WORLD_FAIL,
     .observes = true,
     .at_deadline = on_http_probe_timeout,

@@ -36,7 +36,7 @@ enum step_kind {
 struct step {
     enum step_kind step_kind;
     const char *what;   /* start of the failure message, such as "EHLO answered" */
-    const char *send;   /* command, or NULL; after a trailing space our HELO name is added */
+    const char *send;   /* command, or NULL; a trailing space appends the HELO name */
     const char *expect; /* expected reply; NULL to use the request's own */
     int next;           /* index of the protocol step after the expected reply; 0: none */
     const char *other;  /* alternative reply that leads to step `other_next`, or NULL */
@@ -103,7 +103,7 @@ struct probe {
     struct event readable;         /* watches libcurl's socket after the greeting */
     size_t received;               /* total bytes received */
     bool pipelines;                /* the server supports PIPELINING */
-    bool quit_answered;            /* the last command was answered, so a TCP reset is harmless */
+    bool quit_answered;            /* QUIT or LOGOUT was answered, so a TCP reset is harmless */
     struct smtp_state smtp;        /* always tracked: a TCP probe may reach an SMTP server */
     int code;
     int64_t latency_us;          /* time until the last required reply */
@@ -113,12 +113,12 @@ struct probe {
     char line[LINE_MAX_BYTES]; /* line being received */
 };
 
-static bool has_tls(const struct probe *probe)
+static bool probe_uses_tls(const struct probe *probe)
 {
     return probe->transfer.easy != NULL;
 }
 
-static bool expects_smtp(const struct probe *probe)
+static bool probe_expects_smtp_server(const struct probe *probe)
 {
     return probe->steps == smtp_steps ||
            (probe->expect != NULL && strncmp(probe->expect, "220", strlen("220")) == 0);
@@ -199,7 +199,7 @@ static void report_probe_success(struct probe *probe)
     live_request_end(&probe->head, &result);
 }
 
-static void handle_connection_closed(struct probe *probe, const char *how)
+static void end_probe_on_closed_connection(struct probe *probe, const char *how)
 {
     if (probe->step->step_kind != REQUIRED) {
         report_probe_success(probe);
@@ -216,7 +216,7 @@ static ssize_t send_or_receive_bytes(struct probe *probe, bool sends, char *byte
 {
     CURLcode code;
 
-    if (!has_tls(probe)) {
+    if (!probe_uses_tls(probe)) {
         ssize_t n = sends ? send(probe->client.fd, bytes, len, MSG_NOSIGNAL)
                           : recv(probe->client.fd, bytes, len, 0);
 
@@ -234,7 +234,7 @@ static ssize_t send_or_receive_bytes(struct probe *probe, bool sends, char *byte
 
 /* Returns the name for EHLO: an address literal (RFC 5321, 4.1.3). A host name that is not fully
  * qualified or not in the DNS would fail common HELO restrictions. */
-static const char *format_helo_name(const struct probe *probe)
+static const char *format_own_ip_for_smtp_helo(const struct probe *probe)
 {
     static char name[INET6_ADDRSTRLEN + sizeof "[IPv6:]"];
     char text[INET6_ADDRSTRLEN] = "";
@@ -260,10 +260,13 @@ static void send_protocol_command(struct probe *probe, int number)
     const struct step *step = &probe->steps[number];
     char text[96], *at = text, *end = stpcpy(text, step->send);
     size_t left =
-        (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? format_helo_name(probe) : ""), "\r\n") - text);
+        (size_t)(stpcpy(
+                     stpcpy(end, end[-1] == ' ' ? format_own_ip_for_smtp_helo(probe) : ""),
+                     "\r\n") -
+                 text);
 
     if (probe->step->step_kind == REQUIRED) {
-        probe->latency_us = live_now_us() - probe->head.began_us;
+        probe->latency_us = live_uptime_us() - probe->head.began_us;
     }
     probe->step = step;
     for (int tries = 0; tries < 4 && left > 0; tries++) {
@@ -278,7 +281,7 @@ static void send_protocol_command(struct probe *probe, int number)
     }
     if (left > 0 &&
         (step->step_kind == CLOSING || tcp_client_classify_error(errno) == WORLD_FAIL)) {
-        handle_connection_closed(probe, tcp_client_strerror(errno));
+        end_probe_on_closed_connection(probe, tcp_client_strerror(errno));
     } else if (left > 0) {
         tcp_client_fail_request(&probe->head, errno);
     }
@@ -288,7 +291,7 @@ static void evaluate_tcp_banner(struct probe *probe)
 {
     save_reply_line(probe, probe->line, probe->line_len);
     if (strncmp(probe->line, probe->expect, strlen(probe->expect)) == 0 ||
-        (expects_smtp(probe) && is_rate_limit_banner(probe->line))) {
+        (probe_expects_smtp_server(probe) && is_rate_limit_banner(probe->line))) {
         live_request_end_printf(
             &probe->head, WORLD_OK, -1, "connected, banner \"%.200s\"", probe->last);
     } else {
@@ -300,7 +303,7 @@ static void evaluate_tcp_banner(struct probe *probe)
 
 /* Evaluates a reply whose last line is in probe->line. Returns true if another pipelined reply is
  * expected; otherwise the probe may have been freed. */
-static bool evaluate_reply(struct probe *probe)
+static bool check_reply_and_send_next_command(struct probe *probe)
 {
     const struct step *step = probe->step;
     bool expected = begins_with_any(probe->line, step->expect);
@@ -352,7 +355,7 @@ static bool handle_reply_line(struct probe *probe)
                            : parse_reply_code(probe->line) >= 0 && probe->line[3] == '-') {
         return false;
     }
-    return !evaluate_reply(probe);
+    return !check_reply_and_send_next_command(probe);
 }
 
 /* Returns true if a plain TCP probe has its banner, which need not end with a line break. */
@@ -365,7 +368,7 @@ static bool is_tcp_banner_complete(const struct probe *probe, bool closed)
 }
 
 /* Reads reply lines. Bytes after the last expected reply can't be replies, and are dropped. */
-static void read_replies(struct probe *probe)
+static void read_and_handle_reply_lines(struct probe *probe)
 {
     char received[1024];
     ssize_t n = send_or_receive_bytes(probe, false, received, sizeof received);
@@ -373,7 +376,7 @@ static void read_replies(struct probe *probe)
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (n > 0 && has_tls(probe)) {
+    if (n > 0 && probe_uses_tls(probe)) {
         event_active(&probe->readable, EV_READ, 0); /* TLS may have more data buffered */
     }
     probe->received += n > 0 ? (size_t)n : 0;
@@ -389,7 +392,7 @@ static void read_replies(struct probe *probe)
     if (is_tcp_banner_complete(probe, n == 0)) {
         evaluate_tcp_banner(probe);
     } else if (n <= 0 || probe->received > REPLIES_MAX_BYTES) {
-        handle_connection_closed(
+        end_probe_on_closed_connection(
             probe, n < 0    ? tcp_client_strerror(errno)
                    : n == 0 ? "closed"
                             : "the server's answer is too long");
@@ -399,7 +402,7 @@ static void read_replies(struct probe *probe)
 /* ---- Without TLS ------------------------------------------------------------------------ */
 
 /* Discards data on a long-lived connection, and fails the probe when the server closes it. */
-static void discard_until_closed(struct probe *probe)
+static void discard_data_and_fail_on_close(struct probe *probe)
 {
     ssize_t n = send_or_receive_bytes(probe, false, probe->line, sizeof probe->line);
 
@@ -411,12 +414,12 @@ static void discard_until_closed(struct probe *probe)
     }
 }
 
-static void on_tcp_ready(struct live_request *request)
+static void on_tcp_connected_or_readable(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
     if (probe->client.long_lived) {
-        discard_until_closed(probe);
+        discard_data_and_fail_on_close(probe);
     } else if (probe->unsent_len > 0) { /* The payload fits into the empty socket buffer. */
         size_t len = probe->unsent_len;
 
@@ -425,7 +428,7 @@ static void on_tcp_ready(struct live_request *request)
             tcp_client_fail_request(request, errno);
         }
     } else if (probe->client.receives) {
-        read_replies(probe);
+        read_and_handle_reply_lines(probe);
     } else {
         live_request_end_printf(request, WORLD_OK, -1, "connected");
     }
@@ -447,10 +450,10 @@ static void on_tls_readable(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    read_replies(arg);
+    read_and_handle_reply_lines(arg);
 }
 
-static void handle_greeting_error(struct probe *probe, CURLcode code)
+static void end_probe_on_tls_or_banner_error(struct probe *probe, CURLcode code)
 {
     char why[320];
     enum world_outcome outcome =
@@ -475,12 +478,12 @@ static void on_tls_and_greeting_done(struct curl_transfer *transfer, CURLcode co
     curl_socket_t fd = CURL_SOCKET_BAD;
 
     if (code != CURLE_OK) {
-        handle_greeting_error(probe, code);
+        end_probe_on_tls_or_banner_error(probe, code);
         return;
     }
     curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     if (fd == CURL_SOCKET_BAD) {
-        handle_connection_closed(probe, "closed");
+        end_probe_on_closed_connection(probe, "closed");
         return;
     }
     event_assign(
@@ -511,13 +514,14 @@ static bool start_tls_mail_probe(
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_greeting_line);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, probe);
     curl_easy_setopt(easy, CURLOPT_USE_SSL, (long)CURLUSESSL_ALL);
-    curl_transfer_set_verify(&probe->transfer, wanted->u.mail.verify, wanted->u.mail.ca_file);
+    curl_transfer_set_tls_verification(
+        &probe->transfer, wanted->u.mail.verify, wanted->u.mail.ca_file);
     return curl_transfer_start(&probe->transfer, host, wanted->u.mail.port, false, why, why_size);
 }
 
 /* ---- The request ------------------------------------------------------------------------ */
 
-static bool probe_start(
+static bool start_tcp_or_mail_probe(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct probe *probe = (struct probe *)request;
@@ -551,7 +555,8 @@ static bool probe_start(
         probe->expect = probe->expect != NULL ? probe->expect : strdup("");
     }
     probe->client.receives = mail || probe->client.long_lived || probe->expect != NULL;
-    tcp_client_start(&probe->client, request, host, port, on_tcp_ready);
+    tcp_client_resolve_and_connect(
+        &probe->client, request, host, port, on_tcp_connected_or_readable);
     return true;
 }
 
@@ -559,11 +564,12 @@ static bool probe_is_connected(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
-    return has_tls(probe) ? curl_transfer_is_connected(&probe->transfer)
-                          : probe->client.open && tcp_client_is_connected(probe->client.fd);
+    return probe_uses_tls(probe)
+               ? curl_transfer_is_connected(&probe->transfer)
+               : probe->client.open && tcp_client_keepalive_if_connected(probe->client.fd);
 }
 
-static void on_line_probe_timeout(struct live_request *request, struct world_result *result)
+static void on_tcp_or_mail_probe_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[LINE_MAX_BYTES + 64];
     struct probe *probe = (struct probe *)request;
@@ -579,7 +585,7 @@ static void on_line_probe_timeout(struct live_request *request, struct world_res
         snprintf(
             text, sizeof text, "no further reply within %.6g s; last answer \"%.200s\"", seconds,
             probe->last);
-    } else if (has_tls(probe) ? probe->transfer.resolve != NULL : !probe->client.open) {
+    } else if (probe_uses_tls(probe) ? probe->transfer.resolve != NULL : !probe->client.open) {
         result->outcome = WORLD_UNKNOWN;
         snprintf(text, sizeof text, "name not resolved within %.6g s", seconds);
     } else if (!probe_is_connected(request)) {
@@ -596,7 +602,7 @@ static void on_line_probe_timeout(struct live_request *request, struct world_res
     }
 }
 
-static void probe_stop(struct live_request *request)
+static void stop_tcp_or_mail_probe(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
@@ -604,7 +610,7 @@ static void probe_stop(struct live_request *request)
         event_del(&probe->readable);
     }
     curl_transfer_fini(&probe->transfer);
-    if (!probe->quit_answered && (expects_smtp(probe) || probe->smtp.greeted)) {
+    if (!probe->quit_answered && (probe_expects_smtp_server(probe) || probe->smtp.greeted)) {
         smtp_send_quit_in_background(
             request->live->smtp_quits, tcp_client_take_socket_fd(&probe->client), &probe->smtp);
     }
@@ -616,10 +622,10 @@ static void probe_stop(struct live_request *request)
 
 const struct live_kind live_kind_probe = {
     .size = sizeof(struct probe),
-    .start = probe_start,
-    .stop = probe_stop,
+    .start = start_tcp_or_mail_probe,
+    .stop = stop_tcp_or_mail_probe,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = on_line_probe_timeout,
+    .at_deadline = on_tcp_or_mail_probe_timeout,
     .is_connected = probe_is_connected,
 };

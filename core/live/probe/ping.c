@@ -136,7 +136,7 @@ static struct ping_socket *get_ping_socket(struct live *live, int family)
 }
 
 /* Computes the Internet checksum (RFC 1071). For IPv6 the kernel computes its own. */
-static uint16_t compute_checksum(const struct echo *echo)
+static uint16_t compute_icmp_checksum(const struct echo *echo)
 {
     uint16_t word[sizeof *echo / 2];
     uint32_t sum = 0;
@@ -151,14 +151,14 @@ static uint16_t compute_checksum(const struct echo *echo)
 }
 
 /* Sends one echo request. Returns 0 or errno. */
-static int send_echo(struct ping *ping, const struct ping_socket *sock)
+static int send_icmp_echo_request(struct ping *ping, const struct ping_socket *sock)
 {
     struct echo echo = {.request = ping->head.id, .cookie = sock->pinger->cookie};
     const struct sockaddr *to = (const struct sockaddr *)&ping->address;
 
     echo.type = sock->family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
     echo.number = (uint16_t)(ping->head.id * WORLD_ECHOES + (uint64_t)ping->sent++);
-    echo.sum = compute_checksum(&echo);
+    echo.sum = compute_icmp_checksum(&echo);
     return sendto(sock->fd, &echo, sizeof echo, 0, to, ping->len) < 0 ? errno : 0;
 }
 
@@ -169,13 +169,13 @@ static void schedule_next_echo(struct ping *ping)
     }
 }
 
-static void on_ping_resend(evutil_socket_t fd, short what, void *arg)
+static void send_next_echo_on_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct ping *ping = arg;
 
     (void)fd;
     (void)what;
-    send_echo(ping, get_ping_socket(ping->head.live, ping->address.ss_family));
+    send_icmp_echo_request(ping, get_ping_socket(ping->head.live, ping->address.ss_family));
     schedule_next_echo(ping);
 }
 
@@ -187,7 +187,7 @@ static bool ping_start(
     const struct ping_socket *sock;
     int error;
 
-    event_assign(&ping->resend_timer, request->live->base, -1, 0, on_ping_resend, ping);
+    event_assign(&ping->resend_timer, request->live->base, -1, 0, send_next_echo_on_timer, ping);
     if (host == NULL || !resolve_parse_ip_literal(host, 0, &ping->address, &ping->len)) {
         snprintf(
             why, why_size, "a ping needs an address, not \"%.100s\"", host != NULL ? host : "");
@@ -199,7 +199,7 @@ static bool ping_start(
             why, why_size, "can't open a socket for ping (needs CAP_NET_RAW): %s", strerror(errno));
         return false;
     }
-    error = send_echo(ping, sock);
+    error = send_icmp_echo_request(ping, sock);
     if (error != 0) {
         tcp_client_fail_request(request, error);
     } else {

@@ -57,7 +57,7 @@ void smtp_count_received_replies(struct smtp_state *state, const char *bytes, si
 }
 
 /* Closes the session. If no reply is pending, a TCP reset avoids leaving a socket in TIME-WAIT. */
-static void session_free(struct session *session)
+static void close_and_free_smtp_session(struct session *session)
 {
     const struct linger reset = {.l_onoff = session->state.replies > session->state.commands};
 
@@ -85,7 +85,7 @@ static bool send_quit_if_no_reply_pending(struct session *session)
     return true;
 }
 
-static void on_smtp_reply(evutil_socket_t fd, short what, void *arg)
+static void read_smtp_reply_then_quit_or_close(evutil_socket_t fd, short what, void *arg)
 {
     struct session *session = arg;
     char bytes[1024];
@@ -96,7 +96,7 @@ static void on_smtp_reply(evutil_socket_t fd, short what, void *arg)
     }
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR) || ++session->reads == QUIT_READS ||
         !send_quit_if_no_reply_pending(session)) {
-        session_free(session);
+        close_and_free_smtp_session(session);
     }
 }
 
@@ -109,11 +109,12 @@ void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct
     }
     session = calloc(1, sizeof *session);
     *session = (struct session){.quits = quits, .state = *state, .fd = fd};
-    session->event = event_new(quits->base, fd, EV_READ | EV_PERSIST, on_smtp_reply, session);
+    session->event = event_new(
+        quits->base, fd, EV_READ | EV_PERSIST, read_smtp_reply_then_quit_or_close, session);
     DL_APPEND(quits->sessions, session);
     if (++quits->count > QUITS_MAX || !send_quit_if_no_reply_pending(session) ||
         event_add(session->event, &(struct timeval){QUIT_S, 0}) != 0) {
-        session_free(session);
+        close_and_free_smtp_session(session);
     }
 }
 
@@ -127,14 +128,15 @@ struct smtp_quits *smtp_quit_list_new(struct event_base *base)
 
 void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms)
 {
-    int64_t end_us = live_now_us() + timeout_ms * INT64_C(1000);
+    int64_t end_us = live_uptime_us() + timeout_ms * INT64_C(1000);
 
     while (quits != NULL && quits->sessions != NULL) {
         struct pollfd first = {.fd = quits->sessions->fd, .events = POLLIN};
-        int left_ms = (int)((end_us - live_now_us()) / 1000);
+        int left_ms = (int)((end_us - live_uptime_us()) / 1000);
         bool readable = poll(&first, 1, left_ms > 0 ? left_ms : 0) > 0;
 
-        on_smtp_reply(first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
+        read_smtp_reply_then_quit_or_close(
+            first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
     }
     free(quits);
 }

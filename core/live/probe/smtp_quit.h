@@ -2,8 +2,8 @@
  *
  * Postfix logs a client that just closes as "lost connection", and one that sends before the last
  * reply as "improper command pipelining" or PREGREET. fail2ban bans for each of these. So a probe
- * that ends early (a failure, a reload, a tripwire that is released, a check of the banner only)
- * hands its socket to this module. */
+ * that ends early (it failed, was cancelled, or checks only the banner) hands its socket to this
+ * module. */
 #ifndef BATON_LIVE_PROBE_SMTP_QUIT_H
 #define BATON_LIVE_PROBE_SMTP_QUIT_H
 

@@ -92,7 +92,7 @@ static void close_client_socket(struct tcp_client *client)
 
 static void connect_next_address(struct tcp_client *client, int error);
 
-static void on_client_socket(evutil_socket_t fd, short what, void *arg)
+static void on_socket_connected_or_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct tcp_client *client = arg;
     int error = 0;
@@ -107,8 +107,8 @@ static void on_client_socket(evutil_socket_t fd, short what, void *arg)
     if (client->sends && !client->connected) {
         event_del(&client->event);
         event_assign(
-            &client->event, client->request->live->base, fd, EV_READ | EV_PERSIST, on_client_socket,
-            client);
+            &client->event, client->request->live->base, fd, EV_READ | EV_PERSIST,
+            on_socket_connected_or_readable, client);
         if (event_add(&client->event, NULL) != 0) {
             tcp_client_fail_request(client->request, errno);
             return;
@@ -128,7 +128,8 @@ static void enable_keepalive(int fd, int idle_s, int interval_s)
 }
 
 /* Starts connecting to one address. Returns 0, or errno if the attempt failed immediately. */
-static int connect_address(struct tcp_client *client, const struct sockaddr *address, socklen_t len)
+static int start_nonblocking_connect(
+    struct tcp_client *client, const struct sockaddr *address, socklen_t len)
 {
     short wanted = EV_READ | EV_PERSIST | (client->receives && !client->sends ? 0 : EV_WRITE);
 
@@ -148,7 +149,8 @@ static int connect_address(struct tcp_client *client, const struct sockaddr *add
         enable_keepalive(client->fd, 30, 10);
     }
     event_assign(
-        &client->event, client->request->live->base, client->fd, wanted, on_client_socket, client);
+        &client->event, client->request->live->base, client->fd, wanted,
+        on_socket_connected_or_readable, client);
     if ((connect(client->fd, address, len) != 0 && errno != EINPROGRESS) ||
         event_add(&client->event, NULL) != 0) {
         int error = errno;
@@ -173,7 +175,7 @@ static void connect_next_address(struct tcp_client *client, int error)
             break;
         }
         client->next = at->ai_next;
-        error = connect_address(client, at->ai_addr, (socklen_t)at->ai_addrlen);
+        error = start_nonblocking_connect(client, at->ai_addr, (socklen_t)at->ai_addrlen);
         if (error == 0) {
             return;
         }
@@ -182,7 +184,7 @@ static void connect_next_address(struct tcp_client *client, int error)
     tcp_client_fail_request(client->request, error);
 }
 
-static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
+static void connect_to_resolved_addresses(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct tcp_client *client = arg;
 
@@ -195,7 +197,7 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     connect_next_address(client, EADDRNOTAVAIL);
 }
 
-void tcp_client_start(
+void tcp_client_resolve_and_connect(
     struct tcp_client *client, struct live_request *request, const char *host, int port,
     tcp_client_ready_fn *ready)
 {
@@ -206,10 +208,11 @@ void tcp_client_start(
     client->request = request;
     client->ready = ready;
     if (!resolve_parse_ip_literal(host, port, &address, &len)) {
-        client->resolve = resolve_start(request->live, host, port, on_resolved, client);
+        client->resolve = resolve_start_dns_lookup(
+            request->live, host, port, connect_to_resolved_addresses, client);
         return;
     }
-    error = connect_address(client, (const struct sockaddr *)&address, len);
+    error = start_nonblocking_connect(client, (const struct sockaddr *)&address, len);
     if (error != 0) {
         tcp_client_fail_request(request, error);
     }
@@ -219,7 +222,7 @@ void tcp_client_close(struct tcp_client *client, bool reset)
 {
     static const struct linger at_once = {.l_onoff = 1, .l_linger = 0}; /* close sends a RST */
 
-    resolve_cancel(client->resolve);
+    resolve_cancel_dns_lookup(client->resolve);
     if (client->open && reset) {
         setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     }
@@ -242,8 +245,9 @@ int tcp_client_take_socket_fd(struct tcp_client *client)
     return client->fd;
 }
 
-/* Aggressive TCP keepalive detects a host that loses power while the request is waiting. */
-bool tcp_client_is_connected(int fd)
+/* The short TCP keepalive interval detects a host that loses power while a probe awaits its
+ * reply. */
+bool tcp_client_keepalive_if_connected(int fd)
 {
     struct sockaddr_storage other;
     socklen_t len = sizeof other;

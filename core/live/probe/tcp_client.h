@@ -28,7 +28,7 @@ struct tcp_client { /* embedded in the request's struct; zeroed if unused */
     int remote_error; /* errno of a remote failure; takes priority over local errors */
 };
 
-void tcp_client_start(
+void tcp_client_resolve_and_connect(
     struct tcp_client *client, struct live_request *request, const char *host, int port,
     tcp_client_ready_fn *ready);
 
@@ -40,7 +40,7 @@ void tcp_client_close(struct tcp_client *client, bool reset);
 int tcp_client_take_socket_fd(struct tcp_client *client);
 
 /* Returns true if the socket is connected, and then enables TCP keepalive at 1 s intervals. */
-bool tcp_client_is_connected(int fd);
+bool tcp_client_keepalive_if_connected(int fd);
 
 /* Maps an errno to an outcome: WORLD_FAIL if the remote host or the network refused or timed out,
  * WORLD_UNKNOWN for a local error, such as no route, descriptor or port. */

@@ -56,7 +56,7 @@ void mux_append_hello(struct evbuffer *packet)
     mux_append_uint32(packet, MUX_VERSION);
 }
 
-static void append_session_request(struct evbuffer *packet, const char *command)
+static void append_mux_new_session_message(struct evbuffer *packet, const char *command)
 {
     int i;
 
@@ -72,12 +72,12 @@ static void append_session_request(struct evbuffer *packet, const char *command)
 }
 
 /* Sends the session request, which fits into the socket buffer. Returns false with errno set. */
-static bool send_session_request(int fd, const char *command)
+static bool send_mux_new_session_request(int fd, const char *command)
 {
     struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
     bool ok = true;
 
-    append_session_request(session, command);
+    append_mux_new_session_message(session, command);
     mux_append_hello(all);
     mux_append_uint32(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
@@ -91,7 +91,7 @@ static bool send_session_request(int fd, const char *command)
     return ok;
 }
 
-static bool send_descriptor(int fd, int given)
+static bool send_fd_over_unix_socket(int fd, int given)
 {
     union {
         struct cmsghdr head;
@@ -114,8 +114,11 @@ static bool send_descriptor(int fd, int given)
     return sendmsg(fd, &message, MSG_NOSIGNAL) == 1;
 }
 
-static void mux_free(struct mux *mux)
+void mux_close_session(struct mux *mux)
 {
+    if (mux == NULL) {
+        return;
+    }
     streams_free(&mux->streams);
     event_free(mux->event);
     evbuffer_free(mux->received);
@@ -131,14 +134,15 @@ static bool is_master_gone_error(int error)
     return error == ENOENT || error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
 }
 
-/* Reports the result after the master has closed the connection; all output precedes that. */
-static void finish_mux_session(struct mux *mux)
+/* Reports the remote command's result once the ssh master has closed the connection, by which time
+ * all output has arrived. */
+static void report_exit_and_free_mux_session(struct mux *mux)
 {
     struct child_result result = {.code = mux->code};
     char text[160];
 
     event_del(mux->event);
-    streams_drain(&mux->streams);
+    streams_drain_and_close_output(&mux->streams);
     streams_peek_output(&mux->streams, &result);
     if (mux->error != 0) {
         snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
@@ -147,7 +151,7 @@ static void finish_mux_session(struct mux *mux)
         result.err_len = strlen(text);
     }
     mux->done(mux->arg, &result);
-    mux_free(mux);
+    mux_close_session(mux);
 }
 
 /* Reads the first three numbers of the next packet. Returns false if no packet is complete. */
@@ -188,7 +192,7 @@ static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
     }
     while (read_mux_packet(mux, packet)) {
         if (packet[0] == MUX_S_SESSION_OPENED) {
-            mux->code = SSH_FAILED; /* until the master reports the exit code */
+            mux->code = SSH_FAILED; /* assume failure until the ssh master reports the exit code */
         } else if (packet[0] == MUX_S_EXIT_MESSAGE) {
             mux->code = (int)packet[2];
         }
@@ -198,11 +202,11 @@ static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
         }
     }
     if (got <= 0 || evbuffer_get_length(mux->received) > MUX_PACKET_MAX) {
-        finish_mux_session(mux);
+        report_exit_and_free_mux_session(mux);
     }
 }
 
-int mux_connect(const char *socket_path)
+int mux_connect_to_control_socket(const char *socket_path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -228,18 +232,20 @@ struct mux *mux_start_remote_command(
     mux->code = MUX_NOT_OPENED;
     mux->done = setup->done;
     mux->arg = setup->arg;
-    mux->fd = mux_connect(socket_path);
+    mux->fd = mux_connect_to_control_socket(socket_path);
     mux->received = evbuffer_new();
     mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_mux_readable, mux);
-    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_create(&pipes, NULL) &&
-         streams_register_pipe_events(&mux->streams, setup, &pipes) &&
-         send_session_request(mux->fd, command) && send_descriptor(mux->fd, pipes.in[0]) &&
-         send_descriptor(mux->fd, pipes.out[1]) &&
-         send_descriptor(mux->fd, pipes.err[1]); /* the command starts after the third descriptor */
+    ok =
+        mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_create(&pipes, NULL) &&
+        streams_register_pipe_events(&mux->streams, setup, &pipes) &&
+        send_mux_new_session_request(mux->fd, command) &&
+        send_fd_over_unix_socket(mux->fd, pipes.in[0]) &&
+        send_fd_over_unix_socket(mux->fd, pipes.out[1]) &&
+        send_fd_over_unix_socket(mux->fd, pipes.err[1]); /* the ssh master starts the command now */
     mux->error = ok ? 0 : errno != 0 ? errno : EIO;
     spawn_pipes_close(&pipes);
     if (is_master_gone_error(mux->error)) {
-        mux_free(mux);
+        mux_close_session(mux);
         return NULL;
     }
     if (!ok) {
@@ -251,11 +257,4 @@ struct mux *mux_start_remote_command(
 bool mux_write_stdin(struct mux *mux, const char *text, size_t len)
 {
     return streams_queue_stdin_data(&mux->streams, text, len);
-}
-
-void mux_close_session(struct mux *mux)
-{
-    if (mux != NULL) {
-        mux_free(mux);
-    }
 }

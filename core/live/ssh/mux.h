@@ -27,7 +27,7 @@ void mux_close_session(struct mux *mux);
 struct evbuffer;
 
 /* Returns a non-blocking connection to a master's control socket, or -1. */
-int mux_connect(const char *socket);
+int mux_connect_to_control_socket(const char *socket);
 /* Append a uint32, a string (RFC 4251, 5) or the initial hello message to a packet. */
 void mux_append_uint32(struct evbuffer *packet, uint32_t number);
 void mux_append_string(struct evbuffer *packet, const char *text);

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #define MUX_C_PROXY       0x1000000f
-#define MUX_REPLIES       2 /* master's replies (hello, MUX_C_PROXY) before sshd's messages */
+#define MUX_REPLIES       2 /* replies from the ssh master itself before it relays sshd's */
 #define WRITES_MAX        4
 #define KEEPALIVE_IN_MAX  4096
 #define KEEPALIVE_PACKETS 32768 /* maximum packet size; the minimum that RFC 4253, 6.1 allows */
@@ -48,7 +48,7 @@ static bool flush_keepalive_buffer(struct mux_keepalive *keepalive)
 
 /* Sends `body` as an SSH message. It always fits into the socket buffer; if the master has exited,
  * the next read detects that. */
-static void send_ssh_message(struct mux_keepalive *keepalive, enum message type)
+static void send_ssh_packet_over_mux_socket(struct mux_keepalive *keepalive, enum message type)
 {
     uint32_t len = htonl((uint32_t)evbuffer_get_length(keepalive->body) + 2);
     const uint8_t head[] = {0, (uint8_t)type}; /* no padding */
@@ -66,7 +66,7 @@ void mux_keepalive_send(struct mux_keepalive *keepalive)
         mux_append_uint32(keepalive->body, keepalive->channel);
         mux_append_string(keepalive->body, "keepalive@openssh.com");
         evbuffer_add(keepalive->body, "\1", 1); /* want reply */
-        send_ssh_message(keepalive, CHANNEL_REQUEST);
+        send_ssh_packet_over_mux_socket(keepalive, CHANNEL_REQUEST);
     }
 }
 
@@ -94,11 +94,11 @@ static bool handle_ssh_channel_message(
     case CHANNEL_SUCCESS:
     case CHANNEL_FAILURE:
         return true;
-    case CHANNEL_REQUEST: /* sshd's ClientAliveInterval uses any open channel */
+    case CHANNEL_REQUEST: /* sshd's own keepalive (ClientAliveInterval) needs a reply */
         if (len > 10 && read_uint32(message + 6) < len - 10 &&
             message[10 + read_uint32(message + 6)] != 0) {
             mux_append_uint32(keepalive->body, keepalive->channel);
-            send_ssh_message(keepalive, CHANNEL_FAILURE);
+            send_ssh_packet_over_mux_socket(keepalive, CHANNEL_FAILURE);
         }
         return false;
     case CHANNEL_OPEN_FAILURE:
@@ -111,7 +111,7 @@ static bool handle_ssh_channel_message(
 }
 
 /* Parses all complete packets in the input buffer. Returns true if any was a reply from sshd. */
-static bool parse_packets(struct mux_keepalive *keepalive)
+static bool handle_buffered_ssh_packets(struct mux_keepalive *keepalive)
 {
     bool answered = false;
 
@@ -136,7 +136,7 @@ static void on_ssh_master_readable(evutil_socket_t fd, short what, void *arg)
     struct mux_keepalive *keepalive = arg;
     int got = evbuffer_read(keepalive->in, fd, KEEPALIVE_IN_MAX);
     bool failed = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
-    bool answered = parse_packets(keepalive);
+    bool answered = handle_buffered_ssh_packets(keepalive);
 
     (void)what;
     if (failed || keepalive->closed || evbuffer_get_length(keepalive->in) > KEEPALIVE_IN_MAX) {
@@ -154,7 +154,7 @@ struct mux_keepalive *mux_keepalive_new(
 {
     struct mux_keepalive *keepalive = calloc(1, sizeof *keepalive);
 
-    keepalive->fd = mux_connect(socket);
+    keepalive->fd = mux_connect_to_control_socket(socket);
     keepalive->readable =
         event_new(base, keepalive->fd, EV_READ | EV_PERSIST, on_ssh_master_readable, keepalive);
     keepalive->in = evbuffer_new();
@@ -175,7 +175,7 @@ struct mux_keepalive *mux_keepalive_new(
     mux_append_uint32(keepalive->body, 0); /* sender channel number */
     mux_append_uint32(keepalive->body, 0); /* initial window size */
     mux_append_uint32(keepalive->body, KEEPALIVE_PACKETS);
-    send_ssh_message(keepalive, CHANNEL_OPEN);
+    send_ssh_packet_over_mux_socket(keepalive, CHANNEL_OPEN);
     return keepalive;
 }
 

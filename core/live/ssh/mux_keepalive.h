@@ -20,7 +20,8 @@ typedef void mux_keepalive_fn(void *arg, bool answered);
 /* Opens the keepalive channel. Returns NULL if the master at `socket` can't be reached. */
 struct mux_keepalive *mux_keepalive_new(
     struct event_base *base, const char *socket, mux_keepalive_fn *on_reply, void *arg);
-/* Frees a keepalive, or NULL. Stop the master too: OpenSSH exits on a half-open channel. */
+/* Frees a keepalive; accepts NULL. The caller must stop the ssh master too, because OpenSSH exits
+ * on a half-open channel. */
 void mux_keepalive_free(struct mux_keepalive *keepalive);
 
 /* Sends a keepalive request, unless the previous one is still unanswered. */

@@ -10,7 +10,7 @@
 #define SSH_PORT 22
 
 /* Returns true if ssh's user can't read the file, as after another user ran `ssh-keygen -R`. */
-static bool is_unreadable(const struct ssh *ssh, const char *file)
+static bool is_file_unreadable_by_ssh_user(const struct ssh *ssh, const char *file)
 {
     struct stat info;
 
@@ -44,7 +44,7 @@ void ssh_format_error(
             name, known, host, known);
     } else if (
         strstr(err, "Host key verification failed") != NULL && endpoint->known_hosts != NULL &&
-        is_unreadable(endpoint->ssh, known)) {
+        is_file_unreadable_by_ssh_user(endpoint->ssh, known)) {
         snprintf(
             text, size,
             "host key of %s can't be verified: the daemon's user can't read known_hosts: chown %u "

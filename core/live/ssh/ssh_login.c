@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #define SECOND_US INT64_C(1000000)
-#define SYN_US    (5 * SECOND_US) /* the kernel retransmits a SYN only rarely after this */
+#define SYN_US    (5 * SECOND_US) /* give up connecting: SYN retransmissions are rare by then */
 
-/* Back-off after a broken login. sshd's penalties accumulate only if they come faster than they
- * expire: 1 s without an authentication attempt, 5 s after a failed one (sshd_config(5)). */
+/* Delays after an ssh login that was cut off. sshd's penalties add up only if they come faster than
+ * they expire: 1 s without an authentication attempt, 5 s after a failed one (sshd_config(5)). */
 #define PAUSE_DROPPED_S 2
 #define PAUSE_BROKEN_S  6
 
@@ -99,7 +99,7 @@ static void parse_connected_address(struct ssh_login *login, const char *text)
 }
 
 /* Skips the prefix "file.c:function():line (pid=N): " that LogVerbose adds to a message. */
-static const char *skip_log_prefix(const char *line)
+static const char *skip_ssh_log_prefix(const char *line)
 {
     const char *origin = strstr(line, "():"), *end = strstr(line, "): ");
 
@@ -109,7 +109,7 @@ static const char *skip_log_prefix(const char *line)
 static void parse_ssh_log_line(struct ssh_login *login, const char *line)
 {
     if (strncmp(line, "debug", strlen("debug")) != 0) {
-        append_login_error(login, skip_log_prefix(line));
+        append_login_error(login, skip_ssh_log_prefix(line));
         return;
     }
     for (size_t i = 0; i < sizeof progress / sizeof progress[0]; i++) {
@@ -122,7 +122,7 @@ static void parse_ssh_log_line(struct ssh_login *login, const char *line)
     }
 }
 
-static void on_master_stderr(void *arg, const char *text, size_t len)
+static void on_ssh_master_stderr(void *arg, const char *text, size_t len)
 {
     struct ssh_master *master = arg;
     struct ssh_login *login = &master->endpoint->login;
@@ -154,7 +154,7 @@ bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *do
         .program = {.argv = args, .env = build_ssh_environment()},
         .done = done,
         .arg = master,
-        .on_stderr = on_master_stderr,
+        .on_stderr = on_ssh_master_stderr,
         .output_arg = master};
     int n = 0;
 
@@ -179,7 +179,7 @@ bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *do
 bool ssh_login_has_connect_timed_out(const struct ssh_master *master)
 {
     return master->endpoint->login.stage == SSH_LOGIN_CONNECTING &&
-           live_now_us() - master->started_us >= SYN_US;
+           live_uptime_us() - master->started_us >= SYN_US;
 }
 
 static bool was_ssh_login_refused(const struct ssh_login *login)
@@ -207,14 +207,14 @@ void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char 
         pause_s = pause_refused_s[login->refusals];
         login->refusals += login->refusals < last;
     }
-    login->failed_us = live_now_us();
+    login->failed_us = live_uptime_us();
     login->pause_us = pause_s * SECOND_US;
 }
 
 int64_t ssh_login_backoff_left_us(const struct ssh_endpoint *endpoint)
 {
     const struct ssh_login *login = &endpoint->login;
-    int64_t left_us = login->failed_us + login->pause_us - live_now_us();
+    int64_t left_us = login->failed_us + login->pause_us - live_uptime_us();
 
     return left_us > 0 && login->files == hash_key_file_change_times(endpoint) ? left_us : 0;
 }

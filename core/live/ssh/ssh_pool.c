@@ -30,7 +30,7 @@ static void schedule_ssh_queue_dispatch(struct ssh_endpoint *endpoint, int64_t d
 
 /* ---- Masters ------------------------------------------------------------------------- */
 
-static void master_free(struct ssh_master *master)
+static void kill_and_free_ssh_master(struct ssh_master *master)
 {
     assert(master->users == 0);
     child_kill_and_detach(master->child);
@@ -47,14 +47,14 @@ static void stop_reusing_ssh_master(struct ssh_master *master)
 }
 
 /* Kills the ssh master process, which ends all its channels at once. */
-static void master_abort(struct ssh_master *master)
+static void kill_ssh_master_process(struct ssh_master *master)
 {
     child_kill_and_detach(master->child);
     master->child = NULL;
     stop_reusing_ssh_master(master);
 }
 
-static int count_sessions(const struct ssh_master *master)
+static int count_ssh_master_sessions(const struct ssh_master *master)
 {
     return master->users + (master->keepalive != NULL);
 }
@@ -69,7 +69,7 @@ static bool is_oldest_usable_master(const struct ssh_master *master)
     return master == first;
 }
 
-static struct ssh_master *find_keepalive_master(const struct ssh_endpoint *endpoint)
+static struct ssh_master *find_ssh_master_with_keepalive(const struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->masters;
 
@@ -83,7 +83,7 @@ void ssh_master_decrement_users(struct ssh_master *master)
 {
     assert(master->users > 0);
     master->users--;
-    master->used_us = live_now_us();
+    master->used_us = live_uptime_us();
     schedule_ssh_queue_dispatch(master->endpoint, 0);
 }
 
@@ -94,7 +94,7 @@ void ssh_handle_session_refusal(struct ssh_master *master)
 {
     struct ssh_endpoint *endpoint = master->endpoint;
 
-    master->sessions_max = count_sessions(master);
+    master->sessions_max = count_ssh_master_sessions(master);
     if (!master->retired && master->users == 0) {
         if (!master->worked && master->keepalive == NULL && endpoint->connecting == NULL) {
             ssh_login_back_off_after_failure(
@@ -124,8 +124,8 @@ static bool can_master_serve_request(
 {
     return !master->retired && master->started_us >= waiter->login_after_us &&
            (waiter->need != SSH_NEED_CONNECTION ||
-            (!master->used &&
-             (!master->endpoint->probed || master != find_keepalive_master(master->endpoint))));
+            (!master->used && (!master->endpoint->probed ||
+                               master != find_ssh_master_with_keepalive(master->endpoint))));
 }
 
 /* Returns true if a queued request needs a new login, because no open ssh master can serve it. */
@@ -135,7 +135,7 @@ static bool needs_new_ssh_login(
     const struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_keepalive_master(endpoint);
+        master = find_ssh_master_with_keepalive(endpoint);
         return master == NULL || master->slow;
     }
     DL_FOREACH(endpoint->masters, master)
@@ -150,7 +150,7 @@ static bool needs_new_ssh_login(
 
 /* Completes queued requests after a reply from sshd (`answered`) or a failed login. They are marked
  * first, because a callback may change the queue. */
-static void complete_queued_ssh_requests(struct ssh_endpoint *endpoint, bool answered)
+static void notify_waiters_of_reply_or_login_error(struct ssh_endpoint *endpoint, bool answered)
 {
     struct ssh_waiter *waiter;
 
@@ -175,7 +175,7 @@ static bool start_queued_ssh_request(struct ssh_endpoint *endpoint, struct ssh_w
     struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_keepalive_master(endpoint);
+        master = find_ssh_master_with_keepalive(endpoint);
         if (master != NULL) {
             mux_keepalive_send(master->keepalive);
         }
@@ -184,7 +184,8 @@ static bool start_queued_ssh_request(struct ssh_endpoint *endpoint, struct ssh_w
     DL_FOREACH(endpoint->masters, master)
     {
         if (can_master_serve_request(master, waiter) && !master->slow &&
-            count_sessions(master) < master->sessions_max && waiter->start(waiter, master)) {
+            count_ssh_master_sessions(master) < master->sessions_max &&
+            waiter->start(waiter, master)) {
             master->users++;
             master->used = true;
             master->retired = waiter->need == SSH_NEED_CONNECTION;
@@ -195,7 +196,7 @@ static bool start_queued_ssh_request(struct ssh_endpoint *endpoint, struct ssh_w
     return false;
 }
 
-void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+void ssh_queue_request_for_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     assert(!waiter->queued);
     waiter->queued = true;
@@ -206,7 +207,7 @@ void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *wait
 
 void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = find_keepalive_master(endpoint);
+    struct ssh_master *master = find_ssh_master_with_keepalive(endpoint);
 
     if (master != NULL && mux_keepalive_is_pending(master->keepalive)) {
         master->slow = true;
@@ -216,13 +217,13 @@ void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint)
 
 /* ---- Logins -------------------------------------------------------------------------- */
 
-static void handle_login_failure(struct ssh_endpoint *endpoint, const char *why)
+static void handle_ssh_login_failure(struct ssh_endpoint *endpoint, const char *why)
 {
-    master_free(endpoint->connecting);
+    kill_and_free_ssh_master(endpoint->connecting);
     endpoint->connecting = NULL;
     ssh_login_back_off_after_failure(endpoint, why);
     schedule_ssh_queue_dispatch(endpoint, 0);
-    complete_queued_ssh_requests(endpoint, false);
+    notify_waiters_of_reply_or_login_error(endpoint, false);
 }
 
 static void add_logged_in_master_to_pool(struct ssh_endpoint *endpoint)
@@ -231,20 +232,20 @@ static void add_logged_in_master_to_pool(struct ssh_endpoint *endpoint)
 
     endpoint->connecting = NULL;
     endpoint->login.refusals = 0;
-    master->used_us = live_now_us();
+    master->used_us = live_uptime_us();
     DL_APPEND(endpoint->masters, master);
     schedule_ssh_queue_dispatch(endpoint, 0);
-    complete_queued_ssh_requests(endpoint, true);
+    notify_waiters_of_reply_or_login_error(endpoint, true);
 }
 
-static void on_master_ended(void *arg, const struct child_result *result)
+static void on_ssh_master_exited(void *arg, const struct child_result *result)
 {
     struct ssh_master *master = arg;
 
     (void)result;
     master->child = NULL;
     if (master == master->endpoint->connecting) {
-        handle_login_failure(master->endpoint, NULL);
+        handle_ssh_login_failure(master->endpoint, NULL);
     } else {
         stop_reusing_ssh_master(master);
     }
@@ -258,51 +259,53 @@ static void on_keepalive_reply(void *arg, bool answered)
     if (master == endpoint->connecting && answered) {
         add_logged_in_master_to_pool(endpoint);
     } else if (master == endpoint->connecting) {
-        handle_login_failure(endpoint, "sshd opened no session: check its log, and MaxSessions");
+        handle_ssh_login_failure(
+            endpoint, "sshd opened no session: check its log, and MaxSessions");
     } else if (answered) {
         if (master->slow) {
             schedule_ssh_queue_dispatch(endpoint, 0);
         }
         master->slow = false;
         master->unanswered = 0;
-        complete_queued_ssh_requests(endpoint, true);
+        notify_waiters_of_reply_or_login_error(endpoint, true);
     } else {
         stop_reusing_ssh_master(master);
     }
 }
 
-static void begin_login(struct ssh_endpoint *endpoint)
+static void start_new_ssh_master(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->connecting = calloc(1, sizeof *master);
 
     master->endpoint = endpoint;
     master->sessions_max = SESSIONS_MAX;
-    master->started_us = live_now_us();
+    master->started_us = live_uptime_us();
     snprintf(
         master->path, sizeof master->path, "%.*s/ssh-%d", SSH_SOCKET_PATH_MAX - 16,
         endpoint->ssh->directory, ++endpoint->ssh->last_socket);
-    if (!ssh_login_spawn_master_process(master, on_master_ended)) {
-        handle_login_failure(endpoint, NULL);
+    if (!ssh_login_spawn_master_process(master, on_ssh_master_exited)) {
+        handle_ssh_login_failure(endpoint, NULL);
     }
 }
 
-/* Polls a login, and opens the keepalive channel before a command can take the last session. An
- * older connection that is still silent after a whole new login is broken, and is closed. */
-static void poll_login_progress(struct ssh_endpoint *endpoint)
+/* Checks whether an ssh login has completed, and then opens its keepalive channel before any
+ * command. Closes an older connection that stayed silent throughout the login, as it is broken. */
+static void poll_ssh_login_progress(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = endpoint->connecting, *older = find_keepalive_master(endpoint);
+    struct ssh_master *master = endpoint->connecting,
+                      *older = find_ssh_master_with_keepalive(endpoint);
 
     if (ssh_login_has_connect_timed_out(master)) {
-        handle_login_failure(endpoint, "Connection timed out");
+        handle_ssh_login_failure(endpoint, "Connection timed out");
         return;
     }
     if (master->keepalive != NULL || access(master->path, F_OK) != 0) {
         return;
     }
     if (older != NULL && older->slow) {
-        master_abort(older);
+        kill_ssh_master_process(older);
     }
-    if (endpoint->one_session && find_keepalive_master(endpoint) != NULL) {
+    if (endpoint->one_session && find_ssh_master_with_keepalive(endpoint) != NULL) {
         add_logged_in_master_to_pool(endpoint);
         return;
     }
@@ -320,7 +323,7 @@ static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
     int count;
 
     if (wait_us > 0) {
-        complete_queued_ssh_requests(endpoint, false);
+        notify_waiters_of_reply_or_login_error(endpoint, false);
         return wait_us;
     }
     while (waiter != NULL && !needs_new_ssh_login(endpoint, waiter)) {
@@ -328,18 +331,18 @@ static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
     }
     DL_COUNT(endpoint->masters, master, count);
     if (count >= MASTERS_MAX ||
-        (waiter == NULL && live_now_us() - endpoint->login.failed_us < RETRY_US)) {
+        (waiter == NULL && live_uptime_us() - endpoint->login.failed_us < RETRY_US)) {
         return RETRY_US;
     }
-    begin_login(endpoint);
+    start_new_ssh_master(endpoint);
     return POLL_MIN_US;
 }
 
 /* ---- Endpoints ----------------------------------------------------------------------- */
 
-/* Closes retired and idle masters. Recently used masters, and one spare for the next burst of
- * commands, are kept until they have been idle for a minute. */
-static void close_unused_masters(struct ssh_endpoint *endpoint)
+/* Closes ssh connections that are idle or accept no new commands. Recently used ones, and one spare
+ * for the next burst of commands, are kept until they have been idle for a minute. */
+static void close_unused_ssh_masters(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master, *next;
     bool has_spare = false;
@@ -347,19 +350,20 @@ static void close_unused_masters(struct ssh_endpoint *endpoint)
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
         bool spare = !master->retired && master->users == 0 &&
-                     master != find_keepalive_master(endpoint) && !is_oldest_usable_master(master);
+                     master != find_ssh_master_with_keepalive(endpoint) &&
+                     !is_oldest_usable_master(master);
 
         if ((master->retired && master->users == 0) ||
             (spare &&
-             ((has_spare && !master->used) || live_now_us() - master->used_us >= IDLE_US))) {
+             ((has_spare && !master->used) || live_uptime_us() - master->used_us >= IDLE_US))) {
             DL_DELETE(endpoint->masters, master);
-            master_free(master);
+            kill_and_free_ssh_master(master);
         }
         has_spare = has_spare || spare;
     }
 }
 
-static void dispatch_ssh_queue(evutil_socket_t fd, short what, void *arg)
+static void serve_queued_ssh_requests(evutil_socket_t fd, short what, void *arg)
 {
     struct ssh_endpoint *endpoint = arg;
     struct ssh_waiter *waiter, *next;
@@ -369,15 +373,15 @@ static void dispatch_ssh_queue(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (endpoint->connecting != NULL) {
-        poll_login_progress(endpoint);
+        poll_ssh_login_progress(endpoint);
     }
     DL_FOREACH_SAFE(endpoint->waiters, waiter, next)
     {
         wants_master = !start_queued_ssh_request(endpoint, waiter) || wants_master;
     }
-    close_unused_masters(endpoint);
+    close_unused_ssh_masters(endpoint);
     if (endpoint->connecting != NULL) {
-        delay_us = POLL_MIN_US + (live_now_us() - endpoint->connecting->started_us) / 32;
+        delay_us = POLL_MIN_US + (live_uptime_us() - endpoint->connecting->started_us) / 32;
     } else if (wants_master) {
         delay_us = start_login_unless_throttled(endpoint);
     }
@@ -386,7 +390,7 @@ static void dispatch_ssh_queue(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-static void on_keepalive_timer(evutil_socket_t fd, short what, void *arg)
+static void send_keepalives_and_kill_dead_masters(evutil_socket_t fd, short what, void *arg)
 {
     const struct ssh_endpoint *endpoint = arg;
 
@@ -396,7 +400,7 @@ static void on_keepalive_timer(evutil_socket_t fd, short what, void *arg)
         if (master->keepalive != NULL && !mux_keepalive_is_pending(master->keepalive)) {
             mux_keepalive_send(master->keepalive);
         } else if (master->keepalive != NULL && ++master->unanswered == UNANSWERED_MAX) {
-            master_abort(master);
+            kill_ssh_master_process(master);
         }
     }
 }
@@ -412,7 +416,7 @@ static void append_ssh_program_to_argv(const struct ssh *ssh, struct ssh_args *a
     ssh_args_add(args, "ssh");
 }
 
-static const char *get_ssh_host(const struct config_node *node)
+static const char *get_ssh_hostname_or_node_address(const struct config_node *node)
 {
     return node->ssh.host != NULL ? node->ssh.host : node->address;
 }
@@ -423,14 +427,14 @@ char *ssh_format_connection_key(const struct config_node *node)
     char *key;
 
     ssh_args_add_connection_options(&args, node);
-    ssh_args_add(&args, get_ssh_host(node));
+    ssh_args_add(&args, get_ssh_hostname_or_node_address(node));
     ssh_args_add(&args, node->ssh.powershell ? "powershell" : "sh");
     key = ssh_shell_quote_argv((const char *const *)args.arg);
     ssh_args_free(&args);
     return key;
 }
 
-struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node)
+struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct config_node *node)
 {
     char *key = ssh_format_connection_key(node);
     struct ssh_endpoint *endpoint;
@@ -444,14 +448,15 @@ struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_n
         endpoint->key = key;
         append_ssh_program_to_argv(ssh, &endpoint->args);
         ssh_args_add_connection_options(&endpoint->args, node);
-        endpoint->host = strdup(get_ssh_host(node));
+        endpoint->host = strdup(get_ssh_hostname_or_node_address(node));
         endpoint->known_hosts = util_strdup_or_null(node->ssh.known_hosts);
         endpoint->identity = util_strdup_or_null(node->ssh.identity);
         endpoint->port = node->ssh.port;
         endpoint->windows = node->ssh.powershell;
-        endpoint->dispatch_timer = event_new(ssh->live->base, -1, 0, dispatch_ssh_queue, endpoint);
-        endpoint->keepalive_timer =
-            event_new(ssh->live->base, -1, EV_PERSIST, on_keepalive_timer, endpoint);
+        endpoint->dispatch_timer =
+            event_new(ssh->live->base, -1, 0, serve_queued_ssh_requests, endpoint);
+        endpoint->keepalive_timer = event_new(
+            ssh->live->base, -1, EV_PERSIST, send_keepalives_and_kill_dead_masters, endpoint);
         event_add(endpoint->keepalive_timer, &(struct timeval){KEEPALIVE_S, 0});
         HASH_ADD_KEYPTR(hh, ssh->endpoints, key, strlen(key), endpoint);
     }
@@ -459,24 +464,24 @@ struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_n
     return endpoint;
 }
 
-void ssh_endpoint_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+void ssh_dequeue_and_unref_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     dequeue_ssh_request(endpoint, waiter);
     assert(endpoint->references > 0);
     endpoint->references--;
 }
 
-static void endpoint_free(struct ssh_endpoint *endpoint)
+static void free_ssh_endpoint_and_masters(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master, *next;
 
     assert(endpoint->references == 0);
     if (endpoint->connecting != NULL) {
-        master_free(endpoint->connecting);
+        kill_and_free_ssh_master(endpoint->connecting);
     }
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
-        master_free(master);
+        kill_and_free_ssh_master(master);
     }
     HASH_DEL(endpoint->ssh->endpoints, endpoint);
     event_free(endpoint->dispatch_timer);
@@ -526,7 +531,7 @@ void *ssh_create_transport_state(struct live *live)
         strchr(directory, '%') == NULL && stat(directory, &info) == 0 && S_ISDIR(info.st_mode)) {
         snprintf(ssh->directory, sizeof ssh->directory, "%s", directory);
     } else if (mkdtemp(own) != NULL) {
-        /* The user gets a subdirectory, as an entry of /tmp could be swapped for a symlink. */
+        /* ssh's user owns only a subdirectory: it could swap an entry of /tmp for a symlink. */
         snprintf(ssh->directory, sizeof ssh->directory, "%s/ssh", own);
         ssh->own_directory = true;
         if (mkdir(ssh->directory, 0700) != 0 || chown(ssh->directory, ssh->uid, (gid_t)-1) != 0 ||
@@ -549,9 +554,9 @@ static void mark_endpoint_still_configured(struct ssh *ssh, const struct config_
     free(key);
 }
 
-/* A reload ends the back-off, so that a refused login is retried at once. The masters of a removed
- * login are closed when their last channel ends. */
-void ssh_reload(void *state, const struct config *config)
+/* A configuration reload lets a refused ssh login be retried at once. Connections that are no
+ * longer configured are closed when their last command ends. */
+void ssh_apply_reloaded_config(void *state, const struct config *config)
 {
     struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;
@@ -572,21 +577,21 @@ void ssh_reload(void *state, const struct config *config)
         schedule_ssh_queue_dispatch(endpoint, 0);
         if (endpoint->references == 0 && endpoint->masters == NULL &&
             endpoint->connecting == NULL && endpoint->login.refusals == 0) {
-            endpoint_free(endpoint);
+            free_ssh_endpoint_and_masters(endpoint);
         }
     }
 }
 
 /* Waits at shutdown for a login to finish. The event loop has ended, so the login's stage is no
  * longer updated. A SYN that has been unanswered for a second is not waited for. */
-static void await_login(const struct ssh_endpoint *endpoint, int64_t end_us)
+static void wait_for_ssh_login_at_shutdown(const struct ssh_endpoint *endpoint, int64_t end_us)
 {
     const struct ssh_master *master = endpoint->connecting;
 
     if (endpoint->login.stage == SSH_LOGIN_CONNECTING && master->started_us + SYN_US < end_us) {
         end_us = master->started_us + SYN_US;
     }
-    while (access(master->path, F_OK) != 0 && live_now_us() < end_us) {
+    while (access(master->path, F_OK) != 0 && live_uptime_us() < end_us) {
         usleep(POLL_MIN_US);
     }
 }
@@ -595,14 +600,14 @@ void ssh_destroy_transport_state(void *state)
 {
     struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;
-    int64_t end_us = live_now_us() + EXIT_US;
+    int64_t end_us = live_uptime_us() + EXIT_US;
 
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
         if (endpoint->connecting != NULL) {
-            await_login(endpoint, end_us);
+            wait_for_ssh_login_at_shutdown(endpoint, end_us);
         }
-        endpoint_free(endpoint);
+        free_ssh_endpoint_and_masters(endpoint);
     }
     if (ssh->own_directory) {
         rmdir(ssh->directory);

@@ -68,7 +68,7 @@ struct ssh_master {
     struct ssh_endpoint *endpoint;
     char path[SSH_SOCKET_PATH_MAX + 1];
     struct child *child;             /* the ssh process; NULL after it has exited */
-    struct mux_keepalive *keepalive; /* NULL if sshd has no session to spare for it */
+    struct mux_keepalive *keepalive; /* NULL if sshd's MaxSessions leaves no room for it */
     int unanswered;                  /* keepalive intervals without a reply from sshd */
     int users;                       /* number of channels that use this master */
     int sessions_max; /* session limit, counting the keepalive; lowered if sshd refuses */
@@ -88,7 +88,7 @@ struct ssh_endpoint {
     char *host, *known_hosts, *identity;
     int port;
     bool windows;
-    bool probed;      /* a probe uses this sshd, so one connection is reserved */
+    bool probed;      /* sshd is probed, so one connection is kept for the probe */
     bool one_session; /* sshd's MaxSessions is 1 */
     bool configured;  /* during a reload: the endpoint is in the new configuration */
     int references;
@@ -112,8 +112,8 @@ struct ssh_waiter {
     int64_t login_after_us; /* use only ssh connections opened at or after this time */
     /* Starts the channel; returns false if `master` has exited. Unused for SSH_NEED_ANSWER. */
     bool (*start)(struct ssh_waiter *waiter, struct ssh_master *master);
-    /* Called when the wait ends without a start: sshd has `answered`, or the endpoint's login has
-     * failed. May free the waiter. */
+    /* Called if sshd has `answered` a keepalive, or if the ssh login has failed, so that no command
+     * can be started. May free the waiter. */
     void (*done)(struct ssh_waiter *waiter, bool answered);
     bool queued, due;
     struct ssh_waiter *prev, *next;
@@ -123,15 +123,15 @@ struct ssh_waiter {
 
 /* Members of ssh_transport: see transport.h. The state is a struct ssh. */
 void *ssh_create_transport_state(struct live *live);
-void ssh_reload(void *state, const struct config *config);
+void ssh_apply_reloaded_config(void *state, const struct config *config);
 void ssh_destroy_transport_state(void *state);
 char *ssh_format_connection_key(const struct config_node *node);
 
-/* Returns the node's endpoint with a new reference, which ssh_endpoint_release drops. */
-struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node);
+/* Returns the node's endpoint with a new reference, which ssh_dequeue_and_unref_endpoint drops. */
+struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct config_node *node);
 /* Drops a reference to the endpoint, and removes `waiter` from the queue if it is queued. */
-void ssh_endpoint_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
-void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
+void ssh_dequeue_and_unref_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
+void ssh_queue_request_for_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
 /* Marks the keepalive as overdue. This triggers a new login, which shows whether the node is slow
  * or down, and replaces the connection if only the connection is broken. */
 void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint);

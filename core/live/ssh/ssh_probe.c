@@ -70,7 +70,7 @@ static void on_sshd_reply_or_login_failure(struct ssh_waiter *waiter, bool answe
 
         live_request_end(&probe->head, &result);
     } else if (login->address[0] != '\0') {
-        tcp_client_start(
+        tcp_client_resolve_and_connect(
             &probe->client, &probe->head, login->address, login->port,
             report_sshd_up_despite_login_error);
     } else if (!earlier) {
@@ -106,11 +106,11 @@ static bool ssh_probe_start(
         return false;
     }
     probe->name = strdup(node->name);
-    probe->endpoint =
-        ssh_endpoint_acquire(sessions_transport_state(request->live->sessions, CONFIG_SSH), node);
+    probe->endpoint = ssh_find_or_create_endpoint(
+        session_get_or_create_transport(request->live->sessions, CONFIG_SSH), node);
     probe->waiter =
         (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_sshd_reply_or_login_failure};
-    ssh_endpoint_enqueue(probe->endpoint, &probe->waiter);
+    ssh_queue_request_for_endpoint(probe->endpoint, &probe->waiter);
     event_assign(&probe->overdue, request->live->base, -1, 0, on_keepalive_overdue, probe);
     util_set_timer_us(&probe->overdue, request->timeout_ms * 1000 / 2);
     return true;
@@ -118,7 +118,7 @@ static bool ssh_probe_start(
 
 /* Returns true if the probe should wait for a slow login: the node has accepted the connection, or
  * ssh is still starting and no older connection has stopped responding. */
-static bool ssh_probe_is_connected(struct live_request *request)
+static bool is_connected_and_still_logging_in(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;
     enum ssh_login_stage stage = probe->endpoint->login.stage;
@@ -134,7 +134,7 @@ static void on_ssh_probe_timeout(struct live_request *request, struct world_resu
 
     snprintf(
         text, sizeof text, "%s within %.6g s",
-        ssh_probe_is_connected(request) ? "connected, but no login" : "no answer",
+        is_connected_and_still_logging_in(request) ? "connected, but no login" : "no answer",
         (double)request->timeout_ms / 1000);
     result->detail = text;
 }
@@ -146,7 +146,7 @@ static void ssh_probe_stop(struct live_request *request)
     if (probe->endpoint != NULL) {
         event_del(&probe->overdue);
         tcp_client_close(&probe->client, true);
-        ssh_endpoint_release(probe->endpoint, &probe->waiter);
+        ssh_dequeue_and_unref_endpoint(probe->endpoint, &probe->waiter);
         free(probe->name);
     }
 }
@@ -158,5 +158,5 @@ const struct live_kind live_kind_ssh = {
     .on_deadline = WORLD_FAIL,
     .observes = true,
     .at_deadline = on_ssh_probe_timeout,
-    .is_connected = ssh_probe_is_connected,
+    .is_connected = is_connected_and_still_logging_in,
 };

@@ -1,4 +1,4 @@
-/* The ssh transport: each channel runs its program in a session of a master (ssh_pool.h). */
+/* The ssh transport: runs each program in a session of a shared ssh connection (ssh_pool.h). */
 #include "live/node/transport.h"
 #include "live/ssh/mux.h"
 #include "live/ssh/ssh_pool.h"
@@ -35,7 +35,7 @@ static void on_ssh_stderr(void *arg, const char *data, size_t len)
     ssh->channel->on_data(ssh->channel, 1, data, len);
 }
 
-static void on_ssh_exit(void *arg, const struct child_result *result)
+static void on_ssh_command_exited(void *arg, const struct child_result *result)
 {
     struct ssh_channel *ssh = arg;
     struct ssh_master *master = ssh->master;
@@ -46,7 +46,7 @@ static void on_ssh_exit(void *arg, const struct child_result *result)
     ssh_master_decrement_users(master);
     if (result->code == MUX_NOT_OPENED) {
         ssh_handle_session_refusal(master);
-        ssh_endpoint_enqueue(ssh->endpoint, &ssh->waiter);
+        ssh_queue_request_for_endpoint(ssh->endpoint, &ssh->waiter);
         return;
     }
     ssh_format_error(ssh->endpoint, ssh->node, result->err, result->err_len, error, sizeof error);
@@ -54,7 +54,7 @@ static void on_ssh_exit(void *arg, const struct child_result *result)
         ssh->channel, result->code, result->code == SSH_FAILED ? error : NULL, false);
 }
 
-static void on_login_failed(struct ssh_waiter *waiter, bool answered)
+static void on_ssh_login_failed(struct ssh_waiter *waiter, bool answered)
 {
     struct ssh_channel *ssh = (struct ssh_channel *)waiter;
     bool earlier = ssh->endpoint->login.failed_us < ssh->opened_us;
@@ -72,7 +72,7 @@ static bool start_command_on_ssh_master(struct ssh_waiter *waiter, struct ssh_ma
         .input = ssh->input,
         .input_len = ssh->input_len,
         .keep_stdin = true,
-        .done = on_ssh_exit,
+        .done = on_ssh_command_exited,
         .arg = ssh,
         .on_stdout = on_ssh_stdout,
         .on_stderr = on_ssh_stderr,
@@ -89,7 +89,7 @@ static bool start_command_on_ssh_master(struct ssh_waiter *waiter, struct ssh_ma
     return true;
 }
 
-/* A Windows channel gets its own connection, because only a disconnect ends the program. */
+/* On Windows each program gets its own ssh connection, because only a disconnect ends it. */
 static bool ssh_open_command_channel(
     void *state, const struct config_node *node, struct channel *channel, char *why, size_t size)
 {
@@ -99,20 +99,20 @@ static bool ssh_open_command_channel(
     (void)size;
     channel->login = "by ssh";
     ssh->channel = channel;
-    ssh->opened_us = live_now_us();
+    ssh->opened_us = live_uptime_us();
     snprintf(ssh->node, sizeof ssh->node, "%s", node->name);
     ssh->waiter = (struct ssh_waiter){
         .need = node->ssh.powershell ? SSH_NEED_CONNECTION : SSH_NEED_SESSION,
         .login_after_us = channel->new_login ? ssh->opened_us : 0,
         .start = start_command_on_ssh_master,
-        .done = on_login_failed,
+        .done = on_ssh_login_failed,
     };
-    ssh->endpoint = ssh_endpoint_acquire(state, node);
-    ssh_endpoint_enqueue(ssh->endpoint, &ssh->waiter);
+    ssh->endpoint = ssh_find_or_create_endpoint(state, node);
+    ssh_queue_request_for_endpoint(ssh->endpoint, &ssh->waiter);
     return true;
 }
 
-static bool ssh_write(struct channel *channel, const char *data, size_t len)
+static bool write_to_ssh_command_stdin(struct channel *channel, const char *data, size_t len)
 {
     struct ssh_channel *ssh = channel->handle;
 
@@ -132,12 +132,13 @@ static void ssh_close_command_channel(struct channel *channel, bool abandoned)
     if (ssh->master != NULL) {
         ssh_master_decrement_users(ssh->master);
     }
-    ssh_endpoint_release(ssh->endpoint, &ssh->waiter);
+    ssh_dequeue_and_unref_endpoint(ssh->endpoint, &ssh->waiter);
     free(ssh->input);
     free(ssh);
 }
 
 const struct transport ssh_transport = {
-    ssh_create_transport_state, ssh_reload, ssh_destroy_transport_state, ssh_format_connection_key,
-    ssh_open_command_channel,   ssh_write,  ssh_close_command_channel,
+    ssh_create_transport_state, ssh_apply_reloaded_config, ssh_destroy_transport_state,
+    ssh_format_connection_key,  ssh_open_command_channel,  write_to_ssh_command_stdin,
+    ssh_close_command_channel,
 };

@@ -16,7 +16,8 @@
 
 #define ENTRIES_MAX         128
 #define ATTEMPTS_PER_SERVER 2
-#define LOCK_WAITS          20 /* 1 ms waits for the lock; a suspended process may hold it forever */
+/* tries to get the file lock, 1 ms apart; its holder may be suspended */
+#define LOCK_WAITS 20
 
 struct entry {
     struct lockout_attempt attempt;
@@ -118,7 +119,7 @@ static void save_login_attempts_and_unlock(struct lockout *lockout, int director
     close(directory);
 }
 
-static void record_login_attempt(
+static void append_login_attempt_to_list(
     struct lockout *lockout, const struct lockout_attempt *attempt, bool refused)
 {
     if (lockout->count == ENTRIES_MAX) {
@@ -134,7 +135,7 @@ static bool is_login_attempt_recent(const struct entry *entry, int64_t now_ms)
            entry->attempt.at_ms > now_ms - (entry->refused ? LOCKOUT_WINDOW_MS : LOCKOUT_ANSWER_MS);
 }
 
-static uint64_t make_login_key(const struct lockout_attempt *attempt)
+static uint64_t combine_account_and_server_hash(const struct lockout_attempt *attempt)
 {
     return (uint64_t)attempt->account << 32 | attempt->server;
 }
@@ -153,8 +154,9 @@ static int find_successful_login_index(const struct lockout *lockout, uint64_t k
 static bool has_login_succeeded_before(
     const struct lockout *lockout, const struct lockout_attempt *attempt)
 {
-    return lockout->accepted[find_successful_login_index(lockout, make_login_key(attempt))] ==
-           make_login_key(attempt);
+    return lockout->accepted[find_successful_login_index(
+               lockout, combine_account_and_server_hash(attempt))] ==
+           combine_account_and_server_hash(attempt);
 }
 
 static enum lockout_verdict decide_if_login_is_allowed(
@@ -215,7 +217,7 @@ enum lockout_verdict lockout_check_and_record_attempt(
     lockout->count = kept;
     verdict = decide_if_login_is_allowed(lockout, attempt);
     if (verdict == LOCKOUT_GO) {
-        record_login_attempt(lockout, attempt, false);
+        append_login_attempt_to_list(lockout, attempt, false);
         save_login_attempts_and_unlock(lockout, directory);
     } else if (directory >= 0) {
         close(directory);
@@ -232,9 +234,11 @@ void lockout_record_login_result(
     int directory, kept = 0;
 
     if (answer == LOCKOUT_ACCEPTED && !has_login_succeeded_before(lockout, attempt)) {
-        lockout->accepted[find_successful_login_index(lockout, 0)] = make_login_key(attempt);
+        lockout->accepted[find_successful_login_index(lockout, 0)] =
+            combine_account_and_server_hash(attempt);
     } else if (answer == LOCKOUT_REFUSED) {
-        lockout->accepted[find_successful_login_index(lockout, make_login_key(attempt))] = 0;
+        lockout->accepted[find_successful_login_index(
+            lockout, combine_account_and_server_hash(attempt))] = 0;
     }
     if (usable && answer == LOCKOUT_REFUSED) {
         mkdir(lockout->directory, 0700); /* missing before batond's first start */
@@ -252,7 +256,7 @@ void lockout_record_login_result(
     }
     lockout->count = kept;
     if (answer == LOCKOUT_REFUSED) {
-        record_login_attempt(lockout, attempt, true);
+        append_login_attempt_to_list(lockout, attempt, true);
     }
     save_login_attempts_and_unlock(lockout, directory);
     owner_end_impersonation(&saved);

@@ -58,7 +58,8 @@ enum lockout_verdict lockout_check_and_record_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt);
 void lockout_record_login_result(
     struct lockout *lockout, const struct lockout_attempt *attempt, enum lockout_answer answer);
-/* Returns advice after a refused login. `remembered` means that lockout prevented the attempt. */
+/* Returns advice after a refused login. `remembered` means that the password was not even tried,
+ * because it was refused earlier. */
 const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered);
 
 #endif

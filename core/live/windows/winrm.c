@@ -10,7 +10,7 @@
 
 #define LOGOUT_MS 2000 /* at shutdown: timeout for deleting all shells */
 
-static void host_free(struct winrm_host *host)
+static void free_winrm_host(struct winrm_host *host)
 {
     free(host->endpoint);
     free(host->name);
@@ -25,7 +25,8 @@ static void host_free(struct winrm_host *host)
     free(host);
 }
 
-static struct winrm_host *host_new(struct winrm *winrm, const struct config_node *node)
+static struct winrm_host *create_winrm_host_from_config(
+    struct winrm *winrm, const struct config_node *node)
 {
     struct winrm_host *host = calloc(1, sizeof *host);
 
@@ -72,12 +73,12 @@ struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct c
             return host;
         }
     }
-    host = host_new(winrm, node);
+    host = create_winrm_host_from_config(winrm, node);
     host->endpoint = endpoint;
     return host;
 }
 
-static void *winrm_create(struct live *live)
+static void *winrm_create_transport_state(struct live *live)
 {
     struct winrm *winrm = calloc(1, sizeof *winrm);
 
@@ -96,15 +97,15 @@ static void winrm_free_unused_hosts(void *state, const struct config *config)
     {
         if (host->shells == NULL) {
             DL_DELETE(winrm->hosts, host);
-            host_free(host);
+            free_winrm_host(host);
         }
     }
 }
 
-static void winrm_destroy(void *state)
+static void winrm_delete_shells_and_free_state(void *state)
 {
     struct winrm *winrm = state;
-    int64_t end_us = live_now_us() + (int64_t)LOGOUT_MS * 1000;
+    int64_t end_us = live_uptime_us() + (int64_t)LOGOUT_MS * 1000;
     struct winrm_host *host, *next;
 
     winrm->ending = true;
@@ -112,20 +113,25 @@ static void winrm_destroy(void *state)
     {
         winrm_delete_closed_remote_shells(host);
     }
-    while (winrm->requests > 0 && live_now_us() < end_us) {
-        live_curl_poll(winrm->live->curl, 50);
+    while (winrm->requests > 0 && live_uptime_us() < end_us) {
+        live_curl_poll_transfers_once(winrm->live->curl, 50);
     }
     DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
-        winrm_shells_free(host);
+        winrm_free_all_shells_of_host(host);
         DL_DELETE(winrm->hosts, host);
-        host_free(host);
+        free_winrm_host(host);
     }
-    winrm_tickets_free(winrm);
+    winrm_free_cached_tickets(winrm);
     free(winrm);
 }
 
 const struct transport winrm_transport = {
-    winrm_create,     winrm_free_unused_hosts, winrm_destroy,     winrm_format_connection_key,
-    winrm_shell_open, winrm_shell_write,       winrm_shell_close,
+    winrm_create_transport_state,
+    winrm_free_unused_hosts,
+    winrm_delete_shells_and_free_state,
+    winrm_format_connection_key,
+    winrm_shell_open,
+    winrm_shell_write_stdin,
+    winrm_shell_close,
 };

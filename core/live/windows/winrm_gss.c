@@ -110,7 +110,7 @@ bool winrm_gss_init_ntlm(
 
     winrm_gss_fini(gss);
     if (!is_ntlm_mechanism_installed()) {
-        const char *manager = spawn_detect_package_manager();
+        const char *manager = spawn_get_distro_package_manager_name();
 
         snprintf(
             why, WINRM_WHY_MAX, "NTLM support is not installed on this machine: %s install %s",
@@ -132,7 +132,7 @@ bool winrm_gss_init_ntlm(
     return !GSS_ERROR(major) || format_gss_error("can't start the NTLM login", major, minor, why);
 }
 
-bool winrm_gss_step(
+bool winrm_gss_exchange_auth_token(
     struct winrm_gss *gss, struct winrm_http *http, const char *server_token, char **client_token,
     char *why)
 {
@@ -182,7 +182,7 @@ void winrm_gss_fini(struct winrm_gss *gss)
 
 /* ---- Encryption: signature and data are separate in Kerberos, concatenated in NTLM ---- */
 
-static char *seal_with_kerberos(
+static char *encrypt_body_with_kerberos(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why)
 {
     gss_iov_buffer_desc part[] = {
@@ -211,7 +211,7 @@ static char *seal_with_kerberos(
     return body;
 }
 
-char *winrm_gss_seal(
+char *winrm_gss_encrypt_body(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why)
 {
     gss_buffer_desc in = {*len, text}, out = GSS_C_EMPTY_BUFFER;
@@ -220,7 +220,7 @@ char *winrm_gss_seal(
     int encrypted = 0;
 
     if (gss->kerberos) {
-        return seal_with_kerberos(gss, kerberos_scheme, text, len, why);
+        return encrypt_body_with_kerberos(gss, kerberos_scheme, text, len, why);
     }
     major = gss_wrap(&minor, gss->context, 1, GSS_C_QOP_DEFAULT, &in, &encrypted, &out);
     if (GSS_ERROR(major) || !encrypted || out.length < NTLM_SIGNATURE) {
@@ -236,7 +236,7 @@ char *winrm_gss_seal(
     return body;
 }
 
-bool winrm_gss_unseal(struct winrm_gss *gss, char *body, size_t *len, char *why)
+bool winrm_gss_decrypt_body(struct winrm_gss *gss, char *body, size_t *len, char *why)
 {
     gss_buffer_desc out = GSS_C_EMPTY_BUFFER;
     struct wsman_sealed sealed;

@@ -73,7 +73,8 @@ static void set_tls_verification(CURL *easy, const struct winrm_host *host)
     }
 }
 
-/* Hashes the certificate as it was signed, but with SHA-256 for MD5 and SHA-1 (RFC 5929, 4.1). */
+/* Computes the TLS channel binding: the hash of the server's certificate, with the algorithm of its
+ * signature, or SHA-256 in place of MD5 and SHA-1 (RFC 5929, 4.1). */
 static void compute_channel_binding(struct winrm_http *http)
 {
     const struct curl_tlssessioninfo *tls = NULL;
@@ -115,7 +116,7 @@ static int abort_if_resent_or_reconnected(
     return CURL_PREREQFUNC_OK;
 }
 
-static void on_winrm_done(struct curl_transfer *transfer, CURLcode code)
+static void on_winrm_http_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct winrm_http *http =
         (struct winrm_http *)((char *)transfer - offsetof(struct winrm_http, transfer));
@@ -126,7 +127,7 @@ static void on_winrm_done(struct curl_transfer *transfer, CURLcode code)
     http->done(http, code);
 }
 
-static void set_request_options(struct winrm_http *http, const struct winrm_post *post)
+static void set_winrm_curl_options(struct winrm_http *http, const struct winrm_post *post)
 {
     CURL *easy = http->transfer.easy;
     char url[320], *type = text_format_alloc("Content-Type: %s", post->content_type);
@@ -171,8 +172,8 @@ bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, cha
     transfer->reset_on_close = true;
     transfer->address_cache = &host->addresses;
     transfer->use_address_cache = post->same_connection || host->winrm->ending;
-    curl_transfer_init(transfer, host->winrm->live, on_winrm_done);
-    set_request_options(http, post);
+    curl_transfer_init(transfer, host->winrm->live, on_winrm_http_transfer_done);
+    set_winrm_curl_options(http, post);
     http->busy =
         curl_transfer_start(transfer, host->address, winrm_http_port(http), true, why, size);
     host->winrm->requests += http->busy;
@@ -207,7 +208,7 @@ static const char *get_response_header(
 }
 
 /* One WWW-Authenticate header may list several schemes, separated by commas (RFC 9110, 11.6.1). */
-const char *winrm_http_find_challenge(const struct winrm_http *http, const char *scheme)
+const char *winrm_http_find_auth_challenge(const struct winrm_http *http, const char *scheme)
 {
     size_t len = strlen(scheme);
     const char *value;

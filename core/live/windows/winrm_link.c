@@ -99,7 +99,7 @@ static void schedule_winrm_callback(struct winrm_link *link, link_step_fn *next,
     event_add(link->timer, &(struct timeval){0, us});
 }
 
-static void on_winrm_connection_timer(evutil_socket_t fd, short what, void *arg)
+static void run_scheduled_winrm_callback(evutil_socket_t fd, short what, void *arg)
 {
     struct winrm_link *link = arg;
 
@@ -114,7 +114,7 @@ static void report_winrm_failure(struct winrm_link *link)
     link->done(link->arg, NULL, link->why);
 }
 
-__attribute__((format(printf, 2, 3))) static void link_fail(
+__attribute__((format(printf, 2, 3))) static void reset_connection_and_report_error(
     struct winrm_link *link, const char *format, ...)
 {
     va_list values;
@@ -137,7 +137,7 @@ static void post_winrm_request(struct winrm_link *link, struct winrm_post *post,
     post->timeout_ms += RESPONSE_MS;
     link->next = next;
     if (!winrm_http_post(&link->http, post, why, sizeof why)) {
-        link_fail(link, "%s", why);
+        reset_connection_and_report_error(link, "%s", why);
     }
 }
 
@@ -145,7 +145,7 @@ static void post_winrm_request(struct winrm_link *link, struct winrm_post *post,
 static void log_in_again(struct winrm_link *link)
 {
     if (link->logins >= 3) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "the server drops each login immediately. Remove any proxy in between: Baton "
                   "needs a direct connection");
     } else {
@@ -160,18 +160,18 @@ static void fail_on_http_status(struct winrm_link *link)
     int port = winrm_http_port(http);
 
     if (http->transfer.body_len > 0 && strcasestr(http->transfer.body, "<html") != NULL) {
-        link_fail(
+        reset_connection_and_report_error(
             link,
             "a web page (HTTP %ld) answers on port %d, not WinRM: check port=, and remove any "
             "proxy in between",
             http->status, port);
     } else if (http->status == 500 && http->transfer.body_len == 0) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "HTTP 500 with no body: the server requires encrypted messages, but did not "
                   "accept the login for encryption. Remove any proxy in between, or run on the "
                   "server: Restart-Service WinRM");
     } else {
-        link_fail(
+        reset_connection_and_report_error(
             link,
             "HTTP status %ld: check that port %d is WinRM. On the server: Enable-PSRemoting -Force",
             http->status, port);
@@ -184,21 +184,22 @@ static void fail_on_refused_password(struct winrm_link *link, bool remembered)
         lockout_get_password_retry_hint(link->host->winrm->live->lockout, remembered);
 
     if (link->fallback_reason[0] != '\0') {
-        link_fail(
+        reset_connection_and_report_error(
             link,
             "%s. The NTLM login was refused too: if the password is wrong, correct the <secret>. "
             "%s",
             link->fallback_reason, advice);
         return;
     }
-    link_fail(
+    reset_connection_and_report_error(
         link,
         "the account %.64s is refused: correct its <secret>, or make it an administrator on the "
         "server%s. %s",
         link->host->user, link->host->auth == CONFIG_BASIC ? ", and allow Basic" : "", advice);
 }
 
-/* Returns true if the password may be tried now; otherwise schedules `retry` or fails the link. */
+/* Returns true if the password may be tried without risking an account lockout. Otherwise schedules
+ * `retry`, or reports the login as refused. */
 static bool check_lockout_before_login(struct winrm_link *link, link_step_fn *retry)
 {
     struct winrm *winrm = link->host->winrm;
@@ -224,7 +225,7 @@ static bool read_winrm_password(struct winrm_link *link, char password[SECRET_MA
     char why[WINRM_WHY_MAX];
 
     if (!secret_read(host->winrm->live->config, host->secret, password, why, sizeof why)) {
-        link_fail(link, "%s", why);
+        reset_connection_and_report_error(link, "%s", why);
         return false;
     }
     link->attempt =
@@ -239,7 +240,7 @@ static const char *get_auth_scheme(const struct winrm_link *link)
     return link->gss.kerberos && link->kerberos_scheme ? "Kerberos" : "Negotiate";
 }
 
-static void mark_logged_in(struct winrm_link *link, const char *how)
+static void record_successful_winrm_login(struct winrm_link *link, const char *how)
 {
     record_password_attempt_result(link, LOCKOUT_ACCEPTED);
     link->logged_in = true;
@@ -272,18 +273,18 @@ static bool generate_next_auth_token(struct winrm_link *link, const char *server
 {
     free(link->token);
     link->is_first_token = server_token[0] == '\0';
-    return winrm_gss_step(&link->gss, &link->http, server_token, &link->token, why);
+    return winrm_gss_exchange_auth_token(&link->gss, &link->http, server_token, &link->token, why);
 }
 
-static void begin_ntlm(struct winrm_link *link)
+static void begin_ntlm_login(struct winrm_link *link)
 {
     const struct winrm_host *host = link->host;
     char password[SECRET_MAX + 1], why[WINRM_WHY_MAX];
 
     if (host->keytab != NULL || (!link->negotiate_scheme && link->fallback_reason[0] != '\0')) {
-        link_fail(link, "%s", link->fallback_reason);
+        reset_connection_and_report_error(link, "%s", link->fallback_reason);
     } else if (!link->negotiate_scheme) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "the server does not offer NTLM. On the server: Set-Item "
                   "WSMan:\\localhost\\Service\\Auth\\Negotiate $true");
     } else if (read_winrm_password(link, password)) {
@@ -293,7 +294,7 @@ static void begin_ntlm(struct winrm_link *link)
             generate_next_auth_token(link, "", why)) {
             send_auth_token(link);
         } else {
-            link_fail(
+            reset_connection_and_report_error(
                 link, "%s%s%s", link->fallback_reason,
                 link->fallback_reason[0] != '\0' ? "; and " : "", why);
         }
@@ -301,7 +302,7 @@ static void begin_ntlm(struct winrm_link *link)
     explicit_bzero(password, sizeof password);
 }
 
-static void begin_kerberos(struct winrm_link *link);
+static void begin_kerberos_login(struct winrm_link *link);
 
 /* Retries with a new ticket, because the old one may have expired or be for an outdated host key;
  * then falls back to NTLM. */
@@ -314,7 +315,7 @@ static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why
             "/resync /force",
             labs(link->skew_s) / 60);
     } else if (link->logins++ < 2 && winrm_ticket_discard_unless_fresh(link->host)) {
-        begin_kerberos(link);
+        begin_kerberos_login(link);
         return;
     } else {
         snprintf(
@@ -323,27 +324,27 @@ static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why
             "an administrator on the server",
             link->host->user, why[0] != '\0' ? ": " : "", why);
     }
-    begin_ntlm(link);
+    begin_ntlm_login(link);
 }
 
-static void begin_kerberos(struct winrm_link *link)
+static void begin_kerberos_login(struct winrm_link *link)
 {
-    struct winrm_ticket_result ticket = winrm_ticket_get(link->host);
+    struct winrm_ticket_result ticket = winrm_get_or_fetch_kerberos_ticket(link->host);
     char why[WINRM_WHY_MAX];
 
     link->stage = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
     switch (ticket.state) {
     case WINRM_TICKET_PENDING:
-        schedule_winrm_callback(link, begin_kerberos, RETRY_US);
+        schedule_winrm_callback(link, begin_kerberos_login, RETRY_US);
         break;
     case WINRM_TICKET_REFUSED:
-        link_fail(
+        reset_connection_and_report_error(
             link, "%s. %s", ticket.why,
             lockout_get_password_retry_hint(link->host->winrm->live->lockout, ticket.remembered));
         break;
     case WINRM_TICKET_NONE:
         snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", ticket.why);
-        begin_ntlm(link);
+        begin_ntlm_login(link);
         break;
     case WINRM_TICKET_READY:
         if (winrm_gss_init_kerberos(&link->gss, ticket.cache, ticket.service, why) &&
@@ -357,7 +358,7 @@ static void begin_kerberos(struct winrm_link *link)
 
 static void on_auth_token_response(struct winrm_link *link)
 {
-    const char *server_token = winrm_http_find_challenge(&link->http, get_auth_scheme(link));
+    const char *server_token = winrm_http_find_auth_challenge(&link->http, get_auth_scheme(link));
     bool refused = link->http.status == 401,
          has_token = server_token != NULL && server_token[0] != '\0';
     bool was_last = link->gss.complete, ok = true;
@@ -371,22 +372,22 @@ static void on_auth_token_response(struct winrm_link *link)
     } else if (link->gss.kerberos && (refused || !ok)) {
         retry_kerberos_or_fall_back(link, why);
     } else if (!ok) {
-        link_fail(link, "%s", why);
+        reset_connection_and_report_error(link, "%s", why);
     } else if (refused && was_last) {
         record_password_attempt_result(link, LOCKOUT_REFUSED);
         fail_on_refused_password(link, false);
     } else if (refused && !has_token) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "the server does not accept NTLM: %s",
             link->fallback_reason[0] != '\0' ? link->fallback_reason
                                              : "use a domain account, user=\"name@REALM\"");
     } else if (refused) {
         send_auth_token(link);
     } else if (link->gss.complete && (was_last || link->gss.kerberos)) {
-        mark_logged_in(link, link->gss.kerberos ? "Kerberos" : "NTLM");
+        record_successful_winrm_login(link, link->gss.kerberos ? "Kerberos" : "NTLM");
         send_wsman_message(link);
     } else {
-        link_fail(
+        reset_connection_and_report_error(
             link,
             "the server did not complete the login, so encryption is impossible and nothing was "
             "sent. Check that port %d is WinRM",
@@ -394,7 +395,7 @@ static void on_auth_token_response(struct winrm_link *link)
     }
 }
 
-static void on_challenge_response(struct winrm_link *link)
+static void choose_kerberos_or_ntlm_login(struct winrm_link *link)
 {
     struct winrm_host *host = link->host;
 
@@ -403,8 +404,8 @@ static void on_challenge_response(struct winrm_link *link)
         return;
     }
     host->scheme = link->http.tls ? CONFIG_HTTPS : CONFIG_HTTP;
-    link->kerberos_scheme = winrm_http_find_challenge(&link->http, "Kerberos") != NULL;
-    link->negotiate_scheme = winrm_http_find_challenge(&link->http, "Negotiate") != NULL;
+    link->kerberos_scheme = winrm_http_find_auth_challenge(&link->http, "Kerberos") != NULL;
+    link->negotiate_scheme = winrm_http_find_auth_challenge(&link->http, "Negotiate") != NULL;
     link->skew_s = winrm_http_clock_skew_s(&link->http);
     link->fallback_reason[0] = '\0';
     link->stage = LOCKOUT_LOGIN;
@@ -413,9 +414,9 @@ static void on_challenge_response(struct winrm_link *link)
     } else if (
         host->keytab != NULL || strchr(host->user, '@') != NULL ||
         (link->kerberos_scheme && strchr(host->user, '\\') == NULL)) {
-        begin_kerberos(link);
+        begin_kerberos_login(link);
     } else {
-        begin_ntlm(link);
+        begin_ntlm_login(link);
     }
 }
 
@@ -426,7 +427,7 @@ static void begin_authentication(struct winrm_link *link)
     if (link->host->auth == CONFIG_BASIC) {
         send_wsman_message(link);
     } else {
-        post_winrm_request(link, &(struct winrm_post){0}, on_challenge_response);
+        post_winrm_request(link, &(struct winrm_post){0}, choose_kerberos_or_ntlm_login);
     }
 }
 
@@ -450,7 +451,7 @@ static void redact_basic_password(struct winrm_link *link)
     explicit_bzero(secret, sizeof secret);
 }
 
-static void deliver_response(struct winrm_link *link)
+static void parse_and_deliver_wsman_response(struct winrm_link *link)
 {
     struct wsman_response answer;
     struct baton_error error;
@@ -458,7 +459,7 @@ static void deliver_response(struct winrm_link *link)
     if (wsman_parse_response(
             &link->message, link->http.transfer.body, link->http.transfer.body_len, &answer,
             &error) != BATON_OK) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "%s; check the network connection, and remove any proxy in between", error.text);
     } else {
         winrm_http_cancel_transfer(&link->http);
@@ -468,7 +469,7 @@ static void deliver_response(struct winrm_link *link)
     wsman_response_fini(&answer);
 }
 
-static void on_message_response(struct winrm_link *link)
+static void check_and_decrypt_wsman_response(struct winrm_link *link)
 {
     struct winrm_http *http = &link->http;
     bool basic = link->host->auth == CONFIG_BASIC;
@@ -487,21 +488,21 @@ static void on_message_response(struct winrm_link *link)
         (!sealed && strcasestr(http->transfer.body, "<html") != NULL)) {
         fail_on_http_status(link);
     } else if (!sealed && !http->tls) {
-        link_fail(
+        reset_connection_and_report_error(
             link, "the response was rejected because it is not encrypted and could be forged. "
                   "Remove any proxy in between, or use https");
     } else if (
         sealed &&
-        !winrm_gss_unseal(&link->gss, http->transfer.body, &http->transfer.body_len, why)) {
-        link_fail(link, "%s", why);
+        !winrm_gss_decrypt_body(&link->gss, http->transfer.body, &http->transfer.body_len, why)) {
+        reset_connection_and_report_error(link, "%s", why);
     } else {
         if (basic && !link->logged_in) {
-            mark_logged_in(link, "Basic");
+            record_successful_winrm_login(link, "Basic");
         }
         if (basic && http->status == 500) {
             redact_basic_password(link);
         }
-        deliver_response(link);
+        parse_and_deliver_wsman_response(link);
     }
 }
 
@@ -530,12 +531,13 @@ static void send_wsman_message(struct winrm_link *link)
             "multipart/encrypted;protocol=\"%s\";boundary=\"" WSMAN_BOUNDARY "\"",
             wsman_encrypted_protocol_name(kerberos_scheme));
         post.content_type = type;
-        post.body = body = winrm_gss_seal(&link->gss, kerberos_scheme, text, &post.len, why);
+        post.body = body =
+            winrm_gss_encrypt_body(&link->gss, kerberos_scheme, text, &post.len, why);
     }
     if (post.body != NULL) {
-        post_winrm_request(link, &post, on_message_response);
+        post_winrm_request(link, &post, check_and_decrypt_wsman_response);
     } else {
-        link_fail(link, "%s", why);
+        reset_connection_and_report_error(link, "%s", why);
     }
     explicit_bzero(password, sizeof password);
     explicit_bzero(text, len);
@@ -558,11 +560,13 @@ static void format_transfer_error(struct winrm_link *link, CURLcode code, char *
     snprintf(why, size, "port %d: %.160s", winrm_http_port(&link->http), error_text);
 }
 
-/* Handles a finished request. On a TLS port, http fails or gets 400; https is then tried. */
+/* Handles a finished WinRM request. If plain http fails or gets status 400, as on a TLS port, and
+ * no scheme is configured, tries https. */
 static void on_winrm_request_done(struct winrm_http *http, CURLcode code)
 {
     struct winrm_link *link = http->arg;
-    bool undecided = link->next == on_challenge_response && link->host->scheme == CONFIG_EITHER;
+    bool undecided =
+        link->next == choose_kerberos_or_ntlm_login && link->host->scheme == CONFIG_EITHER;
     const char *advice =
         code == CURLE_PEER_FAILED_VERIFICATION
             ? "Correct host=, ca= or fingerprint= of the node's <winrm>"
@@ -576,15 +580,16 @@ static void on_winrm_request_done(struct winrm_http *http, CURLcode code)
         snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", why);
         winrm_http_close(http);
         http->tls = true;
-        post_winrm_request(link, &(struct winrm_post){0}, on_challenge_response);
+        post_winrm_request(link, &(struct winrm_post){0}, choose_kerberos_or_ntlm_login);
     } else if (code == CURLE_OK) {
         link->next(link);
     } else if (http->same_connection && !http->sent && code == CURLE_ABORTED_BY_CALLBACK) {
         log_in_again(link);
     } else if (undecided && link->host->port == 0) {
-        link_fail(link, "%.80s; %s. %s", link->fallback_reason, why, advice);
+        reset_connection_and_report_error(
+            link, "%.80s; %s. %s", link->fallback_reason, why, advice);
     } else {
-        link_fail(link, "%s. %s", why, advice);
+        reset_connection_and_report_error(link, "%s. %s", why, advice);
     }
 }
 
@@ -597,7 +602,7 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *do
     link->host = link->http.host = host;
     link->http.done = on_winrm_request_done;
     link->http.arg = link;
-    link->timer = event_new(host->winrm->live->base, -1, 0, on_winrm_connection_timer, link);
+    link->timer = event_new(host->winrm->live->base, -1, 0, run_scheduled_winrm_callback, link);
     link->done = done;
     link->arg = arg;
     return link;
@@ -610,7 +615,8 @@ void winrm_link_free(struct winrm_link *link)
     free(link);
 }
 
-void winrm_link_send(struct winrm_link *link, const struct wsman_message *message)
+void winrm_link_log_in_and_send_message(
+    struct winrm_link *link, const struct wsman_message *message)
 {
     link->message = *message;
     generate_message_id(link->message_id);
@@ -628,7 +634,7 @@ bool winrm_link_has_pending_timer(const struct winrm_link *link)
     return event_pending(link->timer, EV_TIMEOUT, NULL) != 0;
 }
 
-void winrm_link_cancel(struct winrm_link *link)
+void winrm_link_cancel_pending_message(struct winrm_link *link)
 {
     if (link->next != NULL) {
         reset_winrm_connection(link);

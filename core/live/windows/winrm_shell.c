@@ -27,7 +27,7 @@ struct winrm_shell {
     struct winrm_shell *prev, *next;
 };
 
-static void send_next_message(struct winrm_shell *shell);
+static void send_next_winrm_shell_request(struct winrm_shell *shell);
 
 static void discard_pending_stdin(struct winrm_shell *shell)
 {
@@ -68,7 +68,7 @@ static void send_shell_message(struct winrm_shell *shell, enum wsman_action acti
     }
     shell->action = action;
     shell->busy = true;
-    winrm_link_send(shell->link, &message);
+    winrm_link_log_in_and_send_message(shell->link, &message);
 }
 
 static void report_winrm_program_end(
@@ -81,7 +81,7 @@ static void report_winrm_program_end(
     shell->channel->on_end(shell->channel, code, why != NULL ? text : NULL, unread);
 }
 
-static bool is_ready_to_send(const struct winrm_shell *shell)
+static bool is_shell_waiting_to_send(const struct winrm_shell *shell)
 {
     return !shell->closed && !shell->ended && !shell->busy && shell->channel->expects_data;
 }
@@ -93,8 +93,8 @@ static void free_shell_and_resume_others(struct winrm_shell *shell)
     shell_free(shell);
     DL_FOREACH(host->shells, shell)
     {
-        if (is_ready_to_send(shell)) {
-            send_next_message(shell);
+        if (is_shell_waiting_to_send(shell)) {
+            send_next_winrm_shell_request(shell);
         }
     }
 }
@@ -106,21 +106,21 @@ static void on_shell_expired(evutil_socket_t fd, short what, void *arg)
     free_shell_and_resume_others(arg);
 }
 
-/* Fails the WinRM shells that waited for the deletion of an earlier shell, with that error. */
+/* Fails the WinRM shells that wait for an earlier shell's deletion, which failed with `why`. */
 static void fail_waiting_shells(struct winrm_host *host, const char *why)
 {
     struct winrm_shell *shell;
 
     DL_FOREACH(host->shells, shell)
     {
-        if (is_ready_to_send(shell)) {
+        if (is_shell_waiting_to_send(shell)) {
             report_winrm_program_end(shell, -1, why, false);
         }
     }
 }
 
 /* Continues deleting a closed shell. A failure is retried with the next request to the host. */
-static void on_cleanup_response(
+static void continue_deleting_closed_shell(
     struct winrm_shell *shell, const struct wsman_response *answer, const char *why)
 {
     if (answer == NULL && shell->id[0] != '\0') {
@@ -141,7 +141,7 @@ static void send_shell_terminate_or_delete(struct winrm_shell *shell)
     send_shell_message(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
 }
 
-/* If a Create is pending, deletion waits for the response, which contains the shell's ID. */
+/* Closes a WinRM shell. If its Create request is pending, it is deleted once its ID has arrived. */
 void winrm_shell_close(struct channel *channel, bool abandoned)
 {
     struct winrm_shell *shell = channel->handle;
@@ -150,7 +150,7 @@ void winrm_shell_close(struct channel *channel, bool abandoned)
     shell->abandoned = abandoned;
     event_add(shell->expiry_timer, &(struct timeval){WINRM_SHELL_IDLE_MS / 1000, 0});
     if (shell->id[0] != '\0') {
-        winrm_link_cancel(shell->link);
+        winrm_link_cancel_pending_message(shell->link);
         send_shell_terminate_or_delete(shell);
     } else if (!shell->busy) {
         shell_free(shell);
@@ -166,21 +166,21 @@ void winrm_delete_closed_remote_shells(struct winrm_host *host)
         bool stuck = host->winrm->ending && winrm_link_has_pending_timer(shell->link);
 
         if (shell->closed && shell->id[0] != '\0' && (!shell->busy || stuck)) {
-            winrm_link_cancel(shell->link);
+            winrm_link_cancel_pending_message(shell->link);
             send_shell_terminate_or_delete(shell);
         }
     }
 }
 
-void winrm_shells_free(struct winrm_host *host)
+void winrm_free_all_shells_of_host(struct winrm_host *host)
 {
     while (host->shells != NULL) {
         shell_free(host->shells);
     }
 }
 
-/* Returns true if the host has an abandoned shell, which must be deleted first: a virtual machine
- * that was suspended during a start would otherwise continue that start unexpectedly. */
+/* Returns true if a shell on the host was closed during a modifying command. It must be deleted
+ * first, or a virtual machine that was suspended during a start would later continue that start. */
 static bool has_abandoned_shell(const struct winrm_host *host)
 {
     const struct winrm_shell *shell;
@@ -189,7 +189,7 @@ static bool has_abandoned_shell(const struct winrm_host *host)
     return shell != NULL;
 }
 
-static void send_next_message(struct winrm_shell *shell)
+static void send_next_winrm_shell_request(struct winrm_shell *shell)
 {
     bool has_input = shell->sent < shell->input_len;
 
@@ -217,7 +217,7 @@ static void handle_shell_fault(struct winrm_shell *shell, const struct wsman_res
 
     if (gone && shell->action == WSMAN_SEND && !shell->has_received) {
         discard_pending_stdin(shell); /* The program failed to start; its stderr has the reason. */
-        send_next_message(shell);
+        send_next_winrm_shell_request(shell);
         return;
     }
     snprintf(
@@ -241,11 +241,11 @@ static void handle_shell_output(struct winrm_shell *shell, const struct wsman_re
         report_winrm_program_end(
             shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
     } else {
-        send_next_message(shell);
+        send_next_winrm_shell_request(shell);
     }
 }
 
-static void on_shell_response(void *arg, const struct wsman_response *answer, const char *why)
+static void on_winrm_shell_response(void *arg, const struct wsman_response *answer, const char *why)
 {
     struct winrm_shell *shell = arg;
     bool ok = answer != NULL && !answer->faulty;
@@ -257,7 +257,7 @@ static void on_shell_response(void *arg, const struct wsman_response *answer, co
         snprintf(shell->command, sizeof shell->command, "%s", answer->command);
     }
     if (shell->closed) {
-        on_cleanup_response(shell, answer, why);
+        continue_deleting_closed_shell(shell, answer, why);
     } else if (answer == NULL) {
         report_winrm_program_end(shell, -1, why, false);
     } else if (shell->action == WSMAN_RECEIVE && (ok || answer->fault == WSMAN_FAULT_AGAIN)) {
@@ -265,7 +265,7 @@ static void on_shell_response(void *arg, const struct wsman_response *answer, co
     } else if (!ok) {
         handle_shell_fault(shell, answer);
     } else {
-        send_next_message(shell);
+        send_next_winrm_shell_request(shell);
     }
 }
 
@@ -278,7 +278,7 @@ bool winrm_shell_open(
     (void)why;
     (void)size;
     shell->host = winrm_find_or_create_host(winrm, node);
-    shell->link = winrm_link_new(shell->host, on_shell_response, shell);
+    shell->link = winrm_link_new(shell->host, on_winrm_shell_response, shell);
     shell->expiry_timer = event_new(winrm->live->base, -1, 0, on_shell_expired, shell);
     shell->channel = channel;
     shell->line = strdup(channel->command);
@@ -287,13 +287,13 @@ bool winrm_shell_open(
     return true;
 }
 
-bool winrm_shell_write(struct channel *channel, const char *data, size_t len)
+bool winrm_shell_write_stdin(struct channel *channel, const char *data, size_t len)
 {
     struct winrm_shell *shell = channel->handle;
 
     shell->input = memcpy(malloc(len), data, len);
     shell->input_len = len;
     winrm_delete_closed_remote_shells(shell->host);
-    send_next_message(shell);
+    send_next_winrm_shell_request(shell);
     return true;
 }

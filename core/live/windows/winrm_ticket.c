@@ -109,7 +109,7 @@ static bool did_kdc_refuse_account(const struct fetch *fetch)
            find_kerberos_advice(fetch->error)->refuses;
 }
 
-static void set_fetch_error(struct fetch *fetch, const char *message)
+static void format_kerberos_ticket_error(struct fetch *fetch, const char *message)
 {
     snprintf(
         fetch->why, sizeof fetch->why, "no Kerberos ticket for %.64s: %.200s", fetch->user,
@@ -117,7 +117,7 @@ static void set_fetch_error(struct fetch *fetch, const char *message)
 }
 
 /* Gets a TGT without krb5_get_init_creds_password, which would try a wrong password twice. */
-static krb5_error_code get_initial_ticket(
+static krb5_error_code fetch_kerberos_tgt(
     struct fetch *fetch, krb5_principal client, krb5_ccache cache)
 {
     krb5_context context = fetch->context;
@@ -168,7 +168,7 @@ static krb5_error_code get_service_ticket(
     return error;
 }
 
-static void *run_fetch_thread(void *arg)
+static void *fetch_kerberos_ticket_in_thread(void *arg)
 {
     struct fetch *fetch = arg;
     krb5_principal client = NULL;
@@ -178,7 +178,7 @@ static void *run_fetch_thread(void *arg)
 
     error = error != 0 ? error : krb5_parse_name(context, fetch->user, &client);
     error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &account);
-    error = error != 0 ? error : get_initial_ticket(fetch, client, account);
+    error = error != 0 ? error : fetch_kerberos_tgt(fetch, client, account);
     explicit_bzero(fetch->password, sizeof fetch->password);
     fetch->logged_in = error == 0;
     for (int i = 0; fetch->logged_in && i < TICKET_NAMES && fetch->name[i] != NULL; i++) {
@@ -191,7 +191,7 @@ static void *run_fetch_thread(void *arg)
     if (error != 0) {
         const char *result = krb5_get_error_message(context, error);
 
-        set_fetch_error(
+        format_kerberos_ticket_error(
             fetch,
             find_kerberos_advice(error) != NULL ? find_kerberos_advice(error)->message : result);
         krb5_free_error_message(context, result);
@@ -231,8 +231,9 @@ static void set_principal_names(struct fetch *fetch, const struct winrm_host *ho
     }
 }
 
-/* Reads the password. For a keytab the mtime is used, so that a new keytab is tried at once. */
-static bool read_password_or_keytab_mtime(struct fetch *fetch, const struct winrm_host *host)
+/* Reads the account's password. With a keytab, its mtime stands in for the password, so that a
+ * replaced keytab is tried at once. */
+static bool load_password_or_keytab_for_login(struct fetch *fetch, const struct winrm_host *host)
 {
     struct stat info = {0};
 
@@ -247,16 +248,16 @@ static bool read_password_or_keytab_mtime(struct fetch *fetch, const struct winr
     return true;
 }
 
-static bool start_fetch_thread(struct fetch *fetch)
+static bool start_kerberos_ticket_thread(struct fetch *fetch)
 {
     pthread_t thread;
     int failed;
 
     atomic_store(&fetch->references, 2);
-    failed = util_start_thread(&thread, 0, run_fetch_thread, fetch);
+    failed = util_start_thread(&thread, 0, fetch_kerberos_ticket_in_thread, fetch);
     if (failed != 0) {
         atomic_store(&fetch->references, 1);
-        set_fetch_error(fetch, strerror(failed));
+        format_kerberos_ticket_error(fetch, strerror(failed));
         return false;
     }
     pthread_detach(thread);
@@ -278,9 +279,9 @@ static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_h
     enum lockout_verdict verdict;
 
     atomic_init(&fetch->references, 1);
-    fetch->began_us = live_now_us();
+    fetch->began_us = live_uptime_us();
     set_principal_names(fetch, host);
-    if (!read_password_or_keytab_mtime(fetch, host)) {
+    if (!load_password_or_keytab_for_login(fetch, host)) {
         replace_and_unref_ticket_fetch(&ticket->failed, fetch);
         return;
     }
@@ -292,7 +293,7 @@ static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_h
         return;
     }
     verdict = lockout_check_and_record_attempt(live->lockout, &fetch->attempt);
-    if (verdict == LOCKOUT_GO && start_fetch_thread(fetch)) {
+    if (verdict == LOCKOUT_GO && start_kerberos_ticket_thread(fetch)) {
         ticket->pending = fetch;
     } else if (verdict == LOCKOUT_GO) {
         lockout_record_login_result(live->lockout, &fetch->attempt, LOCKOUT_UNANSWERED);
@@ -304,12 +305,12 @@ static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_h
         unref_ticket_fetch(fetch);
     } else {
         fetch->error = advice[0].error;
-        set_fetch_error(fetch, advice[0].message);
+        format_kerberos_ticket_error(fetch, advice[0].message);
         replace_and_unref_ticket_fetch(&ticket->failed, fetch);
     }
 }
 
-static void collect_finished_fetch(struct winrm_ticket *ticket, struct live *live)
+static void store_finished_ticket_fetch(struct winrm_ticket *ticket, struct live *live)
 {
     struct fetch *fetch = ticket->pending;
 
@@ -326,7 +327,7 @@ static void collect_finished_fetch(struct winrm_ticket *ticket, struct live *liv
     replace_and_unref_ticket_fetch(fetch->error == 0 ? &ticket->valid : &ticket->failed, fetch);
 }
 
-/* Returns the host's cache entry. Tickets are not stored in the host, so they survive a reload. */
+/* Returns the host's entry in the Kerberos ticket cache, which survives a configuration reload. */
 static struct winrm_ticket *find_or_add_cached_ticket(const struct winrm_host *host)
 {
     char *key = text_format_alloc(
@@ -347,23 +348,23 @@ static struct winrm_ticket *find_or_add_cached_ticket(const struct winrm_host *h
     return ticket;
 }
 
-static int64_t get_fetch_age_ms(const struct fetch *fetch)
+static int64_t get_ticket_fetch_age_ms(const struct fetch *fetch)
 {
-    return (live_now_us() - fetch->began_us) / 1000;
+    return (live_uptime_us() - fetch->began_us) / 1000;
 }
 
-struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host)
+struct winrm_ticket_result winrm_get_or_fetch_kerberos_ticket(struct winrm_host *host)
 {
     struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
     struct winrm_ticket_result result = {.state = WINRM_TICKET_PENDING};
     bool fetched = ticket->pending != NULL;
 
-    collect_finished_fetch(ticket, host->winrm->live);
+    store_finished_ticket_fetch(ticket, host->winrm->live);
     if (ticket->valid != NULL && !fetched && ticket->valid->ends <= time(NULL)) {
         replace_and_unref_ticket_fetch(&ticket->valid, NULL);
     }
     if (!fetched && !host->winrm->ending &&
-        (ticket->valid == NULL || get_fetch_age_ms(ticket->valid) >= TICKET_FRESH_MS)) {
+        (ticket->valid == NULL || get_ticket_fetch_age_ms(ticket->valid) >= TICKET_FRESH_MS)) {
         start_ticket_fetch(ticket, host);
     }
     if (ticket->valid != NULL) {
@@ -379,7 +380,7 @@ struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host)
         result.password_is_right = ticket->failed->logged_in;
     } else if (
         ticket->pending != NULL && host->keytab == NULL &&
-        get_fetch_age_ms(ticket->pending) >= TICKET_WAIT_MS) {
+        get_ticket_fetch_age_ms(ticket->pending) >= TICKET_WAIT_MS) {
         result.state = WINRM_TICKET_NONE;
         result.why = "no Kerberos ticket: the KDC does not answer";
     }
@@ -390,7 +391,7 @@ bool winrm_ticket_discard_unless_fresh(struct winrm_host *host)
 {
     struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
 
-    if (ticket->valid != NULL && get_fetch_age_ms(ticket->valid) < TICKET_RETRY_MS &&
+    if (ticket->valid != NULL && get_ticket_fetch_age_ms(ticket->valid) < TICKET_RETRY_MS &&
         ticket->valid->ends > time(NULL)) {
         return false;
     }
@@ -398,13 +399,13 @@ bool winrm_ticket_discard_unless_fresh(struct winrm_host *host)
     return true;
 }
 
-void winrm_tickets_free(struct winrm *winrm)
+void winrm_free_cached_tickets(struct winrm *winrm)
 {
     struct winrm_ticket *ticket, *next;
 
     LL_FOREACH_SAFE(winrm->tickets, ticket, next)
     {
-        collect_finished_fetch(ticket, winrm->live);
+        store_finished_ticket_fetch(ticket, winrm->live);
         if (ticket->pending != NULL) {
             lockout_record_login_result(
                 winrm->live->lockout, &ticket->pending->attempt, LOCKOUT_UNANSWERED);

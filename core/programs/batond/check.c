@@ -31,8 +31,7 @@ struct check {
     int n_enabled;
 };
 
-/* Appends the error `one` to `all` as a new line. */
-static void append_error(struct baton_error *all, const struct baton_error *one)
+static void append_error_as_new_line(struct baton_error *all, const struct baton_error *one)
 {
     size_t used = strlen(all->text);
 
@@ -47,7 +46,7 @@ static void clear_progress_line(const struct check *check)
     }
 }
 
-static void on_lint_warning(void *arg, const char *file, int line, const char *text)
+static void print_lint_warning(void *arg, const char *file, int line, const char *text)
 {
     clear_progress_line(arg);
     fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
@@ -81,7 +80,7 @@ static void print_simulation_progress(void *arg, const struct explore_progress *
         progress->runs_a_second);
 }
 
-/* Loads every policy, so that all load errors are reported together before exploration starts. */
+/* Loads every policy, so that all load errors are reported together before simulation starts. */
 static enum baton_err check_all_policies_load(
     const struct config *config, struct baton_error *error)
 {
@@ -93,9 +92,9 @@ static enum baton_err check_all_policies_load(
         struct site site;
 
         if (loader_load_group_policy(
-                config, &config->group[i], loader_stub_io_interface(), &site, &policy, &one) !=
+                config, &config->group[i], loader_get_noop_io_interface(), &site, &policy, &one) !=
             BATON_OK) {
-            append_error(error, &one);
+            append_error_as_new_line(error, &one);
         }
         policy_free(policy);
     }
@@ -111,10 +110,10 @@ static uint64_t hash_resource_names(const struct config *config, const struct co
     struct site site;
     uint64_t hash = 0;
 
-    if (group->n_addresses == 0 && config_is_group_managed(config, group) &&
+    if (group->n_addresses == 0 && config_is_group_run_here(config, group) &&
         loader_load_group_policy(
-            config, group, loader_stub_io_interface(), &site, &policy, &ignored) == BATON_OK) {
-        const struct group_rules *rules = &policy_table(policy)->rules;
+            config, group, loader_get_noop_io_interface(), &site, &policy, &ignored) == BATON_OK) {
+        const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
 
         hash = TEXT_HASH;
         for (int i = 0; i < rules->n_resources; i++) {
@@ -125,7 +124,7 @@ static uint64_t hash_resource_names(const struct config *config, const struct co
     return hash;
 }
 
-enum baton_err check_groups_differ_in_resources(
+enum baton_err check_group_resource_lists_unique(
     const struct config *config, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
@@ -169,7 +168,7 @@ static enum baton_err lint_and_simulate_group_policy(struct check *check, struct
         .peers = check->config->peers,
         .time_ms = share_ms < CHECK_TIME_MS ? share_ms : CHECK_TIME_MS,
         .jobs = check->for_reload ? 1 : 0,
-        .found = on_lint_warning,
+        .found = print_lint_warning,
         .progress = check->terminal ? print_simulation_progress : NULL,
         .arg = check,
     };
@@ -181,7 +180,7 @@ static enum baton_err lint_and_simulate_group_policy(struct check *check, struct
         setup.time_ms = CHECK_TIME_MIN_MS;
     }
     if (!check->for_reload) { /* a reload must not block on DNS */
-        setup.store = etcd_placement_from_config(check->config, group);
+        setup.store = etcd_count_configured_members(check->config, group);
         etcd_placement_warn_of_quorum_risk(check->config, group, &setup.store);
     }
     config_describe_group_for_policy(check->config, group, &site);
@@ -240,10 +239,10 @@ static void check_config_as_service_user(const char *file, const char *node)
 /* True if the group is to be checked. A reload checks only the groups of this daemon. */
 static bool should_check_group(const struct check *check, const struct config_group *group)
 {
-    return check->for_reload ? config_is_group_managed(check->config, group) : group->enabled;
+    return check->for_reload ? config_is_group_run_here(check->config, group) : group->enabled;
 }
 
-/* Warns about the certificate that expires first; the groups share most certificates. */
+/* Warns only of the certificate that expires first, because the groups share most certificates. */
 static void warn_of_certificate_expiry(const struct check *check)
 {
     const struct config *config = check->config;
@@ -303,13 +302,13 @@ enum baton_err check_configuration(
     *error = (struct baton_error){0};
     err = check_all_policies_load(config, error);
     if (err == BATON_OK) {
-        err = check_groups_differ_in_resources(config, error);
+        err = check_group_resource_lists_unique(config, error);
     }
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
         check.group = &config->group[i];
         if (should_check_group(&check, check.group) &&
             lint_and_simulate_group_policy(&check, &one) != BATON_OK) {
-            append_error(error, &one);
+            append_error_as_new_line(error, &one);
         }
     }
     config_free(config);

@@ -1,4 +1,5 @@
-/* Checks a whole configuration: loads, lints and explores the policy of every group.
+/* Checks a whole configuration: loads and lints each group's policy, and simulates faults with
+ * it.
  *
  * Used by `batond --check`, and in a child process by a reload. Blocks for some seconds per
  * group. */
@@ -9,8 +10,8 @@
 
 #include <stdbool.h>
 
-#define CHECK_TIME_MS     3000  /* time limit for exploring one group */
-#define CHECK_TIME_ALL_MS 30000 /* time limit for exploring all groups together */
+#define CHECK_TIME_MS     3000  /* time limit for simulating faults in one group */
+#define CHECK_TIME_ALL_MS 30000 /* time limit for simulating faults in all groups */
 
 /* Format of the line that a configuration check prints per group: a hash of policy and settings. */
 #define CHECK_DIGEST "digest %016llx\n"
@@ -29,7 +30,7 @@ struct config;
 
 /* Returns BATON_INVALID if two groups of this node have no address and the same resource names.
  * Peers use these names to recognize a renamed group without an address. */
-enum baton_err check_groups_differ_in_resources(
+enum baton_err check_group_resource_lists_unique(
     const struct config *config, struct baton_error *error);
 
 #endif

@@ -37,7 +37,7 @@ void daemon_config_unref(struct daemon_config *config)
 }
 
 /* Appends `suffix` to a path that `config` owns. */
-static void append_to_config_path(struct config *config, char **path, const char *suffix)
+static void add_suffix_to_configured_path(struct config *config, char **path, const char *suffix)
 {
     *path = config_take_string_ownership(config, text_format_alloc("%s%s", *path, suffix));
 }
@@ -56,8 +56,8 @@ enum baton_err daemon_config_load(
     }
     config->refcount = 1;
     if (setup->shadow) { /* shadow mode avoids the paths and the port of the normal daemon */
-        append_to_config_path(config->config, &config->config->state_directory, "/shadow");
-        append_to_config_path(config->config, &config->config->control_socket, ".shadow");
+        add_suffix_to_configured_path(config->config, &config->config->state_directory, "/shadow");
+        add_suffix_to_configured_path(config->config, &config->config->control_socket, ".shadow");
         config->config->api.port++;
     }
     *out = config;
@@ -98,7 +98,7 @@ static void log_peer_mode_start(struct daemon *daemon)
 }
 
 /* Logs how long each service that this node owns keeps running after the daemon has exited. */
-static void log_lease_time_left(struct daemon *daemon)
+static void warn_of_upcoming_guardian_stop(struct daemon *daemon)
 {
     int64_t now_ms = world_now_ms(daemon->world);
     int i;
@@ -127,7 +127,7 @@ static void on_exit_signal(evutil_socket_t signal, short what, void *arg)
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s: exiting%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
         daemon->config->config->peers == NULL ? "; all services keep running" : "");
-    log_lease_time_left(daemon);
+    warn_of_upcoming_guardian_stop(daemon);
     notify_systemd("STOPPING=1");
     if (daemon->shared != NULL) {
         controller_pool_mode_shut_down(daemon->shared);
@@ -184,7 +184,7 @@ static enum baton_err open_journal_and_io_layer(struct daemon *daemon, struct ba
     struct event_config *base_config = event_config_new();
     enum baton_err err;
 
-    /* The coarse clock is too imprecise for probes at 0.2 s intervals. */
+    /* Use libevent's precise timer: the coarse clock is too imprecise for probes every 0.2 s. */
     event_config_set_flag(base_config, EVENT_BASE_FLAG_PRECISE_TIMER);
     daemon->base = event_base_new_with_config(base_config);
     event_config_free(base_config);

@@ -131,8 +131,8 @@ static enum baton_err check_socket_dir_owned_by_root(
     return err;
 }
 
-/* Refuses directories that another user controls if the daemon stays root, because the daemon, its
- * guardian and its steps write there. */
+/* If the daemon stays root, refuses state and socket directories that another user controls,
+ * because the daemon and its guardian write there. */
 static enum baton_err check_directories_owned_by_root(
     const struct config *config, struct baton_error *error)
 {
@@ -172,7 +172,7 @@ void log_privileges(struct daemon *daemon)
 {
     char text[256];
 
-    privileges_format(text, sizeof text);
+    privileges_describe_process(text, sizeof text);
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s%s", text,
         geteuid() == 0 ? "; to drop root privileges, add <daemon user=\"…\"/> to the configuration"

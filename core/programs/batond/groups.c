@@ -92,7 +92,7 @@ enum baton_err daemon_policy_load(
     struct loader_options options;
 
     loaded->site = calloc(1, sizeof *loaded->site);
-    options = loader_make_group_options(config, group, daemon->world, loaded->site);
+    options = loader_make_policy_load_options(config, group, daemon->world, loaded->site);
     options.checks = group->ready_every_ms > 0;
     return loader_load_policy(&options, &loaded->policy, error);
 }
@@ -103,7 +103,7 @@ void daemon_policy_fini(struct daemon_policy *loaded)
     free(loaded->site);
 }
 
-static void append_group(struct daemon *daemon, struct daemon_group *slot)
+static void append_group_to_daemon(struct daemon *daemon, struct daemon_group *slot)
 {
     size_t count = (size_t)++daemon->n_groups;
 
@@ -159,7 +159,7 @@ void daemon_add_loaded_group(
     slot->controller = controller_new(&setup);
     *loaded = (struct daemon_policy){NULL, NULL};
     slot->config = daemon_config_ref(daemon->config);
-    append_group(daemon, slot);
+    append_group_to_daemon(daemon, slot);
 }
 
 enum baton_err daemon_add_group(
@@ -208,7 +208,7 @@ void daemon_remove_group(struct daemon *daemon, int index)
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
-    enum baton_err err = check_groups_differ_in_resources(config, error);
+    enum baton_err err = check_group_resource_lists_unique(config, error);
     int i;
 
     if (config->pool != NULL && !daemon->setup.shadow) {
@@ -224,7 +224,7 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
                 "not watched: its failoverConfig.xml says IsEnabled = False");
             continue;
         }
-        if (!config_is_group_managed(config, &config->group[i])) {
+        if (!config_is_group_run_here(config, &config->group[i])) {
             daemon_log(
                 daemon, WORLD_INFO, config->group[i].name,
                 "batond does not manage the group: %s is not one of its nodes",

@@ -46,7 +46,7 @@ struct daemon {
     struct daemon_setup setup;
     int n_groups;
     struct daemon_group **group;
-    struct controller **controller; /* the groups' controllers, as an array for control.h */
+    struct controller **controller; /* the groups' controllers, as an array for the control API */
     struct pool_mode *shared;       /* controller pool; NULL without <controllers> */
     struct pool *pool;              /* the pool that `shared` manages, or NULL */
     struct control *control;
@@ -113,7 +113,7 @@ enum baton_err daemon_load_group_state(
 void controller_pool_mode_new(struct daemon *daemon);
 /* Frees the controller pool's state; call it after closing the journal. Accepts NULL. */
 void controller_pool_mode_free(struct pool_mode *shared);
-/* Switches to a new configuration, which must contain all groups of the old one. */
+/* Updates the controller pool's groups after a reload; `config` must contain all the old groups. */
 void controller_pool_mode_reload(struct pool_mode *shared, const struct config *config);
 /* Releases all groups to the other controllers, and then ends the event loop. */
 void controller_pool_mode_shut_down(struct pool_mode *shared);
@@ -141,8 +141,9 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg);
 
 /* Loads and applies the configuration and policies, all or nothing. `checked` has a CHECK_DIGEST
  * line for each checked group; the reload fails if the files have changed since. */
-enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error);
-/* True if the last reload skipped the group at `index`. A callback for control_setup. */
+enum baton_err reload_config_and_policies(
+    struct daemon *daemon, const char *checked, struct baton_error *error);
+/* True if the last reload skipped the group at `index` as unchanged. Called by the control API. */
 bool reload_was_group_skipped(void *daemon, int index);
 
 /* ---- reload_check.c ---- */
@@ -153,7 +154,7 @@ const struct config_group *reload_find_managed_group(const struct config *config
 enum baton_err reload_check_changes_allowed(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);
 
-/* Like reload_check_changes_allowed, but for a changed group that another controller monitors. */
+/* Refuses a reload that points a node at another machine, for a group monitored elsewhere. */
 enum baton_err reload_check_node_machines_same(
     const struct config_group *wanted, const struct config_group *was, struct baton_error *error);
 

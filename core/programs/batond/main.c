@@ -57,7 +57,7 @@ static int report_error(const struct baton_error *error)
 static void kill_process_group_on_sigterm(int number)
 {
     (void)number;
-    kill(0, SIGKILL); /* kill the whole process group, including the explorer's workers */
+    kill(0, SIGKILL); /* kill the whole process group, including the simulation's workers */
 }
 
 /* Makes the check process and its workers exit when the daemon that started the check dies. */

@@ -43,7 +43,8 @@ static enum baton_err load_acquired_group_state(
     return BATON_OK;
 }
 
-static void on_group_acquired(void *arg, int group, bool known, struct group_memory *memory)
+static void start_monitoring_acquired_group(
+    void *arg, int group, bool known, struct group_memory *memory)
 {
     struct pool_mode *shared = arg;
     struct baton_error error;
@@ -57,7 +58,7 @@ static void on_group_acquired(void *arg, int group, bool known, struct group_mem
     }
 }
 
-static void on_group_lost_by_controller(void *arg, int group, const char *why)
+static void stop_monitoring_lost_group(void *arg, int group, const char *why)
 {
     const struct pool_mode *shared = arg;
     int index = find_daemon_group(shared, group);
@@ -78,7 +79,7 @@ static bool is_group_busy(void *arg, int group)
 
 /* Rebuilds the list of shared groups from `config`. The pool identifies a group by its index, so
  * existing groups keep their positions and new groups are appended. */
-static void update_group_list(struct pool_mode *shared, const struct config *config)
+static void rebuild_pool_group_list(struct pool_mode *shared, const struct config *config)
 {
     struct site *before = shared->group;
     int n_before = shared->n_groups;
@@ -105,7 +106,7 @@ static void update_group_list(struct pool_mode *shared, const struct config *con
 
 void controller_pool_mode_reload(struct pool_mode *shared, const struct config *config)
 {
-    update_group_list(shared, config);
+    rebuild_pool_group_list(shared, config);
     controller_pool_add_groups(shared->daemon->pool, shared->group, shared->n_groups);
 }
 
@@ -119,14 +120,14 @@ void controller_pool_mode_new(struct daemon *daemon)
         .ttl_ms = config->pool->ttl_ms,
         .renew_ms = config->pool->renew_ms,
         .stop_ms = CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS,
-        .on_acquired = on_group_acquired,
-        .lost = on_group_lost_by_controller,
+        .on_acquired = start_monitoring_acquired_group,
+        .lost = stop_monitoring_lost_group,
         .busy = is_group_busy,
         .arg = shared,
     };
 
     shared->daemon = daemon;
-    update_group_list(shared, config);
+    rebuild_pool_group_list(shared, config);
     setup.n_groups = shared->n_groups;
     setup.group = shared->group;
     daemon->pool = controller_pool_new(&setup);

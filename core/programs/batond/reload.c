@@ -57,7 +57,7 @@ static bool has_policy_changed(const struct group_update *update)
 }
 
 /* Runs all steps of a group's reload that can fail, before any change is applied. */
-static enum baton_err prepare_group_update(
+static enum baton_err load_and_check_new_group_policy(
     struct daemon *daemon, const struct config *config, const struct config_group *wanted,
     const char *checked, struct group_update *update, struct baton_error *error)
 {
@@ -99,7 +99,7 @@ static void apply_new_node_addresses(
     int i;
 
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_update_node_endpoint(controller, i, site);
+        controller_store_node_address_hash(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
             !controller_group(controller)->node[i].stranger &&
             config_node_endpoint_hash(&was->node[i]) !=
@@ -113,12 +113,12 @@ static void apply_new_node_addresses(
     }
 }
 
-static enum baton_err apply_policy(
+static enum baton_err switch_group_to_new_policy(
     struct daemon_config *config, const struct config_group *wanted, struct group_update *update,
     struct baton_error *error)
 {
     struct daemon_group *group = update->slot;
-    enum baton_err err = controller_reload(group->controller, update->loaded.policy, error);
+    enum baton_err err = controller_reload_policy(group->controller, update->loaded.policy, error);
 
     if (err != BATON_OK) {
         return err;
@@ -135,9 +135,9 @@ static enum baton_err apply_policy(
     return BATON_OK;
 }
 
-/* True if the reload may skip the group. A group that a broken policy blocks needs the reload, and
- * so does a change of the hooks directory, which the readiness check inspects. */
-static bool can_skip_group(const struct group_update *update, const struct config *config)
+/* True if a reload may skip the group: it is unchanged, it is not blocked by a policy error, and
+ * the hooks directory, which its readiness check inspects, is the same. */
+static bool can_reload_skip_group(const struct group_update *update, const struct config *config)
 {
     return !update->changed &&
            controller_group(update->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
@@ -145,7 +145,7 @@ static bool can_skip_group(const struct group_update *update, const struct confi
 }
 
 /* Applies the new policies group by group. All reasons for a refusal were checked before. */
-static enum baton_err apply_policies(
+static enum baton_err switch_groups_to_new_policies(
     struct daemon_config *config, struct group_update *update, struct baton_error *error)
 {
     int n_groups = config->config->n_groups, i;
@@ -159,15 +159,15 @@ static enum baton_err apply_policies(
         if (update[i].slot == NULL) {
             continue;
         }
-        update[i].slot->skipped = some_changed && can_skip_group(&update[i], config->config);
+        update[i].slot->skipped = some_changed && can_reload_skip_group(&update[i], config->config);
         if (!update[i].slot->skipped) {
-            err = apply_policy(config, &config->config->group[i], &update[i], error);
+            err = switch_group_to_new_policy(config, &config->config->group[i], &update[i], error);
         }
     }
     return err;
 }
 
-static void apply_config(struct daemon *daemon, struct daemon_config *config)
+static void switch_daemon_to_new_config(struct daemon *daemon, struct daemon_config *config)
 {
     live_set_config(daemon->live, config->config);
     control_reload_tokens_and_api(daemon->control, &config->config->api);
@@ -198,7 +198,8 @@ static void add_new_groups(struct daemon *daemon, struct group_update *update)
     }
 }
 
-enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error)
+enum baton_err reload_config_and_policies(
+    struct daemon *daemon, const char *checked, struct baton_error *error)
 {
     struct daemon_config *new_config = NULL;
     enum baton_err err = daemon_config_load(&daemon->setup, &new_config, error);
@@ -213,16 +214,16 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
     update = calloc((size_t)config->n_groups, sizeof *update);
     err = reload_check_changes_allowed(daemon, config, error);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
-        if (config_is_group_managed(config, &config->group[i])) {
-            err =
-                prepare_group_update(daemon, config, &config->group[i], checked, &update[i], error);
+        if (config_is_group_run_here(config, &config->group[i])) {
+            err = load_and_check_new_group_policy(
+                daemon, config, &config->group[i], checked, &update[i], error);
         }
     }
     if (err == BATON_OK) {
-        err = apply_policies(new_config, update, error);
+        err = switch_groups_to_new_policies(new_config, update, error);
     }
     if (err == BATON_OK) {
-        apply_config(daemon, new_config);
+        switch_daemon_to_new_config(daemon, new_config);
         add_new_groups(daemon, update);
     }
     for (i = 0; i < config->n_groups; i++) {

@@ -9,7 +9,7 @@ const struct config_group *reload_find_managed_group(const struct config *config
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (config_is_group_managed(config, &config->group[i]) &&
+        if (config_is_group_run_here(config, &config->group[i]) &&
             strcmp(config->group[i].name, name) == 0) {
             return &config->group[i];
         }
@@ -86,9 +86,9 @@ static enum baton_err check_replaced_nodes_are_stopped(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (group_is_confirmed_stopped(node) || node->stranger ||
+        if (group_is_node_confirmed_stopped(node) || node->stranger ||
             is_same_machine(&was->node[i], &wanted->node[i])) {
-            continue; /* `stranger`: the node's old address may have led to the wrong machine */
+            continue; /* an unrecognized machine at the old address does not block the change */
         }
         if (node->running == GROUP_YES) {
             return baton_fail(
@@ -121,9 +121,9 @@ static bool has_fencing_token_dir_changed(
     return moves;
 }
 
-/* Refuses to move a node's fencing token, because a node without its token is treated as another
- * machine. If the node really is another machine with another default directory,
- * check_replaced_nodes_are_stopped decides. */
+/* Refuses a reload that changes the directory of a node's fencing token, because a node without its
+ * token is treated as another machine. A replaced machine may have another default directory;
+ * check_replaced_nodes_are_stopped handles that case. */
 static enum baton_err check_fencing_token_dirs_same(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
     struct baton_error *error)
@@ -252,7 +252,7 @@ enum baton_err reload_check_changes_allowed(
             config->pool != NULL ? config->pool->line : 1);
     }
     for (i = 0; i < old->n_groups && err == BATON_OK; i++) {
-        if (config_is_group_managed(old, &old->group[i])) {
+        if (config_is_group_run_here(old, &old->group[i])) {
             err = check_group_can_be_reloaded(daemon, config, &old->group[i], error);
         }
     }

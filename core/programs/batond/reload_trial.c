@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define TRIAL_OUTPUT_MAX (1024 * 1024) /* bytes of check output: the hashes of 40,000 groups */
+#define TRIAL_OUTPUT_MAX (1024 * 1024) /* limit of the check's output; enough for 40,000 groups */
 #define TRIAL_TIMEOUT_S  60            /* base timeout of the configuration check */
 #define TRIAL_GROUP_S    5             /* added to the configuration check's timeout per group */
 #define TRIAL_END_MS     500           /* time to wait for the child at shutdown */
@@ -56,7 +56,7 @@ static void answer_waiting_reload_requests(
 
 /* Logs and reports the result of a reload (`failed` is NULL on success), and starts the next check
  * if one was requested. */
-static void report_reload_and_start_next(
+static void report_reload_result_and_run_next(
     struct reload_trial *trial, const struct baton_error *failed, const char *warnings)
 {
     struct daemon *daemon = trial->daemon;
@@ -134,11 +134,11 @@ static void apply_config_if_check_passed(void *arg, const struct child_result *r
             child_format_exit_status(result, how, sizeof how);
             baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
-        report_reload_and_start_next(trial, &error, "");
-    } else if (reload_apply(trial->daemon, result->out, &error) != BATON_OK) {
-        report_reload_and_start_next(trial, &error, "");
+        report_reload_result_and_run_next(trial, &error, "");
+    } else if (reload_config_and_policies(trial->daemon, result->out, &error) != BATON_OK) {
+        report_reload_result_and_run_next(trial, &error, "");
     } else {
-        report_reload_and_start_next(trial, NULL, warnings);
+        report_reload_result_and_run_next(trial, NULL, warnings);
     }
 }
 
@@ -154,7 +154,7 @@ static void on_config_check_timeout(evutil_socket_t fd, short what, void *arg)
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
-    report_reload_and_start_next(trial, &error, "");
+    report_reload_result_and_run_next(trial, &error, "");
 }
 
 /* ---- Starting a check ---- */
@@ -228,7 +228,7 @@ static void start_config_check(struct reload_trial *trial)
     /* Skip the check if the reload would be refused anyway; a running move also needs the CPU. */
     if (check_no_move_in_progress(trial->daemon, &error) != BATON_OK ||
         spawn_config_check_process(trial, &error) != BATON_OK) {
-        report_reload_and_start_next(trial, &error, "");
+        report_reload_result_and_run_next(trial, &error, "");
     }
 }
 
@@ -274,6 +274,6 @@ void reload_config_checker_free(struct reload_trial *trial)
     answer_waiting_reload_requests(&trial->waiters, &error, "");
     answer_waiting_reload_requests(&trial->next_waiters, &error, "");
     event_free(trial->deadline);
-    children_free(trial->children, TRIAL_END_MS);
+    children_kill_all_and_free(trial->children, TRIAL_END_MS);
     free(trial);
 }

@@ -1,7 +1,7 @@
 /* Arms and disarms groups, and stops a group's service when its deadline passes: removes the
- * addresses, runs the stop stage, runs the kill stage if the stop fails or has used a third of the
- * time budget, and syncs the share. Until all stages have succeeded, the hardware watchdog counts
- * down to a reset (watchdog.c). */
+ * floating addresses, runs the stop command, runs the kill command if the stop fails or has used a
+ * third of the time budget, and syncs the shared storage. Until all of this has succeeded, the
+ * hardware watchdog counts down to a reset (watchdog.c). */
 #include "programs/guardian/internal.h"
 #include "system/guardian/address.h"
 
@@ -16,7 +16,7 @@
 
 /* Time by which a stop attempt may exceed its budget, because a late kill is better than none. */
 #define OVERTIME_MS       3000
-#define RETRY_OVERTIME_MS 30000 /* an overloaded machine would never finish a short attempt */
+#define RETRY_OVERTIME_MS 30000 /* OVERTIME_MS for retries; longer, for overloaded machines */
 
 static const char *const stage_names[] = {
     [STAGE_STOP] = "stop", [STAGE_KILL] = "kill", [STAGE_SYNC] = "sync"};
@@ -78,7 +78,7 @@ static struct guarded_group *find_free_group_table_entry(struct guardian *g)
     return NULL;
 }
 
-struct guarded_group *armed_group_add(struct guardian *g, const char *name)
+struct guarded_group *armed_group_add_disarmed(struct guardian *g, const char *name)
 {
     struct guarded_group *guarded = find_free_group_table_entry(g);
 
@@ -116,7 +116,7 @@ const char *armed_group_arm(
     if (guarded == NULL && stop_list == NULL) {
         return "baton-guardian was not given the commands that stop this group's service";
     }
-    guarded = guarded != NULL ? guarded : armed_group_add(g, request->group);
+    guarded = guarded != NULL ? guarded : armed_group_add_disarmed(g, request->group);
     if (guarded == NULL) {
         return "baton-guardian can't supervise another group: its limit is reached, or memory ran "
                "out";
@@ -176,7 +176,7 @@ static void remove_floating_addresses(struct guardian *g, struct guarded_group *
             continue;
         }
         interface = guardian_split_ip_and_interface(line.value);
-        failed = address_remove(line.value, interface, &removed);
+        failed = address_remove_from_interface(line.value, interface, &removed);
         if (failed != 0) {
             guarded->address_remains = true;
             log_alert(
@@ -212,8 +212,7 @@ static void finish_service_stop_attempt(
         g->watchdog.fd >= 0 ? ", and the hardware watchdog is not fed until it succeeds" : "");
 }
 
-/* Logs the outcome of a stop, kill or sync command with the start of its stderr, and closes
- * that. */
+/* Logs the outcome of a stop command with the start of its stderr, and closes the stderr file. */
 static void log_stop_command_outcome(
     struct guardian *g, struct guarded_group *guarded, const char *outcome)
 {
@@ -281,7 +280,7 @@ static void begin_service_stop_attempt(
     }
 }
 
-int64_t armed_group_next_timer_ms(const struct guarded_group *guarded)
+int64_t armed_group_next_deadline_ms(const struct guarded_group *guarded)
 {
     switch (guarded->state) {
     case GUARDIAN_ARMED:
@@ -299,9 +298,9 @@ int64_t armed_group_next_timer_ms(const struct guarded_group *guarded)
     }
 }
 
-void armed_group_handle_timer(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+void armed_group_enforce_deadline(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
-    if (now_ms < armed_group_next_timer_ms(guarded)) {
+    if (now_ms < armed_group_next_deadline_ms(guarded)) {
         return;
     }
     if (guarded->state != GUARDIAN_FIRING) {

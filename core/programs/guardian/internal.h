@@ -45,7 +45,7 @@ struct guarded_group {
 struct watchdog { /* state of the hardware watchdog */
     int fd;       /* the open device; -1: none */
     char path[GUARDIAN_PATH_MAX];
-    int64_t configured_ms; /* watchdog timeout that the daemon's calculations assume */
+    int64_t configured_ms; /* the watchdog timeout that batond has requested */
     int64_t timeout_ms;    /* actual timeout of the device; at most configured_ms */
     int64_t fed_ms;        /* time of the last keepalive write */
     bool reported;         /* a failed keepalive write was already logged */
@@ -75,15 +75,16 @@ int64_t guardian_now_ms(void); /* Returns CLOCK_BOOTTIME in ms. */
 
 struct guarded_group *armed_group_find(struct guardian *g, const char *name);
 /* Adds a disarmed group without stop commands. Returns NULL if the table or memory is full. */
-struct guarded_group *armed_group_add(struct guardian *g, const char *name);
-/* Execute a validated ARM or DISARM request; return NULL or an error. `stop_list` may be NULL. */
+struct guarded_group *armed_group_add_disarmed(struct guardian *g, const char *name);
+/* Arm or disarm the forced stop of a group's service, for batond. Return NULL or an error. */
 const char *armed_group_arm(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms);
 const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request);
-/* Returns the time at which armed_group_handle_timer must be called next. */
-int64_t armed_group_next_timer_ms(const struct guarded_group *guarded);
-void armed_group_handle_timer(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
+/* Returns the time at which armed_group_enforce_deadline must be called next. */
+int64_t armed_group_next_deadline_ms(const struct guarded_group *guarded);
+void armed_group_enforce_deadline(
+    struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
 /* Continues stopping the service after a stop command has exited. An unknown PID is ignored. */
 void armed_group_on_child_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms);
 /* True if any group is armed, stopping or failed to stop; the guardian must not exit then. */
@@ -93,19 +94,19 @@ bool armed_group_any_stop_running(const struct guardian *g);
 
 /* ---- restart.c: restarts the guardian without leaving an armed group unguarded ---- */
 
-/* Begins a guardian restart: forks and exits. Returns in the child, or in the caller on failure. */
-void restart_fork_interim_guardian(struct guardian *g);
+/* Begins a guardian restart: the parent exits, and a forked child guards in the meantime. */
+void fork_interim_guardian_and_exit(struct guardian *g);
 /* During a restart, accepts the new guardian's connection and sends it the state. */
-void restart_accept_and_send_state(struct guardian *g);
+void accept_new_guardian_and_send_state(struct guardian *g);
 /* During a restart, reads the new guardian's acknowledgement, and exits if it has taken over. */
-void restart_exit_if_successor_acked(struct guardian *g);
-void restart_close_sockets(struct guardian *g);
+void exit_if_new_guardian_acknowledged(struct guardian *g);
+void close_guardian_restart_socket(struct guardian *g);
 /* Saves the groups to a file, for the next guardian in case this process is killed. */
-void restart_save_state_to_file(struct guardian *g);
+void save_guardian_state_file(struct guardian *g);
 /* Loads the saved groups, or the state of an interim guardian, at startup. Blocks while the interim
  * guardian runs a stop command. Returns false if the interim guardian stays in charge; this process
  * must then exit. */
-bool restart_take_over_from_old_guardian(struct guardian *g);
+bool take_over_from_old_guardian(struct guardian *g);
 
 /* ---- stop_command.c ---- */
 
@@ -130,9 +131,9 @@ void watchdog_close(struct guardian *g);
 
 /* Starts the logger process, which writes to g->log_path (NULL: stderr) and to syslog. Returns
  * false with errno on failure. */
-bool logger_start(struct guardian *g);
+bool logger_fork_writer_process(struct guardian *g);
 /* Closes the socket to a logger that has exited. The next log line starts a new logger. */
-void logger_disconnect(struct guardian *g);
+void logger_close_socket_to_writer_process(struct guardian *g);
 /* Logs one line with a syslog priority. Never blocks: the line is dropped if the logger lags. */
 void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

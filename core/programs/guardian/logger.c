@@ -66,7 +66,7 @@ static void write_syslog(pid_t pid, int priority, const char *text)
     close(fd);
 }
 
-static void run_logger(int from, const char *path, pid_t pid)
+static void run_logger_process_loop(int from, const char *path, pid_t pid)
 {
     struct log_packet packet;
     struct journald_line line = {
@@ -93,7 +93,7 @@ static void run_logger(int from, const char *path, pid_t pid)
     }
 }
 
-bool logger_start(struct guardian *g)
+bool logger_fork_writer_process(struct guardian *g)
 {
     pid_t guardian = getpid();
     int pair[2];
@@ -116,14 +116,14 @@ bool logger_start(struct guardian *g)
         sigprocmask(SIG_SETMASK, &all, NULL);
         dup2(pair[1], 3);
         close_range(4, ~0U, 0);
-        run_logger(3, g->log_path, guardian);
+        run_logger_process_loop(3, g->log_path, guardian);
     }
     close(pair[1]);
     g->log = pair[0];
     return true;
 }
 
-void logger_disconnect(struct guardian *g)
+void logger_close_socket_to_writer_process(struct guardian *g)
 {
     close(g->log);
     g->log = -1;
@@ -150,7 +150,7 @@ void logger_write(struct guardian *g, const char *group, int priority, const cha
         }
     }
     if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= LOGGER_RESTART_MS) {
-        logger_start(g);
+        logger_fork_writer_process(g);
     }
     send(g->log, &packet, offsetof(struct log_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

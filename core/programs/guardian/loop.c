@@ -38,7 +38,7 @@ int64_t guardian_now_ms(void)
 
 /* ---- The connection to the daemon ---- */
 
-static void disconnect_daemon(struct guardian *g)
+static void close_daemon_connection(struct guardian *g)
 {
     if (g->daemon >= 0) {
         close(g->daemon);
@@ -56,7 +56,7 @@ static void format_stop_result(const struct guarded_group *guarded, char *text, 
         guarded->name, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
-static void send_response(
+static void send_response_to_daemon(
     struct guardian *g, int fd, const struct guardian_head *head, enum guardian_result result,
     const char *group, const char *text)
 {
@@ -85,11 +85,11 @@ static void send_response(
         format_stop_result(guarded, message.text, sizeof message.text);
     }
     if (send(fd, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && fd == g->daemon) {
-        disconnect_daemon(g); /* the daemon is not reading its responses; it may reconnect */
+        close_daemon_connection(g); /* the daemon is not reading its responses; it may reconnect */
     }
 }
 
-static void execute_request(
+static void execute_daemon_request(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms)
 {
@@ -110,7 +110,7 @@ static void execute_request(
         break;
     }
     done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->watchdog.fd >= 0);
-    send_response(
+    send_response_to_daemon(
         g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
 }
 
@@ -124,22 +124,22 @@ static bool read_and_execute_request(struct guardian *g)
 
     if (n <= 0) {
         if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
-            disconnect_daemon(g); /* EOF or an error; armed groups stay armed */
+            close_daemon_connection(g); /* EOF or an error; armed groups stay armed */
         }
         return false;
     }
     problem = (size_t)n > sizeof message ? "a message that is too long"
-                                         : guardian_request_check(&message, (size_t)n);
+                                         : guardian_validate_request(&message, (size_t)n);
     if (problem != NULL) {
         bool has_head = n >= (ssize_t)sizeof request->head && request->head.magic == GUARDIAN_MAGIC;
 
         guardian_log(g, LOG_WARNING, "the daemon sent %s; closing its connection", problem);
-        send_response(
+        send_response_to_daemon(
             g, g->daemon, has_head ? &request->head : NULL, GUARDIAN_BAD_REQUEST, NULL, problem);
-        disconnect_daemon(g);
+        close_daemon_connection(g);
         return false;
     }
-    execute_request(
+    execute_daemon_request(
         g, request, (size_t)n > sizeof *request ? message.stop_list : NULL, guardian_now_ms());
     return g->daemon >= 0;
 }
@@ -178,7 +178,7 @@ static void accept_daemon_connection(struct guardian *g)
     if (!guardian_is_trusted_client(g, fd)) {
         close(fd);
     } else if (g->daemon >= 0) {
-        send_response(
+        send_response_to_daemon(
             g, fd, NULL, GUARDIAN_BUSY, NULL,
             "another batond is already connected to baton-guardian");
         close(fd);
@@ -197,7 +197,7 @@ static void reap_children(struct guardian *g)
 
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         if (pid == g->logger) {
-            logger_disconnect(g);
+            logger_close_socket_to_writer_process(g);
         }
         armed_group_on_child_exit(g, pid, status, guardian_now_ms());
     }
@@ -232,7 +232,7 @@ static void set_timer_to_next_deadline(const struct guardian *g)
     struct itimerspec when = {0};
 
     for (int i = 0; i < g->n_guarded; i++) {
-        int64_t each_ms = armed_group_next_timer_ms(&g->guarded[i]);
+        int64_t each_ms = armed_group_next_deadline_ms(&g->guarded[i]);
 
         due_ms = each_ms < due_ms ? each_ms : due_ms;
     }
@@ -244,7 +244,7 @@ static void set_timer_to_next_deadline(const struct guardian *g)
     timerfd_settime(g->timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-static void handle_timers(struct guardian *g)
+static void enforce_deadlines_and_feed_watchdog(struct guardian *g)
 {
     uint64_t expirations;
 
@@ -252,7 +252,7 @@ static void handle_timers(struct guardian *g)
         expirations = 0; /* the timer has not expired; check the deadlines anyway */
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        armed_group_handle_timer(g, &g->guarded[i], guardian_now_ms());
+        armed_group_enforce_deadline(g, &g->guarded[i], guardian_now_ms());
     }
     watchdog_feed_if_due(g, guardian_now_ms());
 }
@@ -278,7 +278,7 @@ void guardian_run_loop(struct guardian *g)
             guardian_log(g, LOG_ALERT, "poll: %s", strerrordesc_np(errno));
         }
         if (wait[WAIT_SUCCESSOR].revents != 0) {
-            restart_exit_if_successor_acked(g);
+            exit_if_new_guardian_acknowledged(g);
         }
         if (wait[WAIT_SIGNALS].revents != 0) {
             handle_signals(g);
@@ -291,16 +291,16 @@ void guardian_run_loop(struct guardian *g)
             accept_daemon_connection(g);
         }
         if (wait[WAIT_RESTART].revents != 0) {
-            restart_accept_and_send_state(g);
+            accept_new_guardian_and_send_state(g);
         }
-        handle_timers(g);
+        enforce_deadlines_and_feed_watchdog(g);
         if (g->successor < 0) {
-            restart_save_state_to_file(g);
+            save_guardian_state_file(g);
         }
         if (g->restarting && armed_group_any_armed(g) && !armed_group_any_stop_running(g)) {
             g->restarting = false;
-            restart_fork_interim_guardian(g);
+            fork_interim_guardian_and_exit(g);
         }
     }
-    disconnect_daemon(g);
+    close_daemon_connection(g);
 }

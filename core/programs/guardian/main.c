@@ -119,7 +119,7 @@ static int listen_on_socket(struct guardian *g)
 }
 
 /* Routes SIGTERM, SIGUSR2 and SIGCHLD to a signalfd, and ignores other terminating signals. */
-static bool set_up_signals(struct guardian *g)
+static bool route_signals_to_signalfd(struct guardian *g)
 {
     static const int ignored[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGPIPE, SIGUSR1,
                                   SIGTSTP, SIGTTIN, SIGTTOU, SIGALRM};
@@ -267,14 +267,14 @@ static int init_guardian(struct guardian *g, const struct options *options)
             g->instance = (uint64_t)guardian_now_ms() << 20 | (uint64_t)getpid();
         }
     }
-    if (g->null < 3 || g->timer < 0 || !set_up_signals(g)) {
+    if (g->null < 3 || g->timer < 0 || !route_signals_to_signalfd(g)) {
         return report_errno("can't create", "file descriptors");
     }
     rc = g->activated ? STATUS_OK : listen_on_socket(g);
     if (rc == STATUS_OK && options->detach) {
         redirect_stdio_to_null(g); /* the caller reads the guardian's output until EOF */
     }
-    if (rc == STATUS_OK && !logger_start(g)) {
+    if (rc == STATUS_OK && !logger_fork_writer_process(g)) {
         rc = report_errno("can't start", "the logger process");
     }
     return rc;
@@ -308,7 +308,7 @@ int main(int argc, char **argv)
     if (rc == STATUS_OK) {
         set_oom_seccomp_and_realtime(g);
         warn_if_in_daemon_cgroup(g);
-        rc = restart_take_over_from_old_guardian(g) ? STATUS_OK : STATUS_ALREADY_RUNNING;
+        rc = take_over_from_old_guardian(g) ? STATUS_OK : STATUS_ALREADY_RUNNING;
     }
     if (ready_fd >= 0) {
         unsigned char byte = (unsigned char)rc;
@@ -326,6 +326,6 @@ int main(int argc, char **argv)
     if (!g->activated && g->restart_listener < 0) {
         unlink(options.socket);
     }
-    restart_close_sockets(g);
+    close_guardian_restart_socket(g);
     return STATUS_OK;
 }

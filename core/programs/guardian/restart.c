@@ -93,7 +93,7 @@ static bool listen_for_new_guardian(struct guardian *g)
            listen(g->restart_listener, 4) == 0;
 }
 
-void restart_fork_interim_guardian(struct guardian *g)
+void fork_interim_guardian_and_exit(struct guardian *g)
 {
     pid_t pid = listen_for_new_guardian(g) ? fork() : -1;
 
@@ -109,8 +109,9 @@ void restart_fork_interim_guardian(struct guardian *g)
         close_fd(&g->restart_listener);
         return;
     }
-    logger_disconnect(g); /* The old logger process was the parent's child, so start a new one. */
-    logger_start(g);
+    logger_close_socket_to_writer_process(
+        g); /* The old logger process was the parent's child, so start a new one. */
+    logger_fork_writer_process(g);
     guardian_become_realtime(g);
     guardian_log(
         g, LOG_NOTICE,
@@ -172,11 +173,10 @@ static bool send_state_to_new_guardian(const struct guardian *g, int groups)
     return sendmsg(g->successor, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof saved;
 }
 
-void restart_accept_and_send_state(struct guardian *g)
+void accept_new_guardian_and_send_state(struct guardian *g)
 {
     int groups;
 
-    /* cppcheck-suppress nullPointer ; the address of the peer is optional */
     /* cppcheck-suppress nullPointer ; accept4 allows NULL for the address */
     g->successor = accept4(g->restart_listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (g->successor < 0 || !guardian_is_trusted_client(g, g->successor)) {
@@ -193,7 +193,7 @@ void restart_accept_and_send_state(struct guardian *g)
     close_fd(&groups);
 }
 
-void restart_exit_if_successor_acked(struct guardian *g)
+void exit_if_new_guardian_acknowledged(struct guardian *g)
 {
     char byte;
 
@@ -203,7 +203,7 @@ void restart_exit_if_successor_acked(struct guardian *g)
     close_fd(&g->successor);
 }
 
-void restart_close_sockets(struct guardian *g)
+void close_guardian_restart_socket(struct guardian *g)
 {
     if (g->restart_listener >= 0) {
         unlink_restart_socket(g);
@@ -224,7 +224,7 @@ static bool read_guarded_groups_from_fd(struct guardian *g, int fd, int count)
             return false;
         }
         saved.name[sizeof saved.name - 1] = 0;
-        to = armed_group_add(g, saved.name);
+        to = armed_group_add_disarmed(g, saved.name);
         if (to == NULL || read(fd, to->stop_list, STOP_LIST_MAX) != STOP_LIST_MAX) {
             return false;
         }
@@ -275,7 +275,7 @@ static bool receive_old_guardian_state(struct guardian *g, int from)
     return ok;
 }
 
-/* Connects to the old guardian that bridges a restart. Returns -1 if there is none. */
+/* Connects to the interim guardian, which runs during a restart. Returns -1 if there is none. */
 static int connect_to_old_guardian(struct guardian *g)
 {
     struct sockaddr_un address;
@@ -302,14 +302,17 @@ static int open_guardian_state_file(const struct guardian *g)
     return open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-/* A failed write empties the file: an outdated deadline would stop a service without cause. */
-void restart_save_state_to_file(struct guardian *g)
+/* Empties the state file if the write fails: an old deadline would stop a service without cause. */
+void save_guardian_state_file(struct guardian *g)
 {
     int fd = open_guardian_state_file(g);
 
-    if (fd >= 0 && !write_guarded_groups_to_fd(g, fd) && ftruncate(fd, 0) != 0) {
+    if (fd >= 0 && !write_guarded_groups_to_fd(g, fd)) {
+        const char *why = strerrordesc_np(errno);
+
         guardian_log(
-            g, LOG_WARNING, "can't save baton-guardian's state file: %s", strerrordesc_np(errno));
+            g, LOG_WARNING, "can't save baton-guardian's state file%s: %s",
+            ftruncate(fd, 0) == 0 ? "" : ", nor empty it", why);
     }
     close_fd(&fd);
 }
@@ -335,7 +338,7 @@ static void load_guardian_state_file(struct guardian *g)
     }
 }
 
-bool restart_take_over_from_old_guardian(struct guardian *g)
+bool take_over_from_old_guardian(struct guardian *g)
 {
     int fd = connect_to_old_guardian(g);
     bool ok;

@@ -31,7 +31,8 @@ int main(void)
     if (!syscall_filter_load(why, sizeof why)) {
         report_error(why);
     }
-    if (runner_serve(activated_fd >= 0 ? activated_fd : STDIN_FILENO, activated_fd >= 0, &error) !=
+    if (runner_serve_spawn_requests(
+            activated_fd >= 0 ? activated_fd : STDIN_FILENO, activated_fd >= 0, &error) !=
         BATON_OK) {
         return report_error(error.text);
     }

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-void child_init(pid_t parent)
+void child_set_up_exit_with_parent(pid_t parent)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
@@ -52,7 +52,7 @@ static enum baton_err run_in_child(
     }
     pid = fork();
     if (pid == 0) {
-        child_init(parent);
+        child_set_up_exit_with_parent(parent);
         job(arg);
         _exit(0);
     }
@@ -91,16 +91,17 @@ static void build_fault_list_in_child(void *arg)
         player_restore_initial_state(player, SEQUENCE_ONE);
         /* simulate until one of the pooled controllers has acquired the group */
         while (more && run_find_first_live_controller(player->run) == NULL) {
-            run_step(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
+            run_simulate_next_event(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
         }
-        list_job->bound_ms =
-            setup->bound_ms > 0
-                ? setup->bound_ms
-                : explore_max_recovery_ms(
-                      policy_table(controller_policy(run_find_first_live_controller(player->run))),
-                      setup->run.peers);
+        list_job->bound_ms = setup->bound_ms > 0
+                                 ? setup->bound_ms
+                                 : explore_allowed_recovery_ms(
+                                       policy_get_parsed_definition(controller_policy(
+                                           run_find_first_live_controller(player->run))),
+                                       setup->run.peers);
         player->bound_ms = list_job->bound_ms;
-        list_job->err = fault_list_fill(&list_job->fault_list, player, &list_job->error);
+        list_job->err =
+            fault_list_generate_for_policy(&list_job->fault_list, player, &list_job->error);
     }
 }
 
@@ -108,7 +109,7 @@ enum baton_err child_build_fault_list(
     const struct explore_setup *setup, struct limit *limit, struct fault_list **fault_list,
     int64_t *bound_ms, struct baton_error *error)
 {
-    struct list_job *list_job = pages_alloc(sizeof *list_job, true);
+    struct list_job *list_job = pages_mmap_anonymous(sizeof *list_job, true);
     enum baton_err err;
 
     list_job->setup = setup;
@@ -159,7 +160,7 @@ static void shrink_and_describe_failure(void *arg)
     player->limit = work->limit;
     work->limit->at_ms += work->limit->at_ms > 0 ? REPORT_MORE_MS : 0;
     failure->cut = !shrink_fault_sequence(player, &found->sequence, &found->verdict);
-    text = scenario_writer_format(player, &found->sequence, &found->verdict, found->seed);
+    text = format_failure_as_lua_scenario(player, &found->sequence, &found->verdict, found->seed);
     summary_describe_failure(
         run_get_simulator(player->run), &found->sequence, &found->verdict, failure->summary,
         sizeof failure->summary);
@@ -169,15 +170,15 @@ static void shrink_and_describe_failure(void *arg)
     /* a truncated scenario won't replay */
     snprintf(report_job->text, sizeof report_job->text, "%s", text);
     failure->replays =
-        scenario_writer_verify_replay(player, text, &found->verdict, &report_job->error);
+        scenario_reproduces_failure(player, text, &found->verdict, &report_job->error);
     failure->untried = !failure->replays && report_job->error.code == BATON_TIMEOUT;
 }
 
-enum baton_err child_build_failure_report(
+enum baton_err child_fork_to_shrink_and_report_failure(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error)
 {
-    struct report_job *report_job = pages_alloc(sizeof *report_job, true);
+    struct report_job *report_job = pages_mmap_anonymous(sizeof *report_job, true);
     enum baton_err err;
 
     report_job->work = work;

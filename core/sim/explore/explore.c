@@ -42,7 +42,7 @@ const char *explore_failure_name(enum explore_failure_kind kind)
 
 /* ---- Recovery bound ----------------------------------------------------------------------- */
 
-int64_t explore_max_recovery_ms(const struct policy_table *table, const struct sim_peers *peers)
+int64_t explore_allowed_recovery_ms(const struct policy_table *table, const struct sim_peers *peers)
 {
     return OUTAGE_MAX_MS + policy_max_move_duration_ms(table) +
            (peers != NULL ? 2 * peers->times.ttl_ms : 0);
@@ -62,7 +62,7 @@ static void fault_prefix_list_free(struct list *list)
 }
 
 /* Queues the fault sequences that a work unit has tried, to be extended by one more fault. */
-static void queue_longer_fault_sequences(
+static void queue_sequences_for_extension(
     struct search *search, const struct prefix *from, struct unit_result *result)
 {
     int i;
@@ -135,7 +135,7 @@ static bool merge_work_unit_results(
             visited_add(search->seen, result->key[k].key, result->key[k].takes_ms);
         }
         if (search->work.prefix != NULL) {
-            queue_longer_fault_sequences(search, &search->work.prefix[first + i], result);
+            queue_sequences_for_extension(search, &search->work.prefix[first + i], result);
         }
         if (result->failed || result->broken) {
             *found = *result;
@@ -151,8 +151,8 @@ static bool merge_work_unit_results(
     return more;
 }
 
-/* Runs all fault sequences of one search depth (search->work). Sets `found` if one fails. */
-static enum baton_err run_breadth_first_level(
+/* Runs the work units of one search depth, or the random ones. Sets `found` if a run fails. */
+static enum baton_err run_search_level_in_workers(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     struct work *work = &search->work;
@@ -215,7 +215,7 @@ static enum baton_err run_breadth_first_search(
                            : setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS
                                                           : SEQUENCE_STARTS - 1;
     search->work.bare = search->work.keep_points = true;
-    err = run_breadth_first_level(search, found, error);
+    err = run_search_level_in_workers(search, found, error);
     search->work.bare = false;
     for (level = 1; level <= setup->faults && err == BATON_OK && !is_search_done(search, found);
          level++) {
@@ -225,7 +225,7 @@ static enum baton_err run_breadth_first_search(
         search->work.prefix = prefixes->prefix;
         search->work.n_units = prefixes->n;
         search->work.keep_points = level < setup->faults;
-        err = run_breadth_first_level(search, found, error);
+        err = run_search_level_in_workers(search, found, error);
         fault_prefix_list_free(prefixes);
     }
     search->work.prefix = NULL;
@@ -252,7 +252,7 @@ static void init_search(struct search *search, const struct explore_setup *setup
 }
 
 /* Stores in the result how long the search took, and whether it was complete or interrupted. */
-static void finish_search_result(const struct search *search)
+static void store_search_duration_and_status(const struct search *search)
 {
     struct explore_result *result = search->result;
 
@@ -261,7 +261,7 @@ static void finish_search_result(const struct search *search)
     result->complete = result->complete && !result->interrupted;
     snprintf(
         result->livelock, sizeof result->livelock, "%s",
-        result->failed ? "" : time_limit_get_abort_reason(search->limit));
+        result->failed ? "" : time_limit_get_livelock_description(search->limit));
 }
 
 enum baton_err explore(
@@ -289,17 +289,17 @@ enum baton_err explore(
         result->done.level = 0;
         result->done.random = true;
         search.work.n_units = (setup->seeds + UNIT_SEEDS - 1) / UNIT_SEEDS;
-        err = run_breadth_first_level(&search, found, error);
+        err = run_search_level_in_workers(&search, found, error);
     }
     if (err == BATON_OK && found->broken) {
         err = baton_fail(
             error, BATON_BUG, "a simulation run could not be executed: %s", found->verdict.text);
     } else if (err == BATON_OK && found->failed) {
         result->failed = true;
-        err = child_build_failure_report(&search.work, found, &result->failure, error);
+        err = child_fork_to_shrink_and_report_failure(&search.work, found, &result->failure, error);
     }
 out:
-    finish_search_result(&search);
+    store_search_duration_and_status(&search);
     for (i = 0; i <= EXPLORE_FAULTS_MAX; i++) {
         fault_prefix_list_free(&search.cost[i]);
     }

@@ -5,13 +5,13 @@
  * breaks, and that the group serves again within the recovery bound after the faults have ended.
  *
  * A run starts with one node serving; a start with none or two counts as a fault. Faults are
- * injected at *injection points*: directly after each decision point (run_count_decision_points),
- * and when the run has settled. A run has *settled* when no move is in progress, no probe is
- * changing its status, and each probe with an interval of up to EXPLORE_PATIENCE_MS has run again.
- * Anything slower (a failback after ten minutes, a probe once a minute) is not waited for. Once the
- * run has settled, or EXPLORE_FAULT_MAX_MS after the last fault, all remaining faults are repaired.
- * The group must then serve again within the bound, or be blocked for a legitimate reason that
- * needs an operator. The run ends when it has settled again.
+ * injected at *injection points*: directly after each decision point
+ * (run_count_fault_injection_points), and when the run has settled. A run has *settled* when no
+ * move is in progress, no probe is changing its status, and each probe with an interval of up to
+ * EXPLORE_PATIENCE_MS has run again. Anything slower (a failback after ten minutes, a probe once a
+ * minute) is not waited for. Once the run has settled, or EXPLORE_FAULT_MAX_MS after the last
+ * fault, all remaining faults are repaired. The group must then serve again within the bound, or be
+ * blocked for a legitimate reason that needs an operator. The run ends when it has settled again.
  *
  * The search is breadth-first. A *prefix* is a list of (injection point, fault). It is run once, a
  * checkpoint of the memory (base/memory.h) is saved at each of its injection points, and each fault
@@ -69,9 +69,9 @@ enum explore_failure_kind {
     EXPLORE_SPLIT_BRAIN = 0, /* two nodes served at the same instant */
     /* a resource was started while another node was not stopped, or could still write */
     EXPLORE_UNSAFE_START,
-    EXPLORE_FROZEN,     /* an invariant of the group broke */
+    EXPLORE_FROZEN,     /* the group froze on a broken invariant */
     EXPLORE_NOT_SERVED, /* a healthy node was available, but nobody served within the bound */
-    EXPLORE_LIVELOCK,   /* the group keeps moving without a new fault */
+    EXPLORE_LIVELOCK,   /* the service keeps failing over without a new fault */
     EXPLORE_LOST_DATA,  /* a fence or stop command hit another node than the intended one */
     EXPLORE_BROKEN,     /* the policy broke an engine rule, hit a limit or looped endlessly */
     /* a failover was rolled back although no fault had affected its target node, so no failover can
@@ -87,8 +87,8 @@ struct explore_failure {
     char summary[GROUP_TEXT_MAX * 6]; /* two lines: the injected faults, and their result */
     int faults;                       /* number of actions in the failing fault sequence */
     uint64_t seed;                    /* seed of the random run that failed; 0: not a random run */
-    bool replays;   /* the scenario reproduced the failure; false is a bug unless `untried` */
-    bool untried;   /* the time limit hit before the failure's replay finished */
+    bool replays;                     /* the scenario reproduced the failure on replay */
+    bool untried;                     /* the time limit hit before the failure's replay finished */
     bool cut;       /* the time limit hit before the fault sequence was minimised */
     char *scenario; /* Lua scenario that reproduces the failure */
 };
@@ -101,7 +101,7 @@ struct explore_result {
     /* Describes the endless failovers of a simulation that the time limit aborted; else "". */
     char livelock[GROUP_TEXT_MAX];
     bool omits_unkillable; /* no process that survives a kill was simulated */
-    int64_t waits;         /* simulations that ended rightly waiting for an operator */
+    int64_t waits;         /* simulations that rightly ended waiting for an operator */
     bool failed;
     struct explore_failure failure; /* the shortest failure found */
 };
@@ -121,6 +121,7 @@ const char *explore_failure_name(enum explore_failure_kind kind);
 /* Returns the longest time for which a group may leave a usable node idle: two minutes, plus its
  * stop and start actions with all retries, plus twice the lease's ttl in peer mode. `peers` is NULL
  * outside peer mode. */
-int64_t explore_max_recovery_ms(const struct policy_table *table, const struct sim_peers *peers);
+int64_t explore_allowed_recovery_ms(
+    const struct policy_table *table, const struct sim_peers *peers);
 
 #endif

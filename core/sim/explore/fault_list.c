@@ -28,7 +28,7 @@ static const struct fault_spec specs[] = {
 };
 #define N_FAULT_SPECS (sizeof specs / sizeof specs[0])
 
-/* The longer stop time and the longer wait in systemd's job queue exceed the default timeouts. */
+/* Faults of systemd units. The 90 s stop and the 400 s queue wait exceed the default timeouts. */
 static const struct fault_spec lifecycle_specs[] = {
     {SIM_SHUT_DOWN, 0},        {SIM_DELAY_WRITES, 0},  {SIM_CRASH_LOOP, 0},   {SIM_FAIL_UNIT, 0},
     {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},   {SIM_SLOW_STOP, 20},   {SIM_SLOW_STOP, 90},
@@ -65,7 +65,7 @@ static void fault_list_add(
     }
 }
 
-struct scenario_action *fault_list_init_action(
+struct scenario_action *init_empty_scenario_action(
     struct scenario_action *action, enum scenario_action_kind kind)
 {
     memset(action, 0, sizeof *action);
@@ -79,7 +79,7 @@ static void init_fault_action(struct scenario_action *action, const struct fault
 {
     const struct sim_fault_definition *row = sim_fault_definition(spec->kind);
 
-    fault_list_init_action(action, SCENARIO_FAULT);
+    init_empty_scenario_action(action, SCENARIO_FAULT);
     action->fault.kind = spec->kind;
     if (row->in_ms) {
         action->fault.ms = (int64_t)(spec->size * 1000);
@@ -100,8 +100,8 @@ static void add_fault(
     fault_list_add(fault_list, &action, false);
 }
 
-/* Returns true for a floating address that gets no faults: the first two and the last suffice. */
-static bool is_skipped_middle_address(const struct sim *sim, const char *resource)
+/* True for a floating address that gets no faults: only the first two and the last one do. */
+static bool is_floating_ip_exempt_from_faults(const struct sim *sim, const char *resource)
 {
     for (int i = 2; i < sim->n_addresses - 1; i++) {
         if (strcmp(resource, "address") != 0 && strcmp(resource, sim->address[i].resource) == 0) {
@@ -129,7 +129,8 @@ static void add_node_faults(
 
             if (sim_is_service_resource(resource) && shape != SIM_SHAPE_RESOURCE) {
                 add_fault(fault_list, spec, SIM_NODE + i, resource[7] == ':' ? resource + 8 : "");
-            } else if (shape == SIM_SHAPE_RESOURCE && !is_skipped_middle_address(sim, resource)) {
+            } else if (
+                shape == SIM_SHAPE_RESOURCE && !is_floating_ip_exempt_from_faults(sim, resource)) {
                 add_fault(fault_list, spec, SIM_NODE + i, resource);
             }
         }
@@ -179,7 +180,7 @@ static void add_link_faults(
     }
 }
 
-/* Adds a fault of a policy command. A delay is added per node, so that another node can start. */
+/* Adds a fault of a policy command. A late arrival is added once per node, not for all at once. */
 static void add_command_fault(
     struct fault_list *fault_list, const struct sim *sim, const struct fault_spec *spec,
     const char *effect)
@@ -208,7 +209,7 @@ static void add_faults_of_kind(
             add_fault(fault_list, spec, SIM_NOWHERE, "");
         }
         break;
-    case SIM_SHAPE_ADDRESS: /* An address without an interface is Windows NLB's: fixed MAC. */
+    case SIM_SHAPE_ADDRESS: /* Without an interface (Windows NLB), ARP can't miss a move. */
         if (spec->kind != SIM_MISS_ADDRESS || site->interface != NULL) {
             add_fault(fault_list, spec, SIM_NOWHERE, "");
         }
@@ -255,7 +256,7 @@ static void add_daemon_kills(struct fault_list *fault_list, int at)
     size_t i;
 
     for (i = 0; i < sizeof kills / sizeof kills[0]; i++) {
-        fault_list_init_action(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
+        init_empty_scenario_action(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
         action.keep_records = kills[i].kept;
         action.at = at;
         fault_list_add(fault_list, &action, false);
@@ -270,7 +271,7 @@ static void add_config_edits(struct fault_list *fault_list, const struct run_set
     struct scenario_action action;
 
     for (int edit = SCENARIO_EDIT_COMMANDS; edit <= last; edit++) {
-        fault_list_init_action(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
+        init_empty_scenario_action(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
         fault_list_add(fault_list, &action, false);
         action.kind = SCENARIO_KILL;
         action.restart_ms = 5000;
@@ -280,13 +281,13 @@ static void add_config_edits(struct fault_list *fault_list, const struct run_set
     }
 }
 
-/* Adds tests with a second group on each node: undisturbed, and cut off so that it may fence. */
+/* Adds actions that start a second group on a node, or cut that group's link to the node. */
 static void add_second_group_actions(struct fault_list *fault_list, const struct run_setup *run)
 {
     struct scenario_action action;
 
     for (int node = 0; node < run->site->n_nodes; node++) {
-        fault_list_init_action(&action, SCENARIO_JOIN)->second = true;
+        init_empty_scenario_action(&action, SCENARIO_JOIN)->second = true;
         action.fault.place = SIM_NODE + node;
         fault_list_add(fault_list, &action, false);
         action.kind = SCENARIO_FAULT;
@@ -301,7 +302,7 @@ static void add_operator_command(
 {
     struct scenario_action action;
 
-    fault_list_init_action(&action, SCENARIO_COMMAND)->command = command;
+    init_empty_scenario_action(&action, SCENARIO_COMMAND)->command = command;
     action.at = at;
     action.node = node;
     snprintf(action.reason, sizeof action.reason, "explored");
@@ -356,7 +357,7 @@ static void simulate_single_action(
     player->sequence = NULL;
 }
 
-static int compare_effect_names(const void *a, const void *b)
+static int compare_policy_command_names(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
@@ -379,7 +380,8 @@ static void collect_policy_command_names(struct fault_list *fault_list, struct p
         }
     }
     qsort(
-        player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_effect_names);
+        player->effect, (size_t)player->n_effects, sizeof player->effect[0],
+        compare_policy_command_names);
 }
 
 /* Adds the faults that exist only if two controllers share the group. */
@@ -407,8 +409,8 @@ bool explore_tries_unkillable_process(const struct explore_setup *setup)
     return setup->run.peers == NULL || setup->run.peers->times.watchdog_ms > 0;
 }
 
-/* Rebuilds the fault list. In peer mode, each peer is killed and gets each operator command. */
-static void add_all_actions(struct fault_list *fault_list, const struct player *player)
+/* In peer mode, the fault list kills each peer, and sends each operator command to each peer. */
+static void rebuild_fault_list(struct fault_list *fault_list, const struct player *player)
 {
     bool peers = player->setup->run.peers != NULL;
     int n_nodes = run_get_simulator(player->run)->n_nodes, n = (int)N_FAULT_SPECS, i;
@@ -445,7 +447,7 @@ static void add_all_actions(struct fault_list *fault_list, const struct player *
 }
 
 /* Returns true for a fault that runs a service outside systemd while no check tests its port. */
-static bool is_undetectable_stray_service(
+static bool is_undetectable_non_systemd_start(
     const struct sim *sim, const struct scenario_action *action)
 {
     if (action->kind != SCENARIO_FAULT || action->fault.kind != SIM_RUN_OUTSIDE_UNIT) {
@@ -474,12 +476,13 @@ static void drop_impossible_faults(struct fault_list *fault_list, struct player 
     checkpoint_save(player, &checkpoint);
     for (i = 0; i < fault_list->n; i++) {
         checkpoint_restore(player, &checkpoint);
-        if (is_undetectable_stray_service(
+        if (is_undetectable_non_systemd_start(
                 run_get_simulator(player->run), &fault_list->item[i].action)) {
             continue;
         }
         if (fault_list->item[i].action.kind != SCENARIO_FAULT ||
-            run_inject_action(player->run, &fault_list->item[i].action, &error) == BATON_OK) {
+            run_execute_any_scenario_action(player->run, &fault_list->item[i].action, &error) ==
+                BATON_OK) {
             memmove(&fault_list->item[n++], &fault_list->item[i], sizeof fault_list->item[0]);
         }
     }
@@ -487,7 +490,7 @@ static void drop_impossible_faults(struct fault_list *fault_list, struct player 
     free(checkpoint.bytes);
 }
 
-enum baton_err fault_list_fill(
+enum baton_err fault_list_generate_for_policy(
     struct fault_list *fault_list, struct player *player, struct baton_error *error)
 {
     char effect[EFFECTS_MAX][SIM_NAME_MAX] = {{0}};
@@ -495,9 +498,9 @@ enum baton_err fault_list_fill(
     player->effect = effect;
     player->n_effects = 0;
     simulate_single_action(player, SEQUENCE_ONE, NULL); /* creates the simulated resources */
-    add_all_actions(fault_list, player);
+    rebuild_fault_list(fault_list, player);
     collect_policy_command_names(fault_list, player);
-    add_all_actions(fault_list, player);
+    rebuild_fault_list(fault_list, player);
     player->effect = NULL;
     drop_impossible_faults(fault_list, player);
     add_undo_actions(fault_list);
@@ -609,7 +612,7 @@ bool fault_list_is_action_allowed(
 {
     const struct sim *sim = run_get_simulator(run);
 
-    if (action->edit != SCENARIO_EDIT_NONE && !run_all_journals_list_resources(run)) {
+    if (action->edit != SCENARIO_EDIT_NONE && !do_all_journals_list_resources(run)) {
         return false;
     }
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_STOPPED) {

@@ -102,7 +102,7 @@ static bool do_all_peers_know_last_epoch(const struct run *run)
     int64_t epoch;
     int i;
 
-    run_get_active_node(run, &epoch);
+    run_get_node_owning_group(run, &epoch);
     for (i = 0; i < run_count_daemons(run); i++) {
         const struct controller *controller = run_get_daemon_controller(run, i);
 
@@ -118,7 +118,7 @@ static bool is_serving_before_first_lease(const struct run *run, int node)
 {
     int64_t epoch;
 
-    run_get_active_node(run, &epoch);
+    run_get_node_owning_group(run, &epoch);
     return epoch == 0 && sim_is_node_serving(run_get_simulator(run), node);
 }
 

@@ -12,7 +12,7 @@
 
 /* Maps zeroed memory, which costs nothing until touched. `shared` shares it with child
  * processes. */
-void *pages_alloc(size_t size, bool shared);
+void *pages_mmap_anonymous(size_t size, bool shared);
 void pages_free(void *pages, size_t size); /* accepts NULL */
 
 /* ---- time_limit.c: the deadline and interruption of a search -------------------------------- */
@@ -29,13 +29,15 @@ void time_limit_free(struct limit *limit);
 /* Copies the interrupt flag setup->stop to shared memory, and returns it. The parent polls this. */
 bool time_limit_poll_interrupt(struct limit *limit, const struct explore_setup *setup);
 bool time_limit_is_reached(const struct limit *limit); /* accepts NULL, which means no limit */
-/* Returns true if the current run must be aborted. After the deadline, a run may still use a little
- * CPU time, counted from `began_ms`, so that the first runs finish even on a busy machine. */
+/* Returns true if the current simulation must be aborted. After the search's deadline, it may
+ * still use a little CPU time, counted from `began_ms`, so that the first ones finish on a busy
+ * machine. */
 bool time_limit_must_abort_run(const struct limit *limit, int64_t began_ms);
-int64_t time_limit_get_cpu_ms(void);
+int64_t get_process_cpu_time_ms(void);
 /* Stores why an aborted simulation would never have ended. Only the first call has an effect. */
 void time_limit_set_abort_reason(struct limit *limit, const char *text);
-const char *time_limit_get_abort_reason(const struct limit *limit); /* "" if none was stored */
+const char *time_limit_get_livelock_description(
+    const struct limit *limit); /* "" if none was stored */
 
 /* ---- fault_list.c: the actions to try ------------------------------------------------------- */
 
@@ -58,7 +60,7 @@ struct fault_spec {
     enum sim_fault_kind kind;
     double size; /* fault magnitude in seconds, ppm or loss ratio; 0 if the fault has none */
 };
-struct scenario_action *fault_list_init_action(
+struct scenario_action *init_empty_scenario_action(
     struct scenario_action *action, enum scenario_action_kind kind);
 void fault_list_add_link_fault(
     struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
@@ -77,7 +79,7 @@ void fault_list_add_peer_link_faults(
 
 struct player;
 /* Fills the list with all faults to try on the group's nodes and on its policy's commands. */
-enum baton_err fault_list_fill(
+enum baton_err fault_list_generate_for_policy(
     struct fault_list *fault_list, struct player *player, struct baton_error *error);
 /* Writes the action that undoes `action` to `undo`. Returns false if there is none. */
 bool fault_list_get_undo_action(const struct scenario_action *action, struct scenario_action *undo);
@@ -102,7 +104,7 @@ struct sequence {
     enum sequence_start start;
     int n;
     struct {
-        int64_t at_ms; /* injection time, ascending; after simulator events of that time */
+        int64_t at_ms; /* when the action is injected, after that instant's events */
         bool repair;   /* the action repairs a fault */
         struct scenario_action action;
     } step[SEQUENCE_ACTIONS_MAX];
@@ -110,7 +112,7 @@ struct sequence {
     int64_t end_ms;      /* when the failure was detected */
 };
 
-/* A compact fault sequence that the search extends by further faults, given as list indexes. */
+/* A fault sequence that the search extends by further faults. Faults are fault list indexes. */
 struct prefix {
     enum sequence_start start;
     int n;
@@ -165,7 +167,7 @@ struct history {
     int faults, moves, moves_max, owner;
     bool served;       /* the current owner has served the client */
     unsigned affected; /* bit mask of the nodes that any fault so far may have affected */
-    bool by_hand;      /* a node may have been started or replaced without Baton */
+    bool by_hand;      /* a fault may have started a service without Baton */
     bool filled;       /* a journal's disk has been full at some time */
 };
 
@@ -211,13 +213,13 @@ struct player {
     struct run *start_run[SEQUENCE_STARTS];
     const struct visited_set *seen; /* states visited by all workers; NULL: no pruning */
     struct visited_set *own;        /* states visited by this work unit; NULL: no pruning */
-    struct sequence *sequence;      /* the fault sequence being run; gets the repairs too */
+    struct sequence *sequence;      /* the fault sequence being run; repairs are appended */
     char (*effect)[SIM_NAME_MAX];   /* collects the policy's command names; may be NULL */
     int n_effects;
     char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node, or "" */
     int failed;                 /* target node of a failover that just failed, or GROUP_NOBODY */
     char failed_why[GROUP_TEXT_MAX]; /* error message of the last failed failover */
-    sim_trace_fn *on_trace;          /* the simulator's original trace callback, called in turn */
+    sim_trace_fn *on_trace;          /* the simulator's original trace callback */
     void *on_trace_arg;
     int n_points, n_before; /* fault injection points: all, and those before the faults' repair */
     int32_t point_ms[PLAY_POINTS_MAX];
@@ -247,7 +249,7 @@ void player_inject_action(
     struct verdict *verdict);
 /* Marks the simulation's state as visited. Returns true if it already was, so the run can end. */
 bool player_test_and_mark_visited(struct player *player);
-/* Simulates from the last fault to the end. `keep_points`: record where more faults could go. */
+/* Simulates from the last fault to the end. `keep_points` records times for further faults. */
 void player_simulate_to_end(struct player *player, bool keep_points, struct verdict *verdict);
 /* Simulates a whole fault sequence from time 0. If the sequence has no repair time, the faults are
  * repaired once the simulation has settled. */
@@ -273,7 +275,7 @@ static inline const struct group *get_daemon_group(const struct run *run, int in
  * none, or if an operator has to decide first. */
 int liveness_find_startable_node(const struct player *player);
 /* Returns true if a start that takes `ms` is well within each resource's configured timeout. */
-bool liveness_start_fits_timeouts(const struct player *player, int64_t ms);
+bool is_start_time_within_timeouts(const struct player *player, int64_t ms);
 /* Returns true if no operation or job is in progress, and all probes have settled. */
 bool has_simulation_settled(const struct player *player);
 
@@ -282,19 +284,19 @@ bool has_simulation_settled(const struct player *player);
 /* Returns true if an invariant is broken now, and describes it in `verdict`. */
 bool invariants_check(struct player *player, struct verdict *verdict);
 /* Fails the simulation because no node served, although the node `place` could have. */
-void invariants_fail_avoidable_outage(struct player *player, struct verdict *verdict, int place);
+void fail_run_for_avoidable_outage(struct player *player, struct verdict *verdict, int place);
 /* If the time limit aborted a simulation with endless failovers, stores their description. */
 void invariants_store_livelock_reason(const struct player *player);
 /* True if a simulation can end after its repairs: a node serves, or the group is blocked. */
-bool invariants_may_run_end(struct player *player, struct verdict *verdict);
+bool invariants_may_simulation_end(struct player *player, struct verdict *verdict);
 /* Returns how often a fault may move the service: twice (away and back), or four times for a lossy
  * link, which fails repeatedly. */
-int invariants_max_service_moves(const struct scenario_action *action);
+int max_service_moves_for_fault(const struct scenario_action *action);
 /* Returns a bit mask of the nodes that an action may affect: none, one or all. */
 unsigned invariants_nodes_hit_by_fault(
     const struct player *player, const struct scenario_action *action);
 /* Returns true if, after this action, a node that Baton believes stopped may run the service. */
-bool invariants_may_start_unnoticed(const struct scenario_action *action);
+bool fault_may_start_service_unnoticed(const struct scenario_action *action);
 /* Records that a failover to `node` was rolled back. The message `notice` ends with the reason. */
 void invariants_record_failed_failover(struct player *player, int node, const char *notice);
 /* Checks that a daemon's request stops or fences only the node that its failover step targets. */
@@ -309,12 +311,12 @@ bool shrink_fault_sequence(
     struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* Returns a fault sequence as the text of a Lua scenario, which the caller frees with free(). */
-char *scenario_writer_format(
+char *format_failure_as_lua_scenario(
     struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed);
 /* Returns true if the scenario `text` reproduces the failure in `verdict`. If the time limit is
  * reached first, returns false with BATON_TIMEOUT in `error`. */
-bool scenario_writer_verify_replay(
+bool scenario_reproduces_failure(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error);
 
@@ -334,7 +336,7 @@ void summary_describe_failure(
 
 struct leaf {
     int32_t at_ms, item; /* time and fault list index of the added fault; item -1: none */
-    int32_t repaired_ms; /* time of the fault repairs that precede `point_ms`; -1: none do */
+    int32_t repaired_ms; /* when faults were repaired before the times in `point_ms`, or -1 */
     int n_points;
     int32_t *point_ms;
 };
@@ -354,7 +356,7 @@ struct work {
     int64_t bound_ms;
     const struct fault_list *fault_list; /* in shared memory; see child_build_fault_list */
     const struct visited_set *seen;
-    const struct prefix *prefix; /* a fault sequence to extend per work unit; NULL: random runs */
+    const struct prefix *prefix; /* the fault sequence that each work unit extends, or NULL */
     int64_t n_units;
     bool bare;        /* run the given fault sequences without adding a fault */
     bool keep_points; /* record the times at which a further fault can be injected */
@@ -401,7 +403,7 @@ int64_t worker_pool_now_ms(void);
 /* ---- child.c -------------------------------------------------------------------------------- */
 
 /* Makes a child process exit when its parent does. Every child calls this first. */
-void child_init(pid_t parent);
+void child_set_up_exit_with_parent(pid_t parent);
 
 /* Builds the list of faults to try and computes the allowed recovery time, in a child process. */
 enum baton_err child_build_fault_list(
@@ -411,7 +413,7 @@ void child_free_fault_list(struct fault_list *fault_list);
 
 /* Shrinks a failing fault sequence, writes it as a scenario and verifies that this fails too, in a
  * child process. May exceed the time limit slightly. */
-enum baton_err child_build_failure_report(
+enum baton_err child_fork_to_shrink_and_report_failure(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error);
 

@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-#define UNSAFE_WAIT_MS 1000 /* run on after an unsafe service start, to see a split brain */
+#define UNSAFE_WAIT_MS 1000 /* delay before an unsafe start fails; a split brain may follow */
 #define ENDLESS_MOVES  100  /* more service moves than a simulation's faults can explain */
 
-static void fail_run(
+static void mark_simulation_failed(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-static void fail_run(
+static void mark_simulation_failed(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...)
 {
@@ -53,7 +53,7 @@ static bool detect_split_brain(struct player *player, struct verdict *verdict)
                 sim->node[i].name);
         }
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_SPLIT_BRAIN, "two nodes serve: %s, at %.3f s", names,
         ms_to_seconds(run_now_ms(player->run)));
     return true;
@@ -66,7 +66,7 @@ static bool detect_unsafe_start(struct player *player, struct verdict *verdict)
     if (sim->unsafe.at_ms < 0 || run_now_ms(player->run) < sim->unsafe.at_ms + UNSAFE_WAIT_MS) {
         return false;
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_UNSAFE_START, "%.400s, at %.3f s", sim->unsafe.text,
         ms_to_seconds(sim->unsafe.at_ms));
     return true;
@@ -78,24 +78,24 @@ static bool detect_epoch_decrease(struct player *player, struct verdict *verdict
     struct history *history = &player->history;
     int64_t epoch, before = history->epoch;
 
-    run_get_active_node(player->run, &epoch);
+    run_get_node_owning_group(player->run, &epoch);
     history->epoch = epoch;
     if (player->setup->run.peers == NULL || epoch >= before ||
         run_now_ms(player->run) == history->fault_ms) {
         return false;
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_FROZEN, "the epoch decreased from %lld to %lld at %.3f s",
         (long long)before, (long long)epoch, ms_to_seconds(run_now_ms(player->run)));
     return true;
 }
 
-int invariants_max_service_moves(const struct scenario_action *action)
+int max_service_moves_for_fault(const struct scenario_action *action)
 {
     return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
-bool invariants_may_start_unnoticed(const struct scenario_action *action)
+bool fault_may_start_service_unnoticed(const struct scenario_action *action)
 {
     enum sim_fault_kind kind = action->fault.kind;
 
@@ -114,7 +114,7 @@ unsigned invariants_nodes_hit_by_fault(
 
     if (action->kind == SCENARIO_COMMAND ||
         (action->kind == SCENARIO_FAULT && fault->kind == SIM_SLOW_START &&
-         liveness_start_fits_timeouts(player, fault->ms))) {
+         is_start_time_within_timeouts(player, fault->ms))) {
         return 0;
     }
     if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY) {
@@ -133,7 +133,7 @@ unsigned invariants_nodes_hit_by_fault(
     return ~0u;
 }
 
-/* Keeps only the first line of a script's error, without the stack trace. */
+/* Keeps only the first line of the failover's error message, without a stack trace. */
 void invariants_record_failed_failover(struct player *player, int node, const char *notice)
 {
     const char *why = strstr(notice, ": "); /* "failover to server01 failed: …" */
@@ -153,7 +153,7 @@ static bool detect_failed_service_move(struct player *player, struct verdict *ve
     if (node == GROUP_NOBODY || player->history.affected & 1u << node || !sim->node[node].on) {
         return false;
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_FAILED_MOVE,
         "a move to %s failed at %.3f s, though no fault affected that node: %s",
         sim->node[node].name, ms_to_seconds(run_now_ms(player->run)), player->failed_why);
@@ -169,13 +169,13 @@ static bool detect_group_blocked_by_bug(struct player *player, struct verdict *v
         const struct group *group = get_daemon_group(player->run, i);
 
         if (group != NULL && group->blocked == GROUP_BLOCKED_FROZEN) {
-            fail_run(
+            mark_simulation_failed(
                 player, verdict, EXPLORE_FROZEN, "an invariant is broken at %.3f s: %s", now,
                 group->blocked_why);
             return true;
         }
         if (group != NULL && group->blocked == GROUP_BLOCKED_POLICY) {
-            fail_run(
+            mark_simulation_failed(
                 player, verdict, EXPLORE_BROKEN, "the policy broke a rule at %.3f s: %s", now,
                 group->blocked_why);
             return true;
@@ -194,7 +194,7 @@ static bool may_group_wait_for_operator(const struct player *player, const struc
         return group->paused || player->history.unserved_ms < 0;
     case GROUP_BLOCKED_SPLIT_BRAIN:
     case GROUP_BLOCKED_ASK:
-    case GROUP_BLOCKED_EPOCH: /* only an operator can tell whether the store is the right one */
+    case GROUP_BLOCKED_EPOCH: /* only an operator can tell whether etcd's data is valid */
         return true;
     case GROUP_BLOCKED_JOURNAL:
         return player->history.filled;
@@ -218,11 +218,11 @@ static bool is_any_operator_wait_justified(const struct player *player)
     return false;
 }
 
-void invariants_fail_avoidable_outage(struct player *player, struct verdict *verdict, int place)
+void fail_run_for_avoidable_outage(struct player *player, struct verdict *verdict, int place)
 {
     int64_t since = player->history.unserved_ms;
 
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though %s could have served all the time",
         ms_to_seconds(run_now_ms(player->run) - since), ms_to_seconds(since),
@@ -242,11 +242,11 @@ static bool detect_long_outage(struct player *player, struct verdict *verdict)
     since = since > history->repaired_ms ? since : history->repaired_ms;
     /* The time that a node needs for a slow systemd job does not count as recovery time. */
     since = since > sim->job_ended_ms ? since : sim->job_ended_ms;
-    if (now - since <= player->bound_ms || sim_has_pending_systemd_job(sim) ||
+    if (now - since <= player->bound_ms || sim_has_pending_job_or_shutdown(sim) ||
         is_any_operator_wait_justified(player)) {
         return false;
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though all faults were repaired at %.3f s",
         ms_to_seconds(now - since), ms_to_seconds(since), ms_to_seconds(history->repaired_ms));
@@ -266,11 +266,11 @@ bool invariants_check(struct player *player, struct verdict *verdict)
         return true;
     }
     if (player->wrong[0] != '\0') {
-        fail_run(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
+        mark_simulation_failed(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
         return true;
     }
     if (history->moves > history->moves_max) {
-        fail_run(
+        mark_simulation_failed(
             player, verdict, EXPLORE_LIVELOCK,
             "too many moves: %d after only %d fault%s, at %.3f s", history->moves, history->faults,
             history->faults == 1 ? "" : "s", ms_to_seconds(run_now_ms(player->run)));
@@ -279,8 +279,8 @@ bool invariants_check(struct player *player, struct verdict *verdict)
     return detect_long_outage(player, verdict);
 }
 
-/* Describes a group's last failover or failback; only its `kind` is cleared when it finishes. */
-static void set_livelock_abort_reason(const struct player *player, const struct group *group)
+/* Stores the group's last failover or restart as the reason why a simulation never ended. */
+static void describe_endless_failovers(const struct player *player, const struct group *group)
 {
     const struct group_move *move = &group->move;
     const struct group_step_state *step = &move->steps[0];
@@ -305,14 +305,14 @@ void invariants_store_livelock_reason(const struct player *player)
         const struct group *group = get_daemon_group(player->run, i);
 
         if (group != NULL && group->move_id >= ENDLESS_MOVES) {
-            set_livelock_abort_reason(player, group);
+            describe_endless_failovers(player, group);
             return;
         }
     }
 }
 
 /* Fails a run in which the group is blocked although one node serves and no fault was injected. */
-static void fail_blocked_without_fault(
+static void fail_run_as_blocked_without_fault(
     struct player *player, struct verdict *verdict, const struct group *group)
 {
     const char *why = group->blocked_why;
@@ -321,14 +321,14 @@ static void fail_blocked_without_fault(
         why = "several nodes seem to run the service; if the status check runs on the controller, "
               "name the node: query = node.name .. \".service:NAME.running\", see baton-lua(7)";
     }
-    fail_run(
+    mark_simulation_failed(
         player, verdict, EXPLORE_BLOCKED,
         "the group is blocked without any fault, though one node serves: %s", why);
 }
 
-bool invariants_may_run_end(struct player *player, struct verdict *verdict)
+bool invariants_may_simulation_end(struct player *player, struct verdict *verdict)
 {
-    int owner = run_get_active_node(player->run, NULL), i;
+    int owner = run_get_node_owning_group(player->run, NULL), i;
 
     for (i = 0; i < run_count_daemons(player->run); i++) {
         const struct group *group = get_daemon_group(player->run, i);
@@ -337,7 +337,7 @@ bool invariants_may_run_end(struct player *player, struct verdict *verdict)
             return false;
         }
         if (group->blocked != GROUP_BLOCKED_NONE && player->history.faults == 0) {
-            fail_blocked_without_fault(player, verdict, group);
+            fail_run_as_blocked_without_fault(player, verdict, group);
             return true;
         }
         if (group->blocked != GROUP_BLOCKED_NONE || group->paused) {
@@ -387,7 +387,8 @@ static int find_stop_request_target(
 }
 
 /* Records the name of a request's effect ("address.add"), so that faults are tried on it. */
-static void remember_command_name(struct player *player, const struct world_request *request)
+static void collect_command_name_for_faults(
+    struct player *player, const struct world_request *request)
 {
     const char *effect = world_request_get_effect_label(request);
     int i;
@@ -415,7 +416,7 @@ void invariants_check_stop_target(
     char what[SIM_NAME_MAX];
     int node;
 
-    remember_command_name(player, request);
+    collect_command_name_for_faults(player, request);
     if (group == NULL) {
         return;
     }

@@ -5,7 +5,7 @@
 
 #define SLOW_MS 2000 /* round-trip time from which a link counts as unusable */
 
-bool liveness_start_fits_timeouts(const struct player *player, int64_t ms)
+bool is_start_time_within_timeouts(const struct player *player, int64_t ms)
 {
     const struct group *group = get_daemon_group(player->run, 0);
 
@@ -54,9 +54,8 @@ static bool is_node_usable(const struct sim_node *node)
            !node->old.exists && !node->shuts_down;
 }
 
-/* Returns true if only an operator may power the node off: its machine may have been replaced, it
- * only refuses the login while all its services run, or it is on and no probe of the policy is
- * conclusive. */
+/* Returns true if only an operator may fence the node: if its machine may have been replaced, if it
+ * refuses logins while all its services run, or if it is on and its health is unknown. */
 static bool needs_operator_to_fence(const struct sim_node *node, enum group_answer verdict)
 {
     bool runs = node->locked && !node->hung;
@@ -67,7 +66,7 @@ static bool needs_operator_to_fence(const struct sim_node *node, enum group_answ
     return runs || node->old.exists || (node->on && !node->hung && verdict == GROUP_UNSURE);
 }
 
-/* Returns false if a fence method needs an unresponsive node, but it or its address answers. */
+/* Returns false if the fence method works only on a silent node, and the node still answers. */
 static bool is_node_silent_enough_to_fence(
     const struct sim *sim, const struct group_action_rules *level, int node)
 {
@@ -80,7 +79,7 @@ static bool is_node_silent_enough_to_fence(
            (strcmp(level->name, SIM_LEVEL_ARP) != 0 && strcmp(level->name, SIM_LEVEL_SHARE) != 0);
 }
 
-/* Returns true if a fence can work. Self-fencing must be armed; on Windows it only kills. */
+/* True if a fence method can stop the node. Self-fencing counts only if it was seen armed. */
 static bool has_working_fence(const struct sim *sim, const struct group_rules *rules, int node)
 {
     const struct sim_node *n = &sim->node[node];
@@ -103,9 +102,10 @@ static bool can_prove_node_stopped(const struct player *player, const struct sim
     const struct sim_node *n = &sim->node[node];
     const struct group *group = get_daemon_group(player->run, sim->peers ? node : 0);
     /* A node that can't flush its cached writes to the file share may still write later. */
-    bool stops = can_start_or_stop_resources(n, false) &&
-                 (is_link_usable(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
-                  !group->node[node].has_share || group_is_confirmed_stopped(&group->node[node]));
+    bool stops =
+        can_start_or_stop_resources(n, false) &&
+        (is_link_usable(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
+         !group->node[node].has_share || group_is_node_confirmed_stopped(&group->node[node]));
 
     if (sim->peers) {
         return !n->on || n->hung || stops;
@@ -146,13 +146,13 @@ static bool can_daemon_start_node(const struct player *player, const struct sim 
 }
 
 /* Returns false if a service start would time out; the allowed recovery time excludes retries. */
-static bool can_start_in_time(const struct player *player, const struct sim_node *node)
+static bool can_resources_start_in_time(const struct player *player, const struct sim_node *node)
 {
     for (int i = 0; i < node->n_resources; i++) {
         int64_t ms = node->resource[i].queue_ms + node->resource[i].start_ms;
 
         if (ms > SLOW_MS &&
-            (3 * ms > player->bound_ms || !liveness_start_fits_timeouts(player, ms))) {
+            (3 * ms > player->bound_ms || !is_start_time_within_timeouts(player, ms))) {
             return false;
         }
     }
@@ -182,7 +182,8 @@ int liveness_find_startable_node(const struct player *player)
         bool could = can_daemon_start_node(player, sim, i) && is_node_usable(n) &&
                      n->share == SIM_SHARE_OK && !n->share_cut && n->jumped_ms == 0 &&
                      can_start_or_stop_resources(n, true) &&
-                     !sim_is_required_resource_down(sim, i) && can_start_in_time(player, n) &&
+                     !sim_is_required_resource_down(sim, i) &&
+                     can_resources_start_in_time(player, n) &&
                      is_link_usable(sim, SIM_GATEWAY, SIM_NODE + i) &&
                      is_link_usable(sim, SIM_SHARE, SIM_NODE + i);
 

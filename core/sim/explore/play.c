@@ -28,7 +28,7 @@ void checkpoint_restore(struct player *player, const struct checkpoint *checkpoi
     memcpy(player->region, checkpoint->bytes, checkpoint->used);
     memory_select_arena(player->region, 0);
     player->history = checkpoint->history;
-    player->began_ms = time_limit_get_cpu_ms();
+    player->began_ms = get_process_cpu_time_ms();
     player->wrong[0] = '\0';
     player->failed = GROUP_NOBODY;
     player->n_points = player->n_before = player->n_keys = 0;
@@ -101,7 +101,7 @@ enum baton_err player_init(
     memset(player, 0, sizeof *player);
     player->setup = setup;
     player->bound_ms = bound_ms;
-    player->region = pages_alloc(REGION_SIZE, false);
+    player->region = pages_mmap_anonymous(REGION_SIZE, false);
     for (i = 0; i < SEQUENCE_STARTS && err == BATON_OK; i++) {
         if (i != SEQUENCE_TWO || setup->run.site->n_nodes > 1) {
             err = create_initial_checkpoint(player, (enum sequence_start)i, error);
@@ -131,16 +131,16 @@ void player_restore_initial_state(struct player *player, enum sequence_start sta
 /* ---- Step by step ------------------------------------------------------------------------- */
 
 /* Updates the simulation's history after an event. Returns true if an invariant is broken. */
-static bool update_history_and_check_run(struct player *player, struct verdict *verdict)
+static bool record_sim_state_then_check_invariants(struct player *player, struct verdict *verdict)
 {
     struct history *history = &player->history;
     struct run *run = player->run;
     const struct sim *sim = run_get_simulator(run);
     int owner, i;
 
-    if (run_count_decision_points(run) != history->points) {
-        player->points += run_count_decision_points(run) - history->points;
-        history->points = run_count_decision_points(run);
+    if (run_count_fault_injection_points(run) != history->points) {
+        player->points += run_count_fault_injection_points(run) - history->points;
+        history->points = run_count_fault_injection_points(run);
         history->last_point_ms = run_now_ms(run);
     }
     history->served = history->served || sim->count.client;
@@ -152,7 +152,7 @@ static bool update_history_and_check_run(struct player *player, struct verdict *
     for (i = 0; i <= run_count_daemons(run); i++) {
         history->filled = history->filled || sim->instance[i].disk_full;
     }
-    owner = run_get_active_node(run, NULL);
+    owner = run_get_node_owning_group(run, NULL);
     if (owner >= 0 && owner != history->owner) {
         history->moves += history->owner != GROUP_NOBODY && history->served;
         history->served = false;
@@ -174,7 +174,7 @@ static bool player_run_next_sim_event(
         invariants_store_livelock_reason(player);
         return false;
     }
-    err = run_step(player->run, until_ms, &more, &error);
+    err = run_simulate_next_event(player->run, until_ms, &more, &error);
     if (err != BATON_OK) {
         verdict->end = err == BATON_LIMIT ? PLAY_FAILED : PLAY_ERROR;
         verdict->kind = EXPLORE_BROKEN;
@@ -184,7 +184,7 @@ static bool player_run_next_sim_event(
         }
         return false;
     }
-    return !update_history_and_check_run(player, verdict) && more;
+    return !record_sim_state_then_check_invariants(player, verdict) && more;
 }
 
 void player_simulate_until(struct player *player, int64_t until_ms, struct verdict *verdict)
@@ -204,20 +204,21 @@ void player_inject_action(
         return;
     }
     player->history.affected |= invariants_nodes_hit_by_fault(player, action);
-    if (run_inject_action(player->run, action, &error) != BATON_OK) {
+    if (run_execute_any_scenario_action(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_SKIPPED;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
-        player->history.by_hand = player->history.by_hand || invariants_may_start_unnoticed(action);
+        player->history.by_hand =
+            player->history.by_hand || fault_may_start_service_unnoticed(action);
         player->history.faults++;
-        player->history.moves_max += invariants_max_service_moves(action);
+        player->history.moves_max += max_service_moves_for_fault(action);
         player->history.fault_ms = run_now_ms(player->run);
         player->history.repaired_ms = -1;
     }
     player->history.last_point_ms = run_now_ms(player->run);
-    update_history_and_check_run(player, verdict);
+    record_sim_state_then_check_invariants(player, verdict);
 }
 
 /* ---- Injection points and visited states ----------------------------------------------------- */
@@ -242,7 +243,7 @@ static int64_t get_outage_since_repair_ms(const struct player *player)
     return run_now_ms(player->run) - (since > history->repaired_ms ? since : history->repaired_ms);
 }
 
-/* Sets the recovery time of the visited states without service, which is back in `more_ms`. */
+/* Stores for each visited state in the current outage how long the service took to come back. */
 static void set_visited_state_recovery_times(struct player *player, int64_t more_ms)
 {
     int i;
@@ -344,7 +345,7 @@ static void require_recovery_despite_faults(struct player *player, struct verdic
 
         if (run_now_ms(player->run) >= until_ms) {
             if (liveness_find_startable_node(player) == place) {
-                invariants_fail_avoidable_outage(player, verdict, place);
+                fail_run_for_avoidable_outage(player, verdict, place);
             }
             return;
         }
@@ -394,7 +395,7 @@ void player_simulate_to_end(struct player *player, bool keep_points, struct verd
     last_ms = history->repaired_ms + player->bound_ms + EXPLORE_FAULT_MAX_MS;
     for (;;) {
         if (!run_until_settled(player, last_ms, keep_points, verdict) ||
-            invariants_may_run_end(player, verdict)) {
+            invariants_may_simulation_end(player, verdict)) {
             set_visited_state_recovery_times(player, 0);
             return;
         }
@@ -405,7 +406,7 @@ void player_simulate_to_end(struct player *player, bool keep_points, struct verd
         history->last_point_ms = run_now_ms(player->run);
     }
     if (history->unserved_ms < 0) {
-        verdict->end = PLAY_OK; /* the service is up; the daemon stays busy, but moves nothing */
+        verdict->end = PLAY_OK; /* a node serves; the daemon is busy, but won't fail over */
         set_visited_state_recovery_times(player, 0);
         return;
     }

@@ -2,7 +2,7 @@
  * node. */
 #include "internal.h"
 
-static void apply_repair(
+static void inject_and_record_fault_repair(
     struct player *player, const struct scenario_action *action, struct verdict *verdict)
 {
     uint64_t before = run_hash_state(player->run);
@@ -14,8 +14,8 @@ static void apply_repair(
     }
 }
 
-/* Returns true if a later action already undoes this fault. A second undo may be a new fault. */
-static bool is_already_undone(
+/* True if a later action already undoes this fault; undoing it twice could be a new fault. */
+static bool is_fault_already_undone(
     const struct sequence *sequence, int step, const struct scenario_action *undo)
 {
     int i;
@@ -29,7 +29,8 @@ static bool is_already_undone(
 }
 
 /* Undoes either the faults or the operator commands of the current fault sequence. */
-static void undo_actions(struct player *player, bool commands, struct verdict *verdict)
+static void undo_faults_or_operator_commands(
+    struct player *player, bool commands, struct verdict *verdict)
 {
     const struct sequence *sequence = player->sequence;
     struct scenario_action action;
@@ -39,29 +40,29 @@ static void undo_actions(struct player *player, bool commands, struct verdict *v
         if (!sequence->step[i].repair &&
             fault_list_get_undo_action(&sequence->step[i].action, &action) &&
             commands == (action.kind == SCENARIO_COMMAND) &&
-            !is_already_undone(sequence, i, &action)) {
-            apply_repair(player, &action, verdict);
+            !is_fault_already_undone(sequence, i, &action)) {
+            inject_and_record_fault_repair(player, &action, verdict);
         }
     }
 }
 
 /* Stops a clock's drift, and removes the offset that the clock has accumulated. */
-static void correct_clock(
+static void remove_clock_drift_and_offset(
     struct player *player, int place, const int64_t *ahead_ms, const double *drift_ppm,
     struct verdict *verdict)
 {
     struct scenario_action action;
 
-    fault_list_init_action(&action, SCENARIO_FAULT);
+    init_empty_scenario_action(&action, SCENARIO_FAULT);
     action.fault.place = place;
     if (*drift_ppm != 0 && !verdict_is_failure_or_abort(verdict)) {
         action.fault.kind = SIM_DRIFT_CLOCK;
-        apply_repair(player, &action, verdict);
+        inject_and_record_fault_repair(player, &action, verdict);
     }
-    if (*ahead_ms != 0 && !verdict_is_failure_or_abort(verdict)) { /* the clock no longer drifts */
+    if (*ahead_ms != 0 && !verdict_is_failure_or_abort(verdict)) {
         action.fault.kind = SIM_JUMP_CLOCK;
         action.fault.ms = -*ahead_ms;
-        apply_repair(player, &action, verdict);
+        inject_and_record_fault_repair(player, &action, verdict);
     }
 }
 
@@ -71,27 +72,29 @@ void player_repair_faults(struct player *player, struct verdict *verdict)
     struct scenario_action action;
     int i;
 
-    undo_actions(player, false, verdict);
-    fault_list_init_action(&action, SCENARIO_FAULT);
+    undo_faults_or_operator_commands(player, false, verdict);
+    init_empty_scenario_action(&action, SCENARIO_FAULT);
     for (i = 0; i < sim->n_nodes && !verdict_is_failure_or_abort(verdict); i++) {
         action.fault.place = SIM_NODE + i;
         /* A node that was cut off from the file share needs a reboot. */
         if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) {
             action.fault.kind = SIM_CRASH;
-            apply_repair(player, &action, verdict);
+            inject_and_record_fault_repair(player, &action, verdict);
         }
         if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched the node off */
             action.fault.kind = SIM_RECOVER;
-            apply_repair(player, &action, verdict);
+            inject_and_record_fault_repair(player, &action, verdict);
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        correct_clock(
+        remove_clock_drift_and_offset(
             player, SIM_NODE + i, &sim->node[i].clock_ms, &sim->node[i].drift_ppm, verdict);
     }
     if (sim->home == GROUP_NOBODY) {
-        correct_clock(player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
+        remove_clock_drift_and_offset(
+            player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
     }
-    undo_actions(player, true, verdict); /* undo operator commands last, when no daemon hangs */
+    undo_faults_or_operator_commands(
+        player, true, verdict); /* undo operator commands last, when no daemon hangs */
     player->history.repaired_ms = player->history.last_point_ms = run_now_ms(player->run);
 }

@@ -6,7 +6,7 @@
 static bool has_unsettled_health_probes(const struct player *player, int instance, int node)
 {
     const struct controller *controller = run_get_daemon_controller(player->run, instance);
-    const struct policy_table *table = policy_table(controller_policy(controller));
+    const struct policy_table *table = policy_get_parsed_definition(controller_policy(controller));
     const struct group *group = controller_group(controller);
     const struct group_node *n = &group->node[node];
     int i;
@@ -82,5 +82,5 @@ bool has_simulation_settled(const struct player *player)
         }
     }
     return !sim_has_orphaned_command(run_get_simulator(player->run)) &&
-           !sim_has_pending_systemd_job(run_get_simulator(player->run));
+           !sim_has_pending_job_or_shutdown(run_get_simulator(player->run));
 }

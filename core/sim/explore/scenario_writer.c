@@ -59,7 +59,8 @@ const char *scenario_writer_daemon_name(const struct sim *sim, int at)
     return sim_host_name(sim, (sim->peers ? SIM_NODE : SIM_CONTROLLER) + at);
 }
 
-static void write_action(FILE *out, const struct sim *sim, const struct scenario_action *action)
+static void write_action_as_lua(
+    FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
     char text[GROUP_TEXT_MAX];
 
@@ -131,7 +132,7 @@ static int count_allowed_service_moves(const struct sequence *sequence)
 
     for (int i = 0; i < sequence->n; i++) {
         most +=
-            sequence->step[i].repair ? 0 : invariants_max_service_moves(&sequence->step[i].action);
+            sequence->step[i].repair ? 0 : max_service_moves_for_fault(&sequence->step[i].action);
     }
     return most;
 }
@@ -209,7 +210,7 @@ static char *format_scenario(
             fputs("  -- Repaired:\n", out);
         }
         fprintf(out, "  at(%s, ", scenario_format_seconds(sequence->step[i].at_ms, time));
-        write_action(out, sim, &sequence->step[i].action);
+        write_action_as_lua(out, sim, &sequence->step[i].action);
         fputs("),\n", out);
     }
     write_expectation(out, player, sequence, verdict, command_text);
@@ -218,7 +219,7 @@ static char *format_scenario(
     return text;
 }
 
-/* Runs to `end_ms` while checking the time limit, which run_scenario would ignore. */
+/* Runs a scenario to `end_ms`. Unlike run_scenario, stops at the search's time limit. */
 static enum baton_err run_with_time_limit(
     const struct player *player, struct run *run, int64_t end_ms, struct baton_error *error)
 {
@@ -230,7 +231,7 @@ static enum baton_err run_with_time_limit(
             return baton_fail(
                 error, BATON_TIMEOUT, "the time limit was reached while the scenario was replayed");
         }
-        err = run_step(run, end_ms, &more, error);
+        err = run_simulate_next_event(run, end_ms, &more, error);
     }
     return err;
 }
@@ -259,8 +260,9 @@ static enum baton_err run_scenario_text(
     return err == BATON_OK ? run_scenario(*run, error) : err;
 }
 
-/* Returns the start of the timeline text of the command that hit the wrong node, or NULL. */
-static char *replay_to_find_wrong_command(struct player *player, const char *text, int64_t at_ms)
+/* Replays a scenario. Returns the timeline text of the command sent at `at_ms`, or NULL. */
+static char *replay_to_find_stop_sent_to_wrong_node(
+    struct player *player, const char *text, int64_t at_ms)
 {
     struct scenario *scenario = NULL;
     struct run *run = NULL;
@@ -283,7 +285,7 @@ static char *replay_to_find_wrong_command(struct player *player, const char *tex
     return command_text;
 }
 
-char *scenario_writer_format(
+char *format_failure_as_lua_scenario(
     struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed)
 {
@@ -292,7 +294,7 @@ char *scenario_writer_format(
     player_restore_initial_state(player, SEQUENCE_ONE);
     text = format_scenario(player, sequence, verdict, seed, NULL);
     if (verdict->kind == EXPLORE_LOST_DATA) {
-        command_text = replay_to_find_wrong_command(player, text, sequence->end_ms);
+        command_text = replay_to_find_stop_sent_to_wrong_node(player, text, sequence->end_ms);
         free(text);
         text = format_scenario(player, sequence, verdict, seed, command_text);
         free(command_text);
@@ -314,7 +316,7 @@ static bool is_group_blocked_for_reason(const struct run *run, enum group_blocke
     return false;
 }
 
-bool scenario_writer_verify_replay(
+bool scenario_reproduces_failure(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error)
 {

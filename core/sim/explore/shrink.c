@@ -45,13 +45,13 @@ static bool try_smaller_fault_sequence(struct shrinking *s)
     if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind) {
         return false;
     }
-    *s->sequence = s->played; /* with the actions that the simulation removed or added */
+    *s->sequence = s->played; /* the simulation may have dropped actions or added repairs */
     *s->verdict = verdict;
     return true;
 }
 
 /* Removes from the fault sequence the actions that come after the failure. */
-static void truncate_after_failure(struct sequence *sequence)
+static void remove_faults_after_failure(struct sequence *sequence)
 {
     while (sequence->n > 0 && sequence->step[sequence->n - 1].at_ms > sequence->end_ms) {
         sequence->n--;
@@ -61,7 +61,7 @@ static void truncate_after_failure(struct sequence *sequence)
     }
 }
 
-static bool try_removing_actions(struct shrinking *s)
+static bool try_removing_each_fault(struct shrinking *s)
 {
     bool any = false;
     int i;
@@ -149,15 +149,15 @@ bool shrink_fault_sequence(
     s->player = player;
     s->sequence = sequence;
     s->verdict = verdict;
-    truncate_after_failure(sequence);
+    remove_faults_after_failure(sequence);
     s->trial = *sequence;
     if (try_smaller_fault_sequence(s)) { /* rerun the original sequence, now with its repairs */
-        while (try_removing_actions(s) && s->tries < TRIES_MAX) {
-            truncate_after_failure(sequence);
+        while (try_removing_each_fault(s) && s->tries < TRIES_MAX) {
+            remove_faults_after_failure(sequence);
         }
         try_shifting_faults_earlier(s);
         round_fault_times(s);
-        truncate_after_failure(sequence);
+        remove_faults_after_failure(sequence);
     }
     cut = s->cut;
     free(s);

@@ -23,7 +23,7 @@ static size_t get_hash_table_mmap_size(void)
 
 struct visited_set *visited_new(void)
 {
-    struct visited_set *seen = pages_alloc(get_hash_table_mmap_size(), true);
+    struct visited_set *seen = pages_mmap_anonymous(get_hash_table_mmap_size(), true);
 
     seen->size = SLOTS_MIN;
     return seen;
@@ -115,7 +115,7 @@ int64_t visited_count(const struct visited_set *seen)
 
 /* ---- Pages ----------------------------------------------------------------------------------- */
 
-void *pages_alloc(size_t size, bool shared)
+void *pages_mmap_anonymous(size_t size, bool shared)
 {
     int flags = (shared ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE;
     /* cppcheck-suppress invalidFunctionArg ; an anonymous mapping has no file descriptor */

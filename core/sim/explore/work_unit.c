@@ -25,7 +25,7 @@ void *work_unit_grow_array(void *array, int64_t count, size_t size)
     return array;
 }
 
-static void save_visited_states(struct player *player, struct unit_result *result)
+static void add_visited_states_to_result(struct player *player, struct unit_result *result)
 {
     int i;
 
@@ -140,7 +140,7 @@ static bool simulate_fault_from_checkpoint(
     if (!record_run_result(state, &verdict, sequence, result)) {
         return false;
     }
-    save_visited_states(player, result);
+    add_visited_states_to_result(player, result);
     if (work->keep_points) {
         save_fault_injection_points(player, prefix->point_ms[at], item, result);
     }
@@ -202,7 +202,7 @@ static bool replay_and_save_checkpoints(
     return verdict.end == PLAY_OK || record_run_result(state, &verdict, sequence, result);
 }
 
-static void try_all_faults_after_prefix(
+static void try_each_fault_at_each_checkpoint(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
@@ -233,7 +233,7 @@ static void try_all_faults_after_prefix(
 }
 
 /* Simulates a fault sequence without adding a further fault. */
-static void run_without_further_faults(
+static void simulate_baseline_without_faults(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
@@ -247,7 +247,7 @@ static void run_without_further_faults(
     player_simulate_to_end(player, state->work->keep_points, &verdict);
     sequence->repaired_ms = player->history.repaired_ms;
     if (record_run_result(state, &verdict, sequence, result)) {
-        save_visited_states(player, result);
+        add_visited_states_to_result(player, result);
         save_fault_injection_points(player, 0, -1, result);
     }
 }
@@ -290,9 +290,9 @@ void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result 
     if (work->prefix == NULL) {
         run_random_fault_sequences(state, unit, sequence, result);
     } else if (work->bare) {
-        run_without_further_faults(state, &work->prefix[unit], sequence, result);
+        simulate_baseline_without_faults(state, &work->prefix[unit], sequence, result);
     } else {
-        try_all_faults_after_prefix(state, &work->prefix[unit], sequence, result);
+        try_each_fault_at_each_checkpoint(state, &work->prefix[unit], sequence, result);
     }
     result->points = player->points;
     player->sequence = NULL;

@@ -59,7 +59,7 @@ static void write_to_parent(int fd, const void *bytes, size_t len)
 }
 
 /* Sends the index of a work unit, its result, and the arrays that the result points to. */
-static void send_result(int fd, int64_t unit, struct unit_result *result)
+static void send_work_unit_result(int fd, int64_t unit, struct unit_result *result)
 {
     int i;
 
@@ -103,7 +103,7 @@ static void run_worker_loop(struct worker_pool *worker_pool, int number, int wak
                 break;
             }
             work_unit_run(state, unit, &result);
-            send_result(result_fd, unit, &result);
+            send_work_unit_result(result_fd, unit, &result);
             work_unit_result_fini(&result);
         }
         write_to_parent(result_fd, &end, sizeof end);
@@ -128,7 +128,7 @@ static bool start_worker(struct worker_pool *worker_pool, struct worker *worker)
     }
     worker->pid = fork();
     if (worker->pid == 0) {
-        child_init(parent);
+        child_set_up_exit_with_parent(parent);
         close(wake_fd[1]);
         close(result_fd[0]);
         run_worker_loop(worker_pool, (int)(worker - worker_pool->worker), wake_fd[0], result_fd[1]);
@@ -156,7 +156,7 @@ enum baton_err worker_pool_new(
     jobs = jobs > work->n_units ? (int)work->n_units : jobs;
     worker_pool = calloc(1, sizeof *worker_pool + (size_t)jobs * sizeof worker_pool->worker[0]);
     worker_pool->work = work;
-    worker_pool->shared = pages_alloc(sizeof *worker_pool->shared, true);
+    worker_pool->shared = pages_mmap_anonymous(sizeof *worker_pool->shared, true);
     for (i = 0; i < jobs; i++) {
         if (!start_worker(worker_pool, &worker_pool->worker[worker_pool->n])) {
             break;
@@ -209,9 +209,10 @@ static void *read_array_from_worker(struct worker *worker, int count, size_t siz
     return read_from_worker(worker, calloc((size_t)count + 1, size), (size_t)count * size);
 }
 
-/* Reads one message, which a worker writes without a pause. Returns true if it was a result. A
- * result that the worker's exit has truncated can still be freed. */
-static bool receive_result(struct worker *worker, int64_t first, struct unit_result *results)
+/* Reads one whole message from a worker. Returns true if it was a work unit's result. If the worker
+ * exits in the middle, the partial result can still be freed. */
+static bool receive_work_unit_result(
+    struct worker *worker, int64_t first, struct unit_result *results)
 {
     struct unit_result *result;
     int64_t unit = -1;
@@ -232,7 +233,7 @@ static bool receive_result(struct worker *worker, int64_t first, struct unit_res
     return true;
 }
 
-/* Formats the fault that a worker is trying ("crash at 12.3 s"), or its random seed's options. */
+/* Formats the fault that a worker is trying ("crash at 12.3 s"), or "--seeds 1 --seed N". */
 static void format_worker_current_fault(
     const struct worker_pool *worker_pool, const struct worker *worker, char *text, size_t size)
 {
@@ -309,7 +310,7 @@ enum baton_err worker_pool_run_work_units(
             if (fds[i].revents == 0) {
                 continue;
             }
-            units += receive_result(&worker_pool->worker[i], first, results);
+            units += receive_work_unit_result(&worker_pool->worker[i], first, results);
             if (worker_pool->worker[i].exited) {
                 return report_worker_exit(worker_pool, &worker_pool->worker[i], error);
             }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Copies the group's configuration, and overrides its settings with those of the scenario. */
-static void apply_scenario_settings(struct run *run)
+static void override_policy_settings_from_scenario(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     int n = run->setup.site->n_params, i, at;
@@ -66,9 +66,9 @@ static void create_simulated_world(struct run *run)
         }
     }
     /* A node of a Windows NLB cluster has all addresses of the cluster, or none. */
-    for (i = 0; i < site_count_floating_ips(site); i++) {
+    for (i = 0; i < site_count_group_floating_ips(site); i++) {
         sim_add_address(
-            sim, site_get_floating_ip(site, i).ip,
+            sim, site_get_floating_ip_by_index(site, i).ip,
             site->n_further > 0 && !is_windows_node(&site->node[0]));
     }
     if (node_port > 0) {
@@ -88,7 +88,7 @@ static void create_simulated_world(struct run *run)
 }
 
 /* Sorts the scenario's timed events into run->order, and counts those tied to a failover step. */
-static void sort_events(struct run *run)
+static void sort_scenario_events_by_time(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     int i, at;
@@ -107,11 +107,11 @@ static void sort_events(struct run *run)
     }
 }
 
-void build_world(struct run *run)
+void build_simulated_world_for_run(struct run *run)
 {
-    apply_scenario_settings(run);
+    override_policy_settings_from_scenario(run);
     if (!run->setup.second) {
-        sort_events(run);
+        sort_scenario_events_by_time(run);
     }
     create_simulated_world(run);
 }
@@ -141,9 +141,9 @@ static void declare_start_stop_command_names(struct sim *sim, const char *resour
 
 /* Declares the policy's resources and starts them on the initially running nodes. A floating
  * address that is not a resource is up on every node, like everything else that does not move. */
-void build_declare_resources(struct run *run, const struct policy *policy)
+void declare_policy_resources_to_sim(struct run *run, const struct policy *policy)
 {
-    const struct policy_table *table = policy_table(policy);
+    const struct policy_table *table = policy_get_parsed_definition(policy);
     bool floats = run->site.floating != NULL, address = false;
     const char *effect;
     int i;

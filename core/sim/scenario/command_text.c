@@ -77,7 +77,7 @@ static size_t collapse_script_whitespace(struct line *line, const char *script)
 }
 
 /* Appends an argument on one line, in single quotes or braces, truncated if it is long. */
-static void append_quoted(struct line *line, const char *arg)
+static void append_quoted_argument(struct line *line, const char *arg)
 {
     size_t shown = 0;
 
@@ -112,13 +112,13 @@ static void append_argument(struct line *line, const char *arg)
     if (is_shell_safe(arg) && (strlen(arg) <= COMMAND_ARG_MAX || strlen(arg) <= line->arg_max)) {
         append_bytes(line, arg, strlen(arg));
     } else {
-        append_quoted(line, arg);
+        append_quoted_argument(line, arg);
     }
     line->script = strcmp(arg, "-c") == 0;
 }
 
-/* Appends a PowerShell script to a command line; of a long state-changing one, its last line. */
-static void append_powershell(struct line *line, const char *script)
+/* Appends a PowerShell script. Of a long script that changes state, only the last line is shown. */
+static void append_powershell_script(struct line *line, const char *script)
 {
     const char *last = strrchr(script, '\n');
 
@@ -128,7 +128,7 @@ static void append_powershell(struct line *line, const char *script)
         append_bytes(line, "… ", strlen("… "));
         script = last;
     }
-    append_quoted(line, script);
+    append_quoted_argument(line, script);
     line->script = line->raw = false;
 }
 
@@ -136,7 +136,7 @@ static void append_argv(struct line *line, const char *const *argv)
 {
     for (int i = 0; argv[i] != NULL; i++) {
         if (i == 1 && strcmp(argv[i], "-Command") == 0 && argv[i + 1] != NULL) {
-            append_powershell(line, argv[++i]);
+            append_powershell_script(line, argv[++i]);
         } else {
             append_argument(line, argv[i]);
         }
@@ -241,7 +241,7 @@ void command_text_format(const struct world_request *request, char *text, size_t
     }
 }
 
-char *command_text_format_full(const struct world_request *request)
+char *command_text_format_untruncated(const struct world_request *request)
 {
     struct line line = {.size = FULL_TEXT_MAX, .arg_max = FULL_TEXT_MAX};
 

@@ -32,18 +32,18 @@ static void add_step_to_timeline(
         .name = begins ? record->text : record->name};
 
     record_fault_injection_point(run, RUN_STEP, record->node, begins, entry.name);
-    inject_schedule_actions_for_step(run, entry.name, record->node, begins);
+    schedule_actions_at_failover_step(run, entry.name, record->node, begins);
     if (begins && record->move_kind == GROUP_MOVE_REMEDIATION && record->step == 0 &&
         record->attempt <= 1) {
-        livelock_count_remediation(run, g);
-        /* a scenario's step() also matches a restart */
+        count_restart_and_detect_livelock(run, g);
+        /* step(NAME) in a scenario also matches the name of a remediation, such as a restart */
         if (record->step_kind != GROUP_STEP_REMEDIATION) {
-            inject_schedule_actions_for_step(
+            schedule_actions_at_failover_step(
                 run, g->rules.remediation[g->move.remediation].action.name, record->node, true);
         }
     }
     if (begins && record->step_kind == GROUP_STEP_FENCE) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_FENCE);
+        record_expect_never_event(run, SCENARIO_NEVER_FENCE);
     }
     if (begins && record->attempt > 1) {
         trace_add_timeline_entry(run, &entry, "%s begins, attempt %d", message, record->attempt);
@@ -52,7 +52,8 @@ static void add_step_to_timeline(
     }
 }
 
-/* Drops the reason from the timeline's last state change if this notification repeats it. */
+/* Removes the reason from the last state change in the timeline, if this notification repeats
+ * it. */
 static void drop_repeated_timeline_reason(struct run *run, const struct group_record *record)
 {
     struct run_entry *state;
@@ -94,11 +95,11 @@ static void add_notice_to_timeline(struct run *run, const struct group_record *r
         return; /* the timeline already has the outage, as measured by the simulated client */
     }
     if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_FAILOVER);
+        record_expect_never_event(run, SCENARIO_NEVER_FAILOVER);
     } else if (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_FAILBACK);
+        record_expect_never_event(run, SCENARIO_NEVER_FAILBACK);
     } else if (record->notice == GROUP_NOTICE_FAILED) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_FAILED);
+        record_expect_never_event(run, SCENARIO_NEVER_FAILED);
     }
     record_fault_injection_point(run, RUN_NOTICE, record->node, true, record->text);
     drop_repeated_timeline_reason(run, record);
@@ -146,7 +147,7 @@ void controller_trace_journal_record(
         break;
     case GROUP_REC_GRANT: /* Taking over an already running service is not a failover step. */
         if (!run_is_peer_mode(run) && g->move.kind != GROUP_MOVE_NONE) {
-            inject_schedule_actions_for_step(
+            schedule_actions_at_failover_step(
                 run, group_step_name(GROUP_STEP_GRANT), record->node, true);
         }
         break;

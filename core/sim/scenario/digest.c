@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define AGE_STEP_MS 100
-#define AGE_MAX_MS  60000 /* longer elapsed times hash alike; a longer wait has its own timer */
+#define AGE_MAX_MS  60000 /* all elapsed times above this limit get the same hash */
 
 static uint64_t hash_elapsed_time(uint64_t hash, int64_t now_ms, int64_t then_ms)
 {

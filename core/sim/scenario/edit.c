@@ -25,7 +25,7 @@ static char *split_off_line(char **rest)
     return line;
 }
 
-static void change_settings(struct run *run, const char *lines)
+static void apply_edited_policy_settings(struct run *run, const char *lines)
 {
     struct site *site = &run->site;
     size_t room = (size_t)site->n_params + strlen(lines) / 2;
@@ -48,13 +48,13 @@ static void change_settings(struct run *run, const char *lines)
     run->settings = settings;
 }
 
-void edit_apply_to_config(struct run *run, const struct scenario_action *action)
+void apply_simulated_config_edit(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
         .kind = RUN_OPERATOR, .node = GROUP_NOBODY, .level = WORLD_INFO, .outcome = GROUP_OK};
 
     if (action->settings[0] != '\0') {
-        change_settings(run, action->settings);
+        apply_edited_policy_settings(run, action->settings);
         trace_add_timeline_entry(run, &entry, "operator: changes settings in the configuration");
     }
     if (action->edit != SCENARIO_EDIT_NONE) {
@@ -66,7 +66,7 @@ void edit_apply_to_config(struct run *run, const struct scenario_action *action)
     }
 }
 
-void edit_copy_settings_to_daemon(const struct run *run, struct site *site)
+void copy_edited_settings_to_daemon(const struct run *run, struct site *site)
 {
     site->param = run->site.param;
     site->n_params = run->site.n_params;
@@ -74,7 +74,7 @@ void edit_copy_settings_to_daemon(const struct run *run, struct site *site)
     site->renames = run->site.renames;
 }
 
-void edit_declare_resources(struct run *run, const struct policy_table *table)
+void declare_edited_resources_to_sim(struct run *run, const struct policy_table *table)
 {
     struct sim_declaration declaration[GROUP_RESOURCES_MAX] = {0};
 
@@ -102,7 +102,7 @@ static enum baton_err reload_simulated_daemon(
     enum baton_err err;
     int line;
 
-    edit_copy_settings_to_daemon(run, &instance->site);
+    copy_edited_settings_to_daemon(run, &instance->site);
     if ((err = instance_load_policy(instance, world, &policy, error)) != BATON_OK) {
         return err;
     }
@@ -110,7 +110,7 @@ static enum baton_err reload_simulated_daemon(
     line = trace_add_timeline_entry(run, &entry, "%s reloads", who);
     if (instance->controller == NULL) { /* the other controller of the pool has the group */
         policy_free(policy);
-    } else if (controller_reload(instance->controller, policy, &refused) != BATON_OK) {
+    } else if (controller_reload_policy(instance->controller, policy, &refused) != BATON_OK) {
         trace_update_timeline_entry(
             run, line, GROUP_FAIL, "%s refuses the reload: %.600s", who, refused.text);
         policy_free(policy);
@@ -119,7 +119,7 @@ static enum baton_err reload_simulated_daemon(
     return BATON_OK;
 }
 
-enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error)
+enum baton_err reload_simulated_daemons(struct run *run, int only, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
@@ -134,7 +134,7 @@ enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error
     return err;
 }
 
-void edit_free(struct run *run)
+void free_edited_policy_settings(struct run *run)
 {
     while (run->settings != NULL) {
         struct run_settings *previous = run->settings->previous;
@@ -144,7 +144,7 @@ void edit_free(struct run *run)
     }
 }
 
-bool run_all_journals_list_resources(const struct run *run)
+bool do_all_journals_list_resources(const struct run *run)
 {
     for (int i = 0; i < run_count_daemons(run); i++) {
         if (run->instance[run->current + i].memory.start_record == NULL) {

@@ -83,7 +83,8 @@ static void track_longest_outage(struct run *run, int i, const struct interval *
     }
 }
 
-void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
+void expectation_check_states_and_outages(
+    struct run *run, int64_t from_ms, int64_t to_ms, bool last)
 {
     struct interval s = {from_ms, to_ms, last};
     int i;
@@ -132,7 +133,7 @@ static bool is_in_time_range(const struct scenario_expect *expect, int64_t now_m
            (expect->by_ms < 0 || now_ms <= expect->by_ms);
 }
 
-void expectation_match_current_decision(struct run *run)
+void expectation_check_decision_row(struct run *run)
 {
     for (int i = 0; i < run->scenario->n_expects; i++) {
         const struct scenario_expect *expect = &run->scenario->expect[i];
@@ -192,20 +193,20 @@ void expectation_count_owner_change(struct run *run)
 #define LIVELOCK_MS           600000
 #define LIVELOCK_REMEDIATIONS 100
 
-void livelock_reset(struct run *run)
+void reset_livelock_restart_count(struct run *run)
 {
     run->livelock.from_ms = run->sim->now_ms;
     run->livelock.remediations = 0;
 }
 
-void livelock_count_remediation(struct run *run, const struct group *group)
+void count_restart_and_detect_livelock(struct run *run, const struct group *group)
 {
     const struct group_move *move = &group->move;
     struct livelock *livelock = &run->livelock;
     char time[SCENARIO_TIME_MAX];
 
     if (run->sim->now_ms - livelock->from_ms >= LIVELOCK_MS) {
-        livelock_reset(run);
+        reset_livelock_restart_count(run);
     }
     if (++livelock->remediations >= LIVELOCK_REMEDIATIONS && livelock->at_ms < 0) {
         livelock->at_ms = run->sim->now_ms;

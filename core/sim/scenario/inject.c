@@ -8,7 +8,7 @@
 
 /* ---- Scheduling ------------------------------------------------------------------------- */
 
-static int find_earliest_pending(const struct run *run)
+static int find_earliest_delayed_action(const struct run *run)
 {
     int first = -1, i;
 
@@ -20,9 +20,9 @@ static int find_earliest_pending(const struct run *run)
     return first;
 }
 
-int64_t inject_next_action_due_ms(const struct run *run)
+int64_t next_scenario_action_due_ms(const struct run *run)
 {
-    int pending = find_earliest_pending(run);
+    int pending = find_earliest_delayed_action(run);
     int64_t due_ms = GROUP_NEVER_MS;
 
     if (run->next_at < run->n_at) {
@@ -34,7 +34,7 @@ int64_t inject_next_action_due_ms(const struct run *run)
     return due_ms;
 }
 
-static void schedule_event(struct run *run, int64_t at_ms, int event)
+static void schedule_delayed_action(struct run *run, int64_t at_ms, int event)
 {
     if (run->n_pending == RUN_PENDING_MAX) {
         baton_fail(
@@ -47,7 +47,7 @@ static void schedule_event(struct run *run, int64_t at_ms, int event)
 }
 
 /* Compares two step names without colons: "start postfix" equals "start: postfix". */
-static bool is_same_step_name(const char *pattern, const char *name)
+static bool is_same_failover_step_name(const char *pattern, const char *name)
 {
     while (*pattern == *name || *pattern == ':' || *name == ':') {
         pattern += *pattern == ':';
@@ -63,17 +63,17 @@ static bool is_same_step_name(const char *pattern, const char *name)
 
 /* Returns true if `pattern` is a failover step's full name in the timeline, its kind alone
  * ("start"), or its action alone ("hook fence"). */
-static bool matches_step_name_pattern(const char *pattern, const char *name)
+static bool matches_failover_step_pattern(const char *pattern, const char *name)
 {
     size_t kind = strcspn(name, ": ");
     const char *action = name[kind] == ':' ? name + kind + 2 : name;
 
-    return is_same_step_name(pattern, name) ||
+    return is_same_failover_step_name(pattern, name) ||
            (strncmp(pattern, name, kind) == 0 && pattern[kind] == '\0') ||
            strcmp(pattern, action) == 0;
 }
 
-void inject_schedule_actions_for_step(struct run *run, const char *name, int node, bool begins)
+void schedule_actions_at_failover_step(struct run *run, const char *name, int node, bool begins)
 {
     enum scenario_when_kind when = begins ? SCENARIO_STEP_BEGINS : SCENARIO_STEP_ENDS;
     int i;
@@ -81,10 +81,10 @@ void inject_schedule_actions_for_step(struct run *run, const char *name, int nod
     for (i = 0; run->n_steps > 0 && i < run->scenario->n_events; i++) {
         const struct scenario_event *event = &run->scenario->event[i];
 
-        if (event->when == when && matches_step_name_pattern(event->step, name) &&
+        if (event->when == when && matches_failover_step_pattern(event->step, name) &&
             (event->step_node == GROUP_NOBODY || event->step_node == node) &&
             ++run->seen[i] == event->nth) {
-            schedule_event(run, run->sim->now_ms + event->at_ms, i);
+            schedule_delayed_action(run, run->sim->now_ms + event->at_ms, i);
         }
     }
 }
@@ -102,14 +102,14 @@ static enum baton_err restart_daemon(struct run *run, int instance, struct baton
     return instance_start_daemon(run, instance, error);
 }
 
-enum baton_err inject_next_action(struct run *run, struct baton_error *error)
+enum baton_err execute_next_scenario_action(struct run *run, struct baton_error *error)
 {
-    int pending = find_earliest_pending(run);
+    int pending = find_earliest_delayed_action(run);
     struct baton_error inner = {0};
     int event;
     enum baton_err err;
 
-    if (pending >= 0 && run->pending[pending].at_ms == inject_next_action_due_ms(run)) {
+    if (pending >= 0 && run->pending[pending].at_ms == next_scenario_action_due_ms(run)) {
         event = run->pending[pending].event;
         run->n_pending--;
         memmove(
@@ -121,7 +121,7 @@ enum baton_err inject_next_action(struct run *run, struct baton_error *error)
     if (event < 0) {
         return restart_daemon(run, -1 - event, error);
     }
-    err = run_inject_action(run, &run->scenario->event[event].action, &inner);
+    err = run_execute_any_scenario_action(run, &run->scenario->event[event].action, &inner);
     if (err != BATON_OK) {
         return baton_fail(
             error, err, "%s:%d: %.900s", run->scenario->file, run->scenario->event[event].line,
@@ -179,7 +179,7 @@ static void kill_daemon(struct run *run, const struct scenario_action *action)
         trace_add_timeline_entry(
             run, &entry, "%s is killed, and starts again after %s", who,
             scenario_format_seconds_with_unit(action->restart_ms, text));
-        schedule_event(run, run->sim->now_ms + action->restart_ms, -1 - instance);
+        schedule_delayed_action(run, run->sim->now_ms + action->restart_ms, -1 - instance);
     } else {
         trace_add_timeline_entry(run, &entry, "%s is killed", who);
     }
@@ -243,7 +243,7 @@ static void send_operator_command(
     }
 }
 
-/* Runs an operator's command. Its timeline entry comes first, and is updated on a refusal. */
+/* Runs an operator's command. Its timeline entry is added first, and updated if it is refused. */
 static void run_operator_command(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
@@ -270,7 +270,7 @@ static void run_operator_command(struct run *run, const struct scenario_action *
         trace_update_timeline_entry(
             run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
     } else if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
-        sim_exempt_from_split_brain_check(run->sim, action->node);
+        sim_exempt_node_from_split_brain_check(run->sim, action->node);
     }
 }
 
@@ -317,16 +317,16 @@ static void deliver_alert(struct run *run, const struct scenario_action *action)
         text, controller_alert_result_name(answer.end), answer.text);
 }
 
-enum baton_err run_inject_action(
+enum baton_err run_execute_any_scenario_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
-    livelock_reset(run);
+    reset_livelock_restart_count(run);
     if (action->second) {
         return second_group_run_action(run, action, error);
     }
-    edit_apply_to_config(run, action);
+    apply_simulated_config_edit(run, action);
     switch (action->kind) {
     case SCENARIO_FAULT:
         err = inject_fault(run, &action->fault, error);
@@ -344,11 +344,11 @@ enum baton_err run_inject_action(
         deliver_alert(run, action);
         break;
     case SCENARIO_RELOAD:
-        err = edit_reload_daemons(run, action->at, error);
+        err = reload_simulated_daemons(run, action->at, error);
         break;
     case SCENARIO_JOIN:
         break;
     }
     run_update_snapshot(run);
-    return err == BATON_OK ? second_group_sync(run, action, error) : err;
+    return err == BATON_OK ? second_group_sync_with_first(run, action, error) : err;
 }

@@ -78,7 +78,7 @@ static void init_daemon_config_view(struct run *run, int instance)
     }
 }
 
-void instance_init(struct run *run)
+void init_simulated_daemons(struct run *run)
 {
     int i;
 
@@ -106,7 +106,7 @@ static void destroy_daemon(struct run_instance *instance, bool keep_records)
     instance->controller = NULL;
 }
 
-void instance_fini(struct run *run)
+void free_simulated_daemons(struct run *run)
 {
     for (int i = 0; i < run->n_instances; i++) {
         if (instance_is_running(&run->instance[i])) {
@@ -119,7 +119,7 @@ void instance_fini(struct run *run)
 
 /* Reports a policy that failed to load. If the policy rejected one of the scenario's settings, the
  * error is prefixed with the scenario's file and line. */
-static enum baton_err report_load_error(
+static enum baton_err report_policy_load_error(
     const struct run *run, enum baton_err err, const struct baton_error *inner,
     struct baton_error *error)
 {
@@ -151,12 +151,12 @@ enum baton_err instance_load_policy(
     err =
         run->setup.load(run->setup.load_arg, world, run->scenario, &instance->site, policy, &inner);
     if (err != BATON_OK) {
-        return report_load_error(run, err, &inner, error);
+        return report_policy_load_error(run, err, &inner, error);
     }
     if (!run->resources_declared) {
-        build_declare_resources(run, *policy);
+        declare_policy_resources_to_sim(run, *policy);
     } else if (run->settings != NULL) {
-        edit_declare_resources(run, policy_table(*policy));
+        declare_edited_resources_to_sim(run, policy_get_parsed_definition(*policy));
     }
     return BATON_OK;
 }
@@ -197,7 +197,7 @@ enum baton_err instance_start_daemon(struct run *run, int index, struct baton_er
     struct policy *policy;
     enum baton_err err;
 
-    edit_copy_settings_to_daemon(run, &instance->site);
+    copy_edited_settings_to_daemon(run, &instance->site);
     if (run->setup.pool == NULL) {
         err = instance_create_controller(instance, world, &instance->memory, error);
     } else if ((err = instance_load_policy(instance, world, &policy, error)) == BATON_OK) {

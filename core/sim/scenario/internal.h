@@ -49,7 +49,7 @@ struct snapshot {
 
 struct watch { /* progress of one scenario expectation */
     bool broken, met;
-    int64_t at_ms;        /* when the expectation was first broken or met, or the last move */
+    int64_t at_ms;        /* when the expectation was first broken or met, or last counted */
     struct snapshot was;  /* the group's state at `at_ms` */
     int64_t gap_ms;       /* expect.outage: start of the current outage; -1: none */
     int64_t longest_ms;   /* expect.outage: duration of the longest outage */
@@ -97,7 +97,7 @@ struct run_request { /* an unfinished request, and its timeline entry */
     enum run_kind kind; /* RUN_COMMAND, RUN_QUERY or RUN_HOOK */
     int entry;          /* index in the timeline; -1: none */
     int node;
-    bool has_effect;                /* the command names the change that it makes */
+    bool has_effect;                /* the command declares a named effect */
     uint64_t query;                 /* for a read-only command: hash of it and its node */
     char effect[SIM_NAME_MAX + 32]; /* name of the change ("address.add") or of the query */
     char *text;                     /* text of the timeline entry; owned */
@@ -169,8 +169,8 @@ struct run {
     int current;             /* index of the controller that acquired the group last; peers: 0 */
     int reporter;            /* node of the peer being traced, or GROUP_NOBODY */
     bool resources_declared; /* the policy's resources were declared to the simulator */
-    bool texts;              /* timeline texts are needed, if only for expect.logged */
-    int next_at, n_at;       /* next index and number of timed events in `order` */
+    bool texts;              /* timeline texts are formatted, for output or expect.logged */
+    int next_at, n_at;       /* position in, and length of, the timed events in `order` */
     int *order;
     int n_steps; /* number of scenario events that wait for a failover step */
     int *seen;   /* for each scenario event, how often its failover step has occurred */
@@ -213,21 +213,22 @@ static inline bool instance_is_running(const struct run_instance *instance)
 }
 
 /* edit.c */
-void edit_apply_to_config(struct run *run, const struct scenario_action *action);
+void apply_simulated_config_edit(struct run *run, const struct scenario_action *action);
 /* Copies the current, possibly edited, configuration into a daemon's `site`. */
-void edit_copy_settings_to_daemon(const struct run *run, struct site *site);
+void copy_edited_settings_to_daemon(const struct run *run, struct site *site);
 /* Reloads the daemon `only`, or all for GROUP_NOBODY. A refused reload returns BATON_OK. */
-enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error);
+enum baton_err reload_simulated_daemons(struct run *run, int only, struct baton_error *error);
 /* Declares to the simulator the resources of a policy that was loaded with edited settings. */
-void edit_declare_resources(struct run *run, const struct policy_table *table);
-void edit_free(struct run *run);
+void declare_edited_resources_to_sim(struct run *run, const struct policy_table *table);
+void free_edited_policy_settings(struct run *run);
 
 /* second_group.c */
 /* Runs a scenario action in the second simulated group, which its first action creates. */
 enum baton_err second_group_run_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
-/* Copies shared machine state to the second group after each action, and (NULL) each event. */
-enum baton_err second_group_sync(
+/* Advances the second group to the first group's time, and copies node power states to it. Also
+ * applies `action` to it, if that is not NULL and affects both groups. */
+enum baton_err second_group_sync_with_first(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
 int64_t second_group_next_event_ms(const struct run *run);
 /* Runs the second group's next events, which must not be due after those of the first group. */
@@ -246,8 +247,8 @@ enum baton_err instance_load_policy(
 enum baton_err instance_create_controller(
     struct run_instance *instance, struct world *world, const struct group_memory *memory,
     struct baton_error *error);
-void instance_init(struct run *run);
-void instance_fini(struct run *run);
+void init_simulated_daemons(struct run *run);
+void free_simulated_daemons(struct run *run);
 enum baton_err instance_start_daemon(struct run *run, int instance, struct baton_error *error);
 void instance_kill_daemon(struct run *run, int instance, bool keep_records);
 /* Returns the daemon that an action addresses: the one with the index `node`. For GROUP_NOBODY,
@@ -272,14 +273,14 @@ void run_format_nodes(const struct run *run, unsigned nodes, char text[GROUP_TEX
 void run_update_snapshot(struct run *run);
 
 /* build.c */
-void build_world(struct run *run);
+void build_simulated_world_for_run(struct run *run);
 /* Declares the policy's resources and commands to the simulator. Call before the first request. */
-void build_declare_resources(struct run *run, const struct policy *policy);
+void declare_policy_resources_to_sim(struct run *run, const struct policy *policy);
 
 /* inject.c */
-int64_t inject_next_action_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
-enum baton_err inject_next_action(struct run *run, struct baton_error *error);
-void inject_schedule_actions_for_step(struct run *run, const char *name, int node, bool begins);
+int64_t next_scenario_action_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
+enum baton_err execute_next_scenario_action(struct run *run, struct baton_error *error);
+void schedule_actions_at_failover_step(struct run *run, const char *name, int node, bool begins);
 
 /* trace.c */
 void trace_on_simulator_event(void *arg, const struct sim_trace *trace);
@@ -298,14 +299,14 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now);
 void record_fault_injection_point(
     struct run *run, enum run_kind kind, int node, bool begins, const char *text);
 /* Records the first occurrence of an event that expect.never can forbid. */
-void record_first_occurrence_time(struct run *run, enum scenario_never what);
+void record_expect_never_event(struct run *run, enum scenario_never what);
 
 /* controller_trace.c; `arg` is the struct run_instance of the recording daemon */
 void controller_trace_journal_record(
     void *arg, const struct controller *controller, const struct group_record *record);
 
 /* request_trace.c */
-/* Returns true if a hook's or log line's event is a notice, which has its own timeline entry. */
+/* True if an event name is that of a notification, which has its own timeline entry. */
 bool is_notification_event_name(const char *event);
 bool request_changes_state(const struct world_request *request);
 void request_trace_on_start(struct run *run, const struct sim_trace *trace);
@@ -316,22 +317,23 @@ void request_trace_drop_unfinished(struct run *run, int instance);
 /* command_text.c */
 void command_text_format(const struct world_request *request, char *text, size_t size);
 /* Returns the untruncated command line, which the caller frees with memory_free. */
-char *command_text_format_full(const struct world_request *request);
+char *command_text_format_untruncated(const struct world_request *request);
 uint64_t command_text_hash(const struct world_request *request, int node);
 
 /* expectation.c */
 /* Checks the scenario's expectations for a time interval; `last` includes the interval's end. */
-void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
+void expectation_check_states_and_outages(
+    struct run *run, int64_t from_ms, int64_t to_ms, bool last);
 void expectation_check_logged_text(struct run *run, const char *text);
-void expectation_match_current_decision(struct run *run); /* call after each event */
+void expectation_check_decision_row(struct run *run); /* call after each event */
 void expectation_count_owner_change(struct run *run);
 
 /* expectation.c: detection of endless automatic restarts */
-void livelock_reset(struct run *run); /* call after each scenario action */
-void livelock_count_remediation(struct run *run, const struct group *group);
+void reset_livelock_restart_count(struct run *run); /* call after each scenario action */
+void count_restart_and_detect_livelock(struct run *run, const struct group *group);
 
 /* stall.c */
-void explain_stalled_failover(struct run *run);
+void trace_why_no_failover_begins(struct run *run);
 
 /* verdict.c */
 enum baton_err verdict_evaluate_all(struct run *run, struct baton_error *error);

@@ -46,7 +46,7 @@ end
 
 -- ---- Items and arguments ------------------------------------------------------------------
 
-local items = {} -- Maps each opaque handle (an empty table) that the scenario receives to its fields.
+local items = {} -- Maps each handle (an empty table) returned to the scenario file to the item's fields.
 
 local function new_scenario_item(kind, fields)
     local handle = {}
@@ -56,6 +56,10 @@ end
 
 local function get_type_name(value)
     return items[value] and "part of the scenario" or type(value)
+end
+
+local function is_scalar(value)
+    return type(value) == "string" or type(value) == "number" or type(value) == "boolean"
 end
 
 local function check_args(fn, least, most, ...)
@@ -168,7 +172,7 @@ local function parse_network_link(row, one, other, given)
     return { place = a, other = b, one_way = check_options(given, row.name, { "one_way" }).one_way }
 end
 
-local function parse_action_fault_args(row, effect, given)
+local function parse_command_fault_args(row, effect, given)
     if not match(check_string(effect, row.name, "an effect", host.what_size), ".%.[^.]+$") then
         fail("%s: '%s' does not name an action; write RESOURCE.VERB: \"address.add\"", row.name, effect)
     end
@@ -203,9 +207,9 @@ local shapes = {
     { 2, 2, function(row, name, value)
         return set_fault_magnitude({ place = parse_host_name(name, row.name, 1) }, row, value)
     end },
-    { 1, 2, parse_action_fault_args },
+    { 1, 2, parse_command_fault_args },
     { 2, 3, function(row, effect, value, given)
-        return set_fault_magnitude(parse_action_fault_args(row, effect, given), row, value)
+        return set_fault_magnitude(parse_command_fault_args(row, effect, given), row, value)
     end },
     { 1, 1, function(row, value) return set_fault_magnitude({}, row, value) end },
     { 0, 1, parse_optional_node },
@@ -272,8 +276,7 @@ local function add_config_edit_options(fields, given, fn)
     end
     for i, name in ipairs(get_sorted_keys(given.set or {})) do
         local value = given.set[name]
-        lines[i] = find_index({ "string", "number", "boolean" }, type(value))
-            and match(format("%s\n%s\n", name, value), "^[^\n\0]+\n[^\n\0]*\n$")
+        lines[i] = is_scalar(value) and match(format("%s\n%s\n", name, value), "^[^\n\0]+\n[^\n\0]*\n$")
             or fail("%s: %s must be a line of text, a number or a boolean", fn, name)
     end
     fields.settings = lines[1] and check_string(concat(lines), fn, "set", host.settings_size)
@@ -338,7 +341,7 @@ define_operator_command("maintenance", "maintenance", true, { "at", "ends", "rea
 define_operator_command("end_maintenance", "end of maintenance", true)
 
 -- Returns the function alert.down or alert.clear. Without a node argument, the alert is about the service.
-local function make_alert_function(fn, down)
+local function make_alert_injector(fn, down)
     return function(...)
         local of_node = type((...)) == "string"
         local about, given = check_args(fn, 0, of_node and 2 or 1, ...)
@@ -351,7 +354,7 @@ local function make_alert_function(fn, down)
     end
 end
 
-local alerts = { down = make_alert_function("alert.down", true), clear = make_alert_function("alert.clear", false) }
+local alerts = { down = make_alert_injector("alert.down", true), clear = make_alert_injector("alert.clear", false) }
 
 -- ---- Expectations -------------------------------------------------------------------------
 
@@ -377,7 +380,7 @@ local function parse_time_range(given)
     return { from_ms = at or from or to and 0, to_ms = at or to, by_ms = by }
 end
 
--- Returns a function of the form expect.NAME(VALUE[, range]). `read` stores VALUE in the fields.
+-- Returns a function expect.NAME(VALUE[, time range]). `read` stores VALUE in the expectation's fields.
 local function make_expectation_function(fn, kind, read)
     return function(...)
         local what, given = check_args(fn, 1, 2, ...)
@@ -504,7 +507,7 @@ end
 
 -- ---- Assembling the scenario from its items -----------------------------------------------
 
-local made -- The file's only scenario, in the form that read.c copies.
+local made -- The scenario that the file defines, as the table that read.c copies into C.
 local last_at, ends = { ms = 0, line = 0 }, nil
 local named_ms, expected = 0, { ms = 0 } -- The latest times given in any action, and in any expectation.
 
@@ -548,7 +551,7 @@ function add_to_scenario.set(each)
         local value = each.values[name]
         if #made.sets == host.sets_max then
             fail_at_line(each.line, "a scenario sets at most %d values", host.sets_max)
-        elseif not find_index({ "string", "number", "boolean" }, type(value)) then
+        elseif not is_scalar(value) then
             fail_at_line(each.line, "set: %s must be a string, a number or a boolean, not a %s", name,
                 get_type_name(value))
         end
@@ -624,38 +627,34 @@ end
 -- The sandbox omits all that could make two runs differ (pairs, random, memory addresses), catch the error of an
 -- exhausted budget (pcall), or loop in C where the instruction count does not apply.
 
-local function copy_fields(library, names)
+local function copy_allowed_library_fields(library, names)
     local kept = {}
     for name in string.gmatch(names, "%w+") do kept[name] = library[name] end
     return kept
 end
 
-local function is_scalar(value)
-    return type(value) == "string" or type(value) == "number" or type(value) == "boolean"
-end
-
-local function format_value(value)
+local function sandbox_tostring(value)
     return (is_scalar(value) or value == nil) and tostring(value) or type(value)
 end
 
 -- Wraps `functions` and stores them in `into`. Reading an unknown name calls `on_unknown` with that name.
 local function export_functions(functions, into, on_unknown, call)
     for name, fn in pairs(functions) do into[name] = host.wrap(fn) end
-    return setmetatable(into, { __index = function(_, name) on_unknown(format_value(name)) end, __call = call })
+    return setmetatable(into, { __index = function(_, name) on_unknown(sandbox_tostring(name)) end, __call = call })
 end
 
-local env = copy_fields(_G, "error ipairs select tonumber type")
-env.tostring = format_value
-env.math = copy_fields(math, "abs ceil floor fmod huge max min pi tointeger type")
-env.table = copy_fields(table, "concat insert remove sort unpack")
-env.string = copy_fields(string, "byte char len lower rep reverse sub upper")
+local env = copy_allowed_library_fields(_G, "error ipairs select tonumber type")
+env.tostring = sandbox_tostring
+env.math = copy_allowed_library_fields(math, "abs ceil floor fmod huge max min pi tointeger type")
+env.table = copy_allowed_library_fields(table, "concat insert remove sort unpack")
+env.string = copy_allowed_library_fields(string, "byte char len lower rep reverse sub upper")
 getmetatable("").__index = env.string
 
 function env.string.format(form, ...)
     for i = 1, select("#", ...) do
         if not is_scalar((select(i, ...))) then fail("string.format takes only strings, numbers and booleans") end
     end
-    if match(string.gsub(format_value(form), "%%%%", ""), "%%[-+ #%d.]*p") then
+    if match(string.gsub(sandbox_tostring(form), "%%%%", ""), "%%[-+ #%d.]*p") then
         fail("string.format: %%p is not allowed in a scenario")
     end
     local good, result = pcall(format, form, ...)

@@ -111,9 +111,9 @@ static int wrap_in_c_closure(lua_State *L)
 }
 
 /* Stores a value in the table on top of the stack: under `name`, or appended if `name` is NULL. */
-#define STORE(push, name, value) (push(L, value), store_in_lua_table(L, name))
+#define STORE(push, name, value) (push(L, value), pop_value_into_lua_field_or_list(L, name))
 
-static void store_in_lua_table(lua_State *L, const char *name)
+static void pop_value_into_lua_field_or_list(lua_State *L, const char *name)
 {
     if (name != NULL) {
         lua_setfield(L, -2, name);
@@ -129,7 +129,7 @@ static void store_in_lua_table(lua_State *L, const char *name)
         for (int i = 0; i < (int)(count); i++) {                                                   \
             STORE(push, NULL, value);                                                              \
         }                                                                                          \
-        store_in_lua_table(L, name);                                                               \
+        pop_value_into_lua_field_or_list(L, name);                                                 \
     } while (0)
 
 /* Pushes a table that describes one kind of fault. [-0, +1] */
@@ -184,7 +184,7 @@ static void push_limits_and_names_table(lua_State *L, const struct site *site)
     STORE(lua_pushinteger, "degraded", FSM_DEGRADED);
     STORE(lua_pushinteger, "failing_over", FSM_FAILING_OVER);
     STORE(lua_pushinteger, "failing_back", FSM_FAILING_BACK);
-    store_in_lua_table(L, "states");
+    pop_value_into_lua_field_or_list(L, "states");
 }
 
 /* ---- Copying the result into C ---------------------------------------------------------- */
@@ -208,7 +208,7 @@ static char *read_string_field(lua_State *L, const char *name)
     return copy;
 }
 
-static void read_fault(lua_State *L, struct sim_fault *fault)
+static void copy_fault_from_lua_table(lua_State *L, struct sim_fault *fault)
 {
     READ_INT(fault, kind);
     READ_INT(fault, place);
@@ -220,7 +220,7 @@ static void read_fault(lua_State *L, struct sim_fault *fault)
     READ(fault, value, lua_tonumber);
 }
 
-static void read_action(lua_State *L, struct scenario_action *action)
+static void copy_action_from_lua_table(lua_State *L, struct scenario_action *action)
 {
     READ_INT(action, kind);
     READ_INT(action, restart_ms);
@@ -238,11 +238,11 @@ static void read_action(lua_State *L, struct scenario_action *action)
     READ_TEXT(action, settings);
     READ(action, second, lua_toboolean);
     lua_getfield(L, -1, "fault");
-    read_fault(L, &action->fault);
+    copy_fault_from_lua_table(L, &action->fault);
     lua_pop(L, 1);
 }
 
-static void read_timed_action(lua_State *L, struct scenario *scenario)
+static void read_scenario_event_from_lua(lua_State *L, struct scenario *scenario)
 {
     struct scenario_event *event = &scenario->event[scenario->n_events++];
 
@@ -253,7 +253,7 @@ static void read_timed_action(lua_State *L, struct scenario *scenario)
     READ_INT(event, step_node);
     READ_INT(event, nth);
     lua_getfield(L, -1, "action");
-    read_action(L, &event->action);
+    copy_action_from_lua_table(L, &event->action);
     lua_pop(L, 1);
 }
 
@@ -277,7 +277,7 @@ static void read_expectation(lua_State *L, struct scenario *scenario)
     READ_TEXT(expect, text);
 }
 
-static void read_setting(lua_State *L, struct scenario *scenario)
+static void read_policy_setting_override(lua_State *L, struct scenario *scenario)
 {
     int i = scenario->n_sets++;
 
@@ -294,7 +294,7 @@ static void read_initially_serving_node(lua_State *L, struct scenario *scenario)
 }
 
 /* Calls `read_item` for each item of the list `name`. Returns false if it is missing. [-0, +0] */
-static bool read_lua_list(
+static bool for_each_lua_list_item(
     lua_State *L, const char *name, void (*read_item)(lua_State *, struct scenario *),
     struct scenario *scenario)
 {
@@ -309,7 +309,7 @@ static bool read_lua_list(
     return found;
 }
 
-static void read_scenario_table(lua_State *L, struct reader *reader)
+static void copy_scenario_from_lua_table(lua_State *L, struct reader *reader)
 {
     struct scenario *scenario = reader->scenario = memory_calloc(1, sizeof *scenario);
 
@@ -318,10 +318,10 @@ static void read_scenario_table(lua_State *L, struct reader *reader)
     scenario->name = read_string_field(L, "name");
     READ_INT(scenario, line);
     READ_INT(scenario, end_ms);
-    read_lua_list(L, "events", read_timed_action, scenario);
-    read_lua_list(L, "expects", read_expectation, scenario);
-    read_lua_list(L, "sets", read_setting, scenario);
-    if (!read_lua_list(L, "running", read_initially_serving_node, scenario)) {
+    for_each_lua_list_item(L, "events", read_scenario_event_from_lua, scenario);
+    for_each_lua_list_item(L, "expects", read_expectation, scenario);
+    for_each_lua_list_item(L, "sets", read_policy_setting_override, scenario);
+    if (!for_each_lua_list_item(L, "running", read_initially_serving_node, scenario)) {
         scenario->serves[0] = true; /* by default, the preferred node serves at the start */
     }
 }
@@ -366,7 +366,7 @@ static int run_scenario_file(lua_State *L)
     lua_sethook(L, NULL, 0, 0);
     lua_pushinteger(L, count_lines(reader));
     lua_call(L, 2, 1);
-    read_scenario_table(L, reader);
+    copy_scenario_from_lua_table(L, reader);
     return 0;
 }
 

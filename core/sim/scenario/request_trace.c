@@ -27,7 +27,7 @@ bool request_changes_state(const struct world_request *request)
     }
 }
 
-static const char *get_state_change_name(const struct world_request *request)
+static const char *get_request_effect_name(const struct world_request *request)
 {
     if (world_request_get_effect_label(request) != NULL) {
         return world_request_get_effect_label(request);
@@ -64,7 +64,7 @@ static bool is_shown_in_timeline(const struct world_request *request)
            world_request_get_query_label(request) != NULL || request_changes_state(request);
 }
 
-static void remove_request(struct run *run, int i)
+static void stop_tracking_request(struct run *run, int i)
 {
     memory_free(run->tracked->active[i].text);
     memory_free(run->tracked->active[i].items);
@@ -84,7 +84,7 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
         return;
     }
     if (run->tracked->n_active == RUN_REQUESTS_MAX) {
-        remove_request(run, 0); /* too many requests: the timeline won't show the oldest's result */
+        stop_tracking_request(run, 0); /* the table is full: one request's result won't be shown */
     }
     slot = &run->tracked->active[run->tracked->n_active++];
     memset(slot, 0, sizeof *slot);
@@ -117,18 +117,19 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     }
     entry.kind = slot->kind;
     entry.name =
-        request->kind == WORLD_HOOK ? request->u.hook.event : get_state_change_name(request);
+        request->kind == WORLD_HOOK ? request->u.hook.event : get_request_effect_name(request);
     slot->has_effect = entry.name[0] != '\0' && slot->kind == RUN_COMMAND;
     snprintf(slot->effect, sizeof slot->effect, "%s", entry.name);
-    whole =
-        slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
+    whole = slot->kind == RUN_COMMAND && run->timeline.keep
+                ? command_text_format_untruncated(request)
+                : NULL;
     entry.command = whole;
     slot->entry = trace_add_timeline_entry(run, &entry, "%s", text);
     memory_free(whole);
 }
 
 /* Caches a read-only command's result. Returns true if it changed, or if all results are shown. */
-static bool cache_result_and_check_changed(
+static bool cache_query_result_if_changed(
     struct run *run, uint64_t query, bool status, const struct world_result *answer)
 {
     struct run_query_result *slot = NULL;
@@ -175,7 +176,7 @@ static void trace_query_result(
     bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
     char states[RUN_COMMAND_TEXT_MAX];
 
-    if (!cache_result_and_check_changed(run, slot->query, slot->items != NULL, trace->answer)) {
+    if (!cache_query_result_if_changed(run, slot->query, slot->items != NULL, trace->answer)) {
         return;
     }
     entry.outcome = (enum group_outcome)trace->answer->outcome;
@@ -222,7 +223,7 @@ void request_trace_on_result(struct run *run, const struct sim_trace *trace)
             } else {
                 trace_command_outcome(run, &run->tracked->active[i], trace);
             }
-            remove_request(run, i);
+            stop_tracking_request(run, i);
             return;
         }
     }
@@ -252,7 +253,7 @@ void request_trace_drop_unfinished(struct run *run, int instance)
 
     for (i = run->tracked != NULL ? run->tracked->n_active - 1 : -1; i >= 0; i--) {
         if (instance < 0 || run->tracked->active[i].instance == instance) {
-            remove_request(run, i);
+            stop_tracking_request(run, i);
         }
     }
 }

@@ -33,17 +33,18 @@ void run_format_nodes(const struct run *run, unsigned nodes, char text[GROUP_TEX
 {
     struct text_buffer out = {text, GROUP_TEXT_MAX, 0};
 
-    text_append(&out, "%s", nodes == 0 ? "nobody" : "");
+    text_appendf_truncating(&out, "%s", nodes == 0 ? "nobody" : "");
     for (int i = 0; i < run->site.n_nodes; i++) {
         if (nodes & 1u << i) {
-            text_append(&out, "%s%s", out.len > 0 ? " and " : "", run_node_name(run, i));
+            text_appendf_truncating(
+                &out, "%s%s", out.len > 0 ? " and " : "", run_node_name(run, i));
         }
     }
 }
 
 /* ---- Snapshots -------------------------------------------------------------------------- */
 
-static void capture_node_and_block_states(const struct run *run, struct snapshot *now)
+static void capture_node_states_and_blocking(const struct run *run, struct snapshot *now)
 {
     bool peers = run_is_peer_mode(run);
     int i, node;
@@ -91,7 +92,7 @@ static void capture_snapshot(struct run *run, struct snapshot *now)
     } else {
         now->owner = GROUP_NOBODY;
     }
-    capture_node_and_block_states(run, now);
+    capture_node_states_and_blocking(run, now);
 }
 
 static bool is_same_snapshot(const struct snapshot *a, const struct snapshot *b)
@@ -114,12 +115,12 @@ void run_update_snapshot(struct run *run)
 {
     struct snapshot now;
 
-    expectation_match_current_decision(run);
+    expectation_check_decision_row(run);
     capture_snapshot(run, &now);
     if (is_same_snapshot(&now, &run->snapshot)) {
         return;
     }
-    expectation_check_interval(run, run->snapshot_ms, run->sim->now_ms, false);
+    expectation_check_states_and_outages(run, run->snapshot_ms, run->sim->now_ms, false);
     trace_snapshot_changes(run, &now);
     run->snapshot = now;
     run->snapshot_ms = run->sim->now_ms;
@@ -165,8 +166,8 @@ enum baton_err run_new(const struct run_setup *setup, struct run **out, struct b
     run->setup = *setup;
     run->scenario = setup->scenario;
     init_run(run);
-    build_world(run);
-    instance_init(run);
+    build_simulated_world_for_run(run);
+    init_simulated_daemons(run);
     run->snapshot.n_nodes = run->site.n_nodes;
     run->serves_stale = true;
     for (int i = 0; i < run->n_instances && err == BATON_OK; i++) {
@@ -187,12 +188,12 @@ void run_free(struct run *run)
         return;
     }
     run->sim->on_trace = NULL;
-    instance_fini(run);
+    free_simulated_daemons(run);
     request_trace_drop_unfinished(run, -1);
     sim_free(run->sim);
     timeline_free(&run->timeline);
     memory_free(run->param);
-    edit_free(run);
+    free_edited_policy_settings(run);
     run_free(run->second.run);
     memory_free(run->watch);
     memory_free(run->verdict);
@@ -217,11 +218,11 @@ static enum baton_err report_endless_loop(struct run *run, struct baton_error *e
     int line = run->scenario->line, i;
 
     if (policy != NULL) {
-        const struct policy_table *table = policy_table(policy);
+        const struct policy_table *table = policy_get_parsed_definition(policy);
         enum fsm_event on = move->kind == GROUP_MOVE_FAILBACK ? FSM_RECLAIM : FSM_PROMOTE;
 
         file = policy_file(policy);
-        line = policy_get_definition_line(policy);
+        line = policy_get_top_level_table_line(policy);
         for (i = 0; move->kind != GROUP_MOVE_NONE && i < table->n_transitions; i++) {
             line = table->transition[i].on == on ? table->transition[i].line : line;
         }
@@ -234,10 +235,11 @@ static enum baton_err report_endless_loop(struct run *run, struct baton_error *e
         run_describe_last_decision(run));
 }
 
-enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct baton_error *error)
+enum baton_err run_simulate_next_event(
+    struct run *run, int64_t until_ms, bool *more, struct baton_error *error)
 {
     int64_t world_ms = sim_next_event_ms(run->sim);
-    int64_t action_ms = inject_next_action_due_ms(run);
+    int64_t action_ms = next_scenario_action_due_ms(run);
     int64_t second_ms = second_group_next_event_ms(run);
     enum baton_err err = BATON_OK;
 
@@ -247,7 +249,7 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
         return second_group_step(run, error);
     }
     if (world_ms > until_ms && action_ms > until_ms) {
-        sim_run(run->sim, until_ms);
+        sim_run_until(run->sim, until_ms);
         *more = false;
         return BATON_OK;
     }
@@ -258,15 +260,15 @@ enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct ba
             return report_endless_loop(run, error);
         }
         run_update_snapshot(run);
-        explain_stalled_failover(run);
+        trace_why_no_failover_begins(run);
         /* A watchdog, a fence or a shutdown can switch a machine off without a scenario action. */
         err = instance_sync_daemons_with_power(run, error);
-        err = err == BATON_OK ? second_group_sync(run, NULL, error) : err;
+        err = err == BATON_OK ? second_group_sync_with_first(run, NULL, error) : err;
     } else {
         if (action_ms > run->sim->now_ms) {
-            sim_run(run->sim, action_ms);
+            sim_run_until(run->sim, action_ms);
         }
-        err = inject_next_action(run, error);
+        err = execute_next_scenario_action(run, error);
     }
     if (run->failed.code != BATON_OK) {
         return baton_fail(error, run->failed.code, "%s", run->failed.text);
@@ -279,21 +281,21 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error)
     bool more = true;
 
     while (more) {
-        enum baton_err err = run_step(run, run->scenario->end_ms, &more, error);
+        enum baton_err err = run_simulate_next_event(run, run->scenario->end_ms, &more, error);
 
         if (err != BATON_OK) {
             return err;
         }
     }
     run_update_snapshot(run);
-    expectation_check_interval(run, run->snapshot_ms, run->sim->now_ms, true);
+    expectation_check_states_and_outages(run, run->snapshot_ms, run->sim->now_ms, true);
     timeline_update_node_state_spans(&run->timeline, run->sim->now_ms, &run->snapshot, true);
     return verdict_evaluate_all(run, error);
 }
 
 /* ---- Getters --------------------------------------------------------------------------------- */
 
-int64_t run_count_decision_points(const struct run *run)
+int64_t run_count_fault_injection_points(const struct run *run)
 {
     return run->points;
 }
@@ -330,7 +332,7 @@ struct controller *run_find_first_live_controller(const struct run *run)
     return NULL;
 }
 
-int run_get_active_node(const struct run *run, int64_t *epoch)
+int run_get_node_owning_group(const struct run *run, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = run->snapshot.epoch;
@@ -338,7 +340,7 @@ int run_get_active_node(const struct run *run, int64_t *epoch)
     return run->snapshot.owner;
 }
 
-const struct run_setup *run_setup(const struct run *run)
+const struct run_setup *run_get_creation_options(const struct run *run)
 {
     return &run->setup;
 }
@@ -361,7 +363,7 @@ int run_get_expectation_results(const struct run *run, const struct run_verdict 
     return run->n_verdicts;
 }
 
-struct run_statistics run_statistics(struct run *run)
+struct run_statistics run_get_statistics(struct run *run)
 {
     struct run_statistics statistics = run->statistics;
 

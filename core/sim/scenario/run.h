@@ -1,7 +1,8 @@
 /* One run of a group in the simulated world, and its timeline.
  *
  * A run uses the daemon's own controller, group and policy code; only the `struct world` is
- * simulated. `baton simulate` calls run_scenario; the explorer calls run_step for each event. */
+ * simulated. `baton simulate` calls run_scenario; the explorer calls run_simulate_next_event for
+ * each event. */
 #ifndef BATON_SIM_SCENARIO_RUN_H
 #define BATON_SIM_SCENARIO_RUN_H
 
@@ -17,8 +18,8 @@ enum run_kind { /* kind of a timeline entry; run_timeline_kind_name gives the na
     RUN_OPERATOR, /* an operator's command, and whether it was refused */
     RUN_DAEMON,   /* a daemon started, reloaded or was killed */
     RUN_PROBE,    /* a probe's status changed */
-    RUN_STATE,    /* a node's state changed */
-    RUN_NOTICE,   /* a node's state (Active, Standby …) changed */
+    RUN_STATE,    /* a node's state (Active, Standby …) changed */
+    RUN_NOTICE,   /* a notification, such as that a failover has completed */
     RUN_STEP,     /* a step of a failover or other operation began or ended */
     RUN_GRANT,
     RUN_COMMAND, /* a command that changes state, and its effect */
@@ -37,8 +38,8 @@ struct run_entry {
     enum run_kind kind;
     int node;                /* index of the node concerned, or GROUP_NOBODY */
     int peer;                /* node of the peer that reported the event, or GROUP_NOBODY */
-    enum fsm_state from, to; /* STATE */
-    int64_t epoch;           /* GRANT, STEP */
+    enum fsm_state from, to; /* old and new node state, for RUN_STATE */
+    int64_t epoch;           /* ownership epoch, for RUN_GRANT and RUN_STEP */
     bool begins; /* a step, outage, guardian stop or fault begins, or a resource came up */
     enum group_outcome outcome; /* result of a finished failover step, probe or command */
     enum world_level level;     /* severity */
@@ -103,10 +104,11 @@ void run_free(struct run *run);
 
 /* Runs the next event of the world or the scenario. If none is due by `until_ms`, advances the
  * clock to that time and clears *more. Returns BATON_LIMIT for an endless loop of events. */
-enum baton_err run_step(struct run *run, int64_t until_ms, bool *more, struct baton_error *error);
+enum baton_err run_simulate_next_event(
+    struct run *run, int64_t until_ms, bool *more, struct baton_error *error);
 /* Executes an action (a fault, kill or command) now. A refused command returns BATON_OK; the
  * refusal is in the timeline. */
-enum baton_err run_inject_action(
+enum baton_err run_execute_any_scenario_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
 
 /* Runs the scenario to its end, and checks its expectations. Returns BATON_OK if all pass, or
@@ -119,7 +121,7 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error);
 
 /* Returns the number of decision points so far: a probe or a node's health changed, a move or step
  * began or ended, or a record became durable. The explorer injects faults at these points. */
-int64_t run_count_decision_points(const struct run *run);
+int64_t run_count_fault_injection_points(const struct run *run);
 /* Describes the last point at which a fault can be injected: "server01 smtp ok → fail". */
 const char *run_describe_last_decision(const struct run *run);
 
@@ -134,11 +136,11 @@ struct controller *run_get_daemon_controller(const struct run *run, int instance
 struct controller *run_find_first_live_controller(const struct run *run);
 /* Returns the group's active node, according to the controller or etcd. Writes the last epoch to
  * `epoch` unless that is NULL. */
-int run_get_active_node(const struct run *run, int64_t *epoch);
-const struct run_setup *run_setup(const struct run *run);
+int run_get_node_owning_group(const struct run *run, int64_t *epoch);
+const struct run_setup *run_get_creation_options(const struct run *run);
 
 /* Returns true if all daemons have journalled their resources, and so can detect a config edit. */
-bool run_all_journals_list_resources(const struct run *run);
+bool do_all_journals_list_resources(const struct run *run);
 
 /* Returns the number of timeline entries, and sets *entry to their array, in time order. */
 int run_get_timeline_entries(const struct run *run, const struct run_entry **entry);
@@ -158,7 +160,7 @@ struct run_statistics {
     int64_t probes, requests, events, outage_ms, outage_longest_ms, split_brain_ms;
     int moves, grants;
 };
-struct run_statistics run_statistics(struct run *run);
+struct run_statistics run_get_statistics(struct run *run);
 
 /* Returns a hash of all state that determines the run's future: the model, the group (with times
  * relative to now) and pending requests. Runs with equal hashes behave alike, unless the policy

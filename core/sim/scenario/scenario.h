@@ -31,7 +31,7 @@
 #define SCENARIO_SETTINGS_MAX 256 /* bytes of settings in one simulated configuration edit */
 #define SCENARIO_END_MAX_MS   (10 * 366 * 24 * 3600 * INT64_C(1000))
 #define SCENARIO_TAIL_MS      60000 /* default run time after a scenario's last event */
-#define SCENARIO_NEAR_MAX_MS  (24 * 3600 * INT64_C(1000)) /* later times need an explicit ends() */
+#define SCENARIO_NEAR_MAX_MS  (24 * 3600 * INT64_C(1000)) /* a longer scenario must call ends() */
 
 enum scenario_action_kind {
     SCENARIO_FAULT = 0,
@@ -56,7 +56,7 @@ extern const char *const scenario_edit[SCENARIO_EDIT_NAMES + 1];
 
 struct scenario_action {
     enum scenario_action_kind kind;
-    struct sim_fault fault; /* FAULT */
+    struct sim_fault fault; /* the fault to inject, for SCENARIO_FAULT */
     int64_t restart_ms;     /* delay until a killed daemon restarts; -1: no restart */
     bool keep_records;      /* a killed daemon's pending journal writes succeed */
     enum group_command command;
@@ -109,7 +109,7 @@ enum scenario_expect_kind {
      * several, in this order */
     SCENARIO_EXPECT_LOGGED,
     SCENARIO_EXPECT_NOT_LOGGED, /* expect.not_logged("text"[, {from,to}]) */
-    SCENARIO_EXPECT_ROW,        /* expect.row(21): this row of the decision table applies */
+    SCENARIO_EXPECT_ROW,        /* expect.row(21): the engine's decision table uses row 21 */
 };
 
 enum scenario_never {

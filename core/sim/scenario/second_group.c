@@ -8,7 +8,7 @@
 
 #define HEAD_START_MS 30000 /* the second group is simulated this long in advance, to settle */
 
-static void copy_timeline_entries(struct run *run)
+static void import_second_group_timeline(struct run *run)
 {
     const struct sim *other = run->second.run->sim;
     const struct run_entry *entry;
@@ -53,12 +53,14 @@ static enum baton_err copy_node_power_states(
 }
 
 /* Advances the second group to the current time of the first. */
-static enum baton_err advance_second_group(struct run *run, struct baton_error *error)
+static enum baton_err advance_second_group_to_current_time(
+    struct run *run, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
     for (bool more = true; more && err == BATON_OK;) {
-        err = run_step(run->second.run, run->sim->now_ms + run->second.ahead_ms, &more, error);
+        err = run_simulate_next_event(
+            run->second.run, run->sim->now_ms + run->second.ahead_ms, &more, error);
     }
     return err;
 }
@@ -75,7 +77,7 @@ static enum baton_err start_second_group(struct run *run, int node, struct baton
     setup.quiet = !run->texts;
     run->second.ahead_ms = HEAD_START_MS - run->sim->now_ms;
     if ((err = run_new(&setup, &run->second.run, error)) != BATON_OK ||
-        (err = advance_second_group(run, error)) != BATON_OK) {
+        (err = advance_second_group_to_current_time(run, error)) != BATON_OK) {
         return err;
     }
     run->second.copied = run->second.run->timeline.n_entries;
@@ -91,12 +93,13 @@ enum baton_err second_group_run_action(
     const struct sim_fault *fault = &action->fault;
     int place = fault->place >= SIM_NODE ? fault->place : fault->other;
     struct scenario_action own = *action;
-    enum baton_err err = run->second.run != NULL ? advance_second_group(run, error)
+    enum baton_err err = run->second.run != NULL ? advance_second_group_to_current_time(run, error)
                                                  : start_second_group(run, place - SIM_NODE, error);
 
     own.second = false;
-    if (err == BATON_OK && (err = run_inject_action(run->second.run, &own, error)) == BATON_OK) {
-        copy_timeline_entries(run);
+    if (err == BATON_OK &&
+        (err = run_execute_any_scenario_action(run->second.run, &own, error)) == BATON_OK) {
+        import_second_group_timeline(run);
         err = copy_node_power_states(run->second.run, run, error);
     }
     return err;
@@ -114,7 +117,7 @@ static bool affects_both_groups(const struct scenario_action *action)
            shape == SIM_SHAPE_LINK_VALUE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_JOURNAL;
 }
 
-enum baton_err second_group_sync(
+enum baton_err second_group_sync_with_first(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err;
@@ -122,12 +125,12 @@ enum baton_err second_group_sync(
     if (run->second.run == NULL) {
         return BATON_OK;
     }
-    err = advance_second_group(run, error);
+    err = advance_second_group_to_current_time(run, error);
     if (err == BATON_OK && action != NULL && affects_both_groups(action)) {
-        err = run_inject_action(run->second.run, action, error);
+        err = run_execute_any_scenario_action(run->second.run, action, error);
     }
     err = err == BATON_OK ? copy_node_power_states(run, run->second.run, error) : err;
-    copy_timeline_entries(run);
+    import_second_group_timeline(run);
     return err;
 }
 
@@ -135,7 +138,7 @@ int64_t second_group_next_event_ms(const struct run *run)
 {
     const struct run *second = run->second.run;
     int64_t world_ms = second != NULL ? sim_next_event_ms(second->sim) : GROUP_NEVER_MS;
-    int64_t action_ms = second != NULL ? inject_next_action_due_ms(second) : GROUP_NEVER_MS;
+    int64_t action_ms = second != NULL ? next_scenario_action_due_ms(second) : GROUP_NEVER_MS;
     int64_t due_ms = world_ms < action_ms ? world_ms : action_ms;
 
     return due_ms != GROUP_NEVER_MS ? due_ms - run->second.ahead_ms : due_ms;
@@ -147,7 +150,7 @@ enum baton_err second_group_step(struct run *run, struct baton_error *error)
 
     run->sim->now_ms = second_group_next_event_ms(run); /* the first group has no earlier event */
     run->sim->stuck = 0;
-    err = advance_second_group(run, error);
-    copy_timeline_entries(run);
+    err = advance_second_group_to_current_time(run, error);
+    import_second_group_timeline(run);
     return err == BATON_OK ? copy_node_power_states(run->second.run, run, error) : err;
 }

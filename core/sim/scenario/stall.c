@@ -21,7 +21,7 @@ static uint64_t hash_no_failover_reason(const char *text)
     return hash;
 }
 
-static bool remember_no_failover_reason(struct stall *stall, uint64_t reason)
+static bool mark_no_failover_reason_as_reported(struct stall *stall, uint64_t reason)
 {
     int i;
 
@@ -44,7 +44,7 @@ static void report_no_failover_reason(
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
     bool illegal = why->legal[0] != '\0';
 
-    if (!remember_no_failover_reason(
+    if (!mark_no_failover_reason_as_reported(
             &run->stall, hash_no_failover_reason(illegal ? why->legal : why->why))) {
         return;
     }
@@ -81,7 +81,7 @@ static bool is_any_daemon_busy(const struct run *run)
     return false;
 }
 
-void explain_stalled_failover(struct run *run)
+void trace_why_no_failover_begins(struct run *run)
 {
     int i;
 

@@ -1,6 +1,6 @@
-/* Turns the events of the simulated world into counters, decision points for the explorer, and
- * timeline entries. An event that arrives both as a log line and as a record gets one entry. This
- * code only observes: it never affects the run. */
+/* Turns the events of the simulated world into counters, points at which the explorer can inject
+ * faults, and timeline entries. An event that arrives both as a log line and as a journal record
+ * gets one entry. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -98,14 +98,14 @@ const char *run_describe_last_decision(const struct run *run)
 
 /* ---- Differences between two snapshots ------------------------------------------------------ */
 
-void record_first_occurrence_time(struct run *run, enum scenario_never what)
+void record_expect_never_event(struct run *run, enum scenario_never what)
 {
     if (run->first_ms[what] < 0) {
         run->first_ms[what] = run->sim->now_ms;
     }
 }
 
-static bool has_several_nodes(unsigned serves)
+static bool has_multiple_bits_set(unsigned serves)
 {
     return (serves & (serves - 1)) != 0;
 }
@@ -120,16 +120,16 @@ static void trace_split_brain(struct run *run, const struct snapshot *now)
         .name = "split brain"};
     char names[GROUP_TEXT_MAX];
 
-    if (has_several_nodes(now->serves)) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_SPLIT_BRAIN);
+    if (has_multiple_bits_set(now->serves)) {
+        record_expect_never_event(run, SCENARIO_NEVER_SPLIT_BRAIN);
     }
     if (!run->texts ||
-        (has_several_nodes(now->serves) ? now->serves == run->snapshot.serves
-                                        : !has_several_nodes(run->snapshot.serves))) {
+        (has_multiple_bits_set(now->serves) ? now->serves == run->snapshot.serves
+                                            : !has_multiple_bits_set(run->snapshot.serves))) {
         return;
     }
     run_format_nodes(run, now->serves, names);
-    if (has_several_nodes(now->serves)) {
+    if (has_multiple_bits_set(now->serves)) {
         trace_add_timeline_entry(run, &entry, "%s serve at once", names);
     } else {
         entry.begins = false;
@@ -139,7 +139,7 @@ static void trace_split_brain(struct run *run, const struct snapshot *now)
     }
 }
 
-static void trace_outage(struct run *run, const struct snapshot *now)
+static void trace_outage_start_or_end(struct run *run, const struct snapshot *now)
 {
     struct run_entry entry = {.kind = RUN_OUTAGE, .node = GROUP_NOBODY, .level = WORLD_WARNING};
     char text[SCENARIO_TIME_MAX];
@@ -161,11 +161,11 @@ static void trace_outage(struct run *run, const struct snapshot *now)
     run->served_once |= now->client;
 }
 
-static void track_owner_change(struct run *run, int node)
+static void count_owner_change(struct run *run, int node)
 {
     if (run->last_owner != GROUP_NOBODY && run->last_owner != node) {
         run->statistics.moves++;
-        record_first_occurrence_time(run, SCENARIO_NEVER_MOVE);
+        record_expect_never_event(run, SCENARIO_NEVER_MOVE);
         expectation_count_owner_change(run);
     }
     run->last_owner = node;
@@ -193,7 +193,7 @@ static void trace_owner_change_in_etcd(struct run *run, const struct snapshot *n
             run, &entry, "according to the store, nobody owns the group any more");
         return;
     }
-    track_owner_change(run, now->owner);
+    count_owner_change(run, now->owner);
     trace_add_timeline_entry(
         run, &entry, "%s is granted ownership by the store, epoch %" PRId64,
         run_node_name(run, now->owner), now->epoch);
@@ -209,13 +209,13 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
         }
     }
     if (now->serves == 0 && run->served_once) {
-        record_first_occurrence_time(run, SCENARIO_NEVER_NOBODY);
+        record_expect_never_event(run, SCENARIO_NEVER_NOBODY);
     }
     if (now->blocked != GROUP_BLOCKED_NONE && now->blocked != run->snapshot.blocked) {
         const char *why =
             controller_group(run->instance[now->blocked_instance].controller)->blocked_why;
 
-        record_first_occurrence_time(run, SCENARIO_NEVER_BLOCKED);
+        record_expect_never_event(run, SCENARIO_NEVER_BLOCKED);
         if (now->blocked == GROUP_BLOCKED_FROZEN && run->frozen_ms < 0) {
             run->frozen_ms = run->sim->now_ms;
             snprintf(run->frozen, sizeof run->frozen, "%s", why);
@@ -228,7 +228,7 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
         trace_owner_change_in_etcd(run, now);
     }
     trace_split_brain(run, now);
-    trace_outage(run, now);
+    trace_outage_start_or_end(run, now);
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */
@@ -239,15 +239,16 @@ static void trace_ownership_grant(struct run *run, const struct group_record *re
         .kind = RUN_GRANT, .node = record->node, .level = WORLD_INFO, .epoch = record->epoch};
 
     if (run->setup.pool != NULL) {
-        sim_back_up_store(run->sim); /* the new owner is journalled before etcd has it */
+        /* save etcd before it has the new owner, for a rollback fault */
+        sim_back_up_etcd_content(run->sim);
     }
     run->statistics.grants++;
-    track_owner_change(run, record->node);
+    count_owner_change(run, record->node);
     trace_add_timeline_entry(
         run, &entry, "%s is granted ownership, epoch %" PRId64, run_node_name(run, record->node),
         record->epoch);
     if (record->move_id != 0) {
-        inject_schedule_actions_for_step(
+        schedule_actions_at_failover_step(
             run, group_step_name(GROUP_STEP_GRANT), record->node, false);
     }
 }
@@ -320,7 +321,7 @@ static void trace_resource_change(struct run *run, const struct sim_trace *trace
     if (!run->texts) {
         return;
     }
-    /* The timeline already shows the command or fault that caused a change: use debug level. */
+    /* A resource change gets debug level if the timeline already shows its command or fault. */
     entry.level = run->effect_ms == run->sim->now_ms ||
                           has_pending_resource_command(run, trace->node, trace->resource)
                       ? WORLD_DEBUG
@@ -362,7 +363,7 @@ static void trace_guardian_service_stop(struct run *run, const struct sim_trace 
 }
 
 /* Returns the node of the peer that an event belongs to; GROUP_NOBODY for all other events. */
-static int get_trace_event_peer_node(const struct run *run, const struct sim_trace *trace)
+static int get_node_that_emitted_event(const struct run *run, const struct sim_trace *trace)
 {
     return run_is_peer_mode(run) && trace->place >= SIM_NODE ? trace->place - SIM_NODE
                                                              : GROUP_NOBODY;
@@ -372,7 +373,7 @@ void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
 {
     struct run *run = arg;
 
-    run->reporter = get_trace_event_peer_node(run, trace);
+    run->reporter = get_node_that_emitted_event(run, trace);
     switch (trace->kind) {
     case SIM_TRACE_LOG:
         trace_log_line(run, trace);
@@ -380,7 +381,7 @@ void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
     case SIM_TRACE_REQUEST:
         run->statistics.requests++;
         if (request_changes_state(trace->asked)) {
-            record_first_occurrence_time(run, SCENARIO_NEVER_COMMAND);
+            record_expect_never_event(run, SCENARIO_NEVER_COMMAND);
         }
         if (run->texts) {
             request_trace_on_start(run, trace);

@@ -160,7 +160,7 @@ static bool was_daemon_down(const struct run *run, const struct scenario_expect 
     }
 }
 
-static void format_actual_state(
+static void explain_failed_state_expectation(
     const struct run *run, const struct scenario_expect *expect, char *why)
 {
     const struct watch *watch = &run->watch[expect - run->scenario->expect];
@@ -251,7 +251,7 @@ static bool check_expectation(
         if (expect->by_ms >= 0 ? watch->met : !watch->broken) {
             return true;
         }
-        format_actual_state(run, expect, why);
+        explain_failed_state_expectation(run, expect, why);
         return false;
     case SCENARIO_EXPECT_OUTAGE:
         return check_outage_limit(run, expect, why);
@@ -303,7 +303,7 @@ static void check_no_split_brain(const struct run *run, struct run_verdict *verd
     }
 }
 
-static void set_builtin_verdict(
+static void set_builtin_check_result(
     struct run_verdict *verdict, const char *text, int64_t at_ms, const char *why)
 {
     char time[SCENARIO_TIME_MAX];
@@ -315,7 +315,7 @@ static void set_builtin_verdict(
     }
 }
 
-static void fill_verdicts(struct run *run)
+static void evaluate_expectations_and_checks(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     struct run_verdict *verdict = run->verdict;
@@ -350,15 +350,15 @@ static void fill_verdicts(struct run *run)
         verdict[i].line = scenario->line;
     }
     check_no_split_brain(run, &verdict[0]);
-    set_builtin_verdict(
+    set_builtin_check_result(
         &verdict[1], "no service start before all other nodes are stopped", run->sim->unsafe.at_ms,
         run->sim->unsafe.text);
-    set_builtin_verdict(&verdict[2], "no broken invariant", run->frozen_ms, run->frozen);
-    set_builtin_verdict(&verdict[3], "no policy error", run->broken_ms, run->broken);
-    set_builtin_verdict(
+    set_builtin_check_result(&verdict[2], "no broken invariant", run->frozen_ms, run->frozen);
+    set_builtin_check_result(&verdict[3], "no policy error", run->broken_ms, run->broken);
+    set_builtin_check_result(
         &verdict[4], "no endless remediation", run->livelock.at_ms, run->livelock.text);
     if (run_is_peer_mode(run)) {
-        set_builtin_verdict(
+        set_builtin_check_result(
             &verdict[5], "the epoch in the lease store never decreases", run->epoch_fell_ms,
             "the epoch decreased, although the store was not rolled back");
     }
@@ -374,7 +374,7 @@ enum baton_err verdict_evaluate_all(struct run *run, struct baton_error *error)
     run->verdict = memory_calloc(
         (size_t)scenario->n_expects + (size_t)scenario->n_events + BUILTIN_CHECKS,
         sizeof run->verdict[0]);
-    fill_verdicts(run);
+    evaluate_expectations_and_checks(run);
     for (i = 0; i < run->n_verdicts; i++) {
         const struct run_verdict *verdict = &run->verdict[i];
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* True if the node has all resources up that serving requires, even if the node hangs. */
-static bool has_serving_resources(const struct sim *sim, int node)
+static bool are_required_resources_up(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     bool services = false, address = false, others = false, other_up = false;
@@ -17,7 +17,7 @@ static bool has_serving_resources(const struct sim *sim, int node)
         const struct sim_resource *resource = &at->resource[i];
 
         if (sim_is_service_resource(resource->name)) {
-            if (!resource->up && !edit_model_is_optional_service(at, resource)) {
+            if (!resource->up && !is_service_optional_after_edit(at, resource)) {
                 return false;
             }
             services = true;
@@ -38,10 +38,10 @@ static bool has_serving_resources(const struct sim *sim, int node)
 
 bool sim_is_node_serving(const struct sim *sim, int node)
 {
-    return !sim->node[node].hung && has_serving_resources(sim, node);
+    return !sim->node[node].hung && are_required_resources_up(sim, node);
 }
 
-int availability_count_replaced_serving(const struct sim *sim)
+int count_replaced_machines_serving(const struct sim *sim)
 {
     int count = 0;
 
@@ -51,7 +51,7 @@ int availability_count_replaced_serving(const struct sim *sim)
     return count;
 }
 
-int availability_find_address_owner(const struct sim *sim, const struct sim_address *address)
+int find_floating_ip_holder(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -72,10 +72,10 @@ int availability_find_address_owner(const struct sim *sim, const struct sim_addr
     return found;
 }
 
-int availability_find_node_at_address(const struct sim *sim, const struct sim_address *address)
+int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address)
 {
     return address->stolen || address->missed ? GROUP_NOBODY
-                                              : availability_find_address_owner(sim, address);
+                                              : find_floating_ip_holder(sim, address);
 }
 
 /* True if the latency and loss rate of the client's link to the node are acceptable. */
@@ -108,11 +108,11 @@ static bool is_client_served(const struct sim *sim)
 {
     int i;
 
-    if (availability_count_replaced_serving(sim) > 0) {
+    if (count_replaced_machines_serving(sim) > 0) {
         return true;
     }
     for (i = 0; i < sim->n_addresses; i++) {
-        int node = availability_find_node_at_address(sim, &sim->address[i]);
+        int node = find_node_reached_via_floating_ip(sim, &sim->address[i]);
 
         if (node == GROUP_NOBODY || !can_answer_client(sim, node)) {
             return false;
@@ -137,7 +137,7 @@ void sim_update_availability_counters(struct sim *sim)
 
     sim->count.since_ms = sim->now_ms;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim->inside->observable[i] && !sim_daemon_for_node(sim, i)->killed) {
+        if (sim->inside->observable[i] && !sim_daemon_managing_node(sim, i)->killed) {
             sim->inside->observable_ms[i] += passed_ms;
         }
     }
@@ -170,14 +170,14 @@ static bool is_daemon_unavailable(const struct sim *sim, const struct sim_instan
     return sim_daemon_is_suspended(instance) || (sim->peers && instance->killed);
 }
 
-int64_t availability_unnoticed_start_age_ms(const struct sim *sim, int node)
+int64_t get_unnoticed_service_age_ms(const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
     int64_t ago_ms = -1;
 
     if (inside->cause[node] == SERVE_BY_MANUAL_START) {
-        ago_ms = (is_daemon_unavailable(sim, sim_daemon_for_node(sim, node))
-                      ? sim_daemon_for_node(sim, node)->away_ms
+        ago_ms = (is_daemon_unavailable(sim, sim_daemon_managing_node(sim, node))
+                      ? sim_daemon_managing_node(sim, node)->away_ms
                       : sim->now_ms) -
                  inside->cause_ms[node];
         ago_ms = ago_ms > 0 ? ago_ms : 0;
@@ -187,13 +187,13 @@ int64_t availability_unnoticed_start_age_ms(const struct sim *sim, int node)
     return ago_ms <= SIM_NOTICE_MS ? ago_ms : -1;
 }
 
-void availability_discount_daemon_pause(struct sim *sim, const struct sim_instance *instance)
+void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instance *instance)
 {
     struct sim_inside *inside = sim->inside;
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim_daemon_for_node(sim, i) != instance) {
+        if (sim_daemon_managing_node(sim, i) != instance) {
             continue;
         }
         if (inside->cause_ms[i] < instance->away_ms) {
@@ -210,21 +210,22 @@ void availability_discount_daemon_pause(struct sim *sim, const struct sim_instan
 static bool is_split_brain_caused_by_baton(const struct sim *sim, enum serve_cause late, int early)
 {
     if (late == SERVE_BY_COMMAND) {
-        return availability_unnoticed_start_age_ms(sim, early) < 0;
+        return get_unnoticed_service_age_ms(sim, early) < 0;
     }
-    /* After a fault, a resource that Baton failed to stop runs again. */
+    /* Baton is also to blame if a fault revives a resource that Baton has failed to stop. */
     return late == SERVE_BY_FAULT && sim->inside->cause[early] == SERVE_BY_COMMAND;
 }
 
-/* True if a hung node has resumed, or will resume, after its guardian had to stop the service. */
+/* True if the node has hung past the time at which its guardian had to stop the service. */
 static bool hung_past_guardian_deadline(const struct sim *sim, int node)
 {
-    return sim_guardian_is_past_deadline(sim, node) || sim->inside->guard[node].resumed_late;
+    return sim_is_node_hung_past_guardian_deadline(sim, node) ||
+           sim->inside->guard[node].resumed_late;
 }
 
-/* Returns the enum serve_blame for two serving nodes. A service that comes up on a node which has
- * just resumed, by itself or by a pending command, can't be stopped any sooner than one that was
- * already running, and is excused in the same way. */
+/* Returns who is to blame (enum serve_blame) when node `late` begins to serve while node `early`
+ * does. Baton is excused while the guardian of a node that hung past its deadline is still stopping
+ * the service. */
 static uint8_t assign_split_brain_blame(
     const struct sim *sim, enum serve_cause cause, int late, int early)
 {
@@ -247,7 +248,7 @@ static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cau
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        bool has = has_serving_resources(sim, i);
+        bool has = are_required_resources_up(sim, i);
 
         if (has && !inside->had_resources[i]) {
             for (j = 0; j < sim->n_nodes; j++) {
@@ -255,9 +256,8 @@ static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cau
                     assign_split_brain_blame(sim, cause, i, j);
             }
             inside->blamed[i][i] =
-                cause == SERVE_BY_COMMAND && availability_count_replaced_serving(sim) > 0
-                    ? BLAME_ALWAYS
-                    : BLAME_NONE;
+                cause == SERVE_BY_COMMAND && count_replaced_machines_serving(sim) > 0 ? BLAME_ALWAYS
+                                                                                      : BLAME_NONE;
             inside->cause[i] = cause;
             inside->cause_ms[i] = sim->now_ms;
         }
@@ -266,7 +266,7 @@ static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cau
 }
 
 /* Decides whether Baton is to blame for the current split brain, from the nodes that serve now. */
-static void classify_split_brain(struct sim *sim)
+static void decide_current_split_brain_blame(struct sim *sim)
 {
     struct sim_inside *inside = sim->inside;
     int i, j;
@@ -274,8 +274,8 @@ static void classify_split_brain(struct sim *sim)
     inside->split_brain_blamed = inside->split_brain_resumed = false;
     for (i = 0; i < sim->n_nodes; i++) {
         if (inside->blamed[i][i] != BLAME_NONE && sim_is_node_serving(sim, i) &&
-            availability_count_replaced_serving(sim) > 0) {
-            inside->split_brain_blamed = true; /* a replaced machine still serves too */
+            count_replaced_machines_serving(sim) > 0) {
+            inside->split_brain_blamed = true; /* the node's replaced machine serves too */
         }
         for (j = 0; j < i; j++) {
             if (inside->blamed[i][j] == BLAME_NONE || !sim_is_node_serving(sim, i) ||
@@ -297,7 +297,7 @@ static void update_node_reachability(struct sim *sim)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        const struct sim_instance *instance = sim_daemon_for_node(sim, i);
+        const struct sim_instance *instance = sim_daemon_managing_node(sim, i);
 
         sim->inside->observable[i] =
             !sim_daemon_is_suspended(instance) && !model_is_host_unresponsive(sim, SIM_NODE + i) &&
@@ -305,16 +305,16 @@ static void update_node_reachability(struct sim *sim)
     }
 }
 
-void availability_update(struct sim *sim, enum serve_cause cause)
+void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     bool client, changed;
-    int running = availability_count_replaced_serving(sim), i;
+    int running = count_replaced_machines_serving(sim), i;
 
     replica_update_drbd_connections(sim);
     client = is_client_served(sim);
     sim_update_availability_counters(sim);
-    lifecycle_recompute_next_due(sim);
+    lifecycle_update_next_job_time(sim);
     record_why_nodes_began_serving(sim, cause);
     changed = client != sim->count.client;
     for (i = 0; i < sim->n_nodes; i++) {
@@ -325,7 +325,7 @@ void availability_update(struct sim *sim, enum serve_cause cause)
         inside->running_known[i] = serves;
     }
     if (running > 1) {
-        classify_split_brain(sim);
+        decide_current_split_brain_blame(sim);
     } else {
         inside->split_brain_blamed = inside->split_brain_resumed = false;
     }
@@ -345,5 +345,5 @@ void availability_update(struct sim *sim, enum serve_cause cause)
 
 void sim_recompute_availability(struct sim *sim)
 {
-    availability_update(sim, SERVE_BY_START);
+    update_serving_nodes_and_outage(sim, SERVE_BY_START);
 }

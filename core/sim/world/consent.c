@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-/* Delivers the oldest waiting failover consent request of a peer, if the daemon is listening. */
+/* Delivers the oldest waiting consent request from another peer to a daemon, if it is listening. */
 static void deliver_consent_request_to_daemon(struct sim *sim, const struct sim_instance *instance)
 {
     struct event *question = NULL, *listener = NULL;
@@ -35,7 +35,7 @@ static void deliver_consent_request_to_daemon(struct sim *sim, const struct sim_
     sim_response_set_result(
         listener, END_OK_TEXT, "consent request from %s", question->payload->consent->owner);
     queue_unschedule(sim, listener);
-    sim_response_finish_now(sim, listener, END_OK_TEXT);
+    sim_end_request_now(sim, listener, END_OK_TEXT);
 }
 
 static void send_peer_consent_request(
@@ -50,15 +50,15 @@ static void send_peer_consent_request(
     event->payload->consent->epoch = request->u.peer.epoch;
     event->payload->consent->consent_ms = request->u.peer.consent_ms;
     if (event->node == GROUP_NOBODY) {
-        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
+        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
         return;
     }
     event->to = (int8_t)(SIM_NODE + event->node);
     if (model_is_host_unresponsive(sim, event->to) ||
         !model_send_with_retransmission(sim, event->from, event->to, &transit_ms)) {
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_response_schedule_execution(sim, event, sim->now_ms + transit_ms);
+        sim_schedule_request_execution(sim, event, sim->now_ms + transit_ms);
     }
 }
 
@@ -72,12 +72,12 @@ static void send_peer_consent_reply(
     if (question == NULL || question->kind != EVENT_PEER || question->op != WORLD_PEER_ASK ||
         question->phase != PHASE_WAIT || question->to != event->from ||
         !question->payload->consent->asked) {
-        sim_response_finish_with_text(
+        sim_end_request_now_with_text(
             sim, event, END_FAIL_TEXT,
             "the peer's request for failsafe consent is no longer pending");
         return;
     }
-    sim_response_finish_with_text(sim, event, END_OK_TEXT, "answered");
+    sim_end_request_now_with_text(sim, event, END_OK_TEXT, "answered");
     if (!model_send_with_retransmission(sim, question->to, question->from, &transit_ms) ||
         sim->now_ms + transit_ms > question->deadline_ms) {
         return; /* the reply is lost or too late, so the request times out */
@@ -102,7 +102,7 @@ void sim_consent_start_request(
     queue_alloc_payload(event, "");
     event->payload->consent = memory_calloc(1, sizeof *event->payload->consent);
     if (event->instance == 0 || !sim->inside->setup.peer_consent) {
-        sim_response_finish_with_text(
+        sim_end_request_now_with_text(
             sim, event, END_UNKNOWN_TEXT,
             "failsafe mode is off, so peers exchange no consent requests");
         return;
@@ -139,13 +139,13 @@ void sim_consent_receive_request(struct sim *sim, struct event *event)
 void sim_consent_on_timeout(struct sim *sim, struct event *event)
 {
     if (event->op == WORLD_PEER_ASK) {
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "no consent request arrived");
+        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "no consent request arrived");
     }
 }
 
-void sim_consent_discard_requests(struct sim *sim, const struct sim_instance *instance)
+void discard_consent_requests_to_daemon(struct sim *sim, const struct sim_instance *instance)
 {
     int i;
 

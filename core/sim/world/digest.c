@@ -37,7 +37,7 @@ static uint64_t hash_clock(uint64_t hash, const struct sim *sim, int node, doubl
 static uint64_t hash_why_node_serves(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
-    int64_t ago_ms = availability_unnoticed_start_age_ms(sim, node);
+    int64_t ago_ms = get_unnoticed_service_age_ms(sim, node);
     int i;
 
     hash = digest_mix(
@@ -161,7 +161,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
     if (event->kind != EVENT_SLEEP && event->kind != EVENT_RECORD) {
         hash = digest_mix(hash, (uint64_t)(event->deadline_ms - sim->now_ms));
     }
-    if (exec_is_command_stale(sim, event)) {
+    if (exec_is_command_expired_or_superseded(sim, event)) {
         hash = digest_mix(hash, 1);
     }
     if (event->phase == PHASE_RESPOND || event->kind == EVENT_PROBE) {
@@ -194,7 +194,7 @@ uint64_t sim_hash_state(const struct sim *sim)
         const struct sim_address *address = &sim->address[i];
 
         hash = digest_mix(
-            hash, (uint64_t)(availability_find_address_owner(sim, address) + 1) |
+            hash, (uint64_t)(find_floating_ip_holder(sim, address) + 1) |
                       (uint64_t)address->stolen << 8 | (uint64_t)address->will_miss << 9 |
                       (uint64_t)address->missed << 10);
     }

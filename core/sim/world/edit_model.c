@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-int edit_model_strip_version_suffix(char *action)
+int strip_config_version_suffix(char *action)
 {
     char *suffix = strchr(action, '#'), *end;
     int version;
@@ -22,7 +22,7 @@ int edit_model_strip_version_suffix(char *action)
     return version;
 }
 
-bool edit_model_is_other_version(const struct sim_resource *resource, int version)
+bool was_started_by_other_config(const struct sim_resource *resource, int version)
 {
     return !sim_is_resource_stopped(resource) && resource->version != SIM_ANY_VERSION &&
            resource->version != version;
@@ -62,7 +62,7 @@ void sim_apply_edited_resource_list(
         char name[SIM_NAME_MAX];
 
         snprintf(name, sizeof name, "%s", declaration[i].name);
-        edit_model_strip_version_suffix(name);
+        strip_config_version_suffix(name);
         for (int j = 0; j < inside->n_declarations; j++) {
             kept[j] = kept[j] || strcmp(inside->declaration[j].name, name) == 0;
         }
@@ -79,7 +79,7 @@ void sim_apply_edited_resource_list(
     sim_recompute_availability(sim);
 }
 
-bool edit_model_is_optional_service(
+bool is_service_optional_after_edit(
     const struct sim_node *node, const struct sim_resource *resource)
 {
     for (int i = 0; resource->optional && !resource->up && i < node->n_resources; i++) {

@@ -24,7 +24,7 @@ void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *
     }
 }
 
-void sim_exempt_from_split_brain_check(struct sim *sim, int node)
+void sim_exempt_node_from_split_brain_check(struct sim *sim, int node)
 {
     sim->node[node].excused = sim->node[node].on;
 }
@@ -39,14 +39,15 @@ static bool daemon_knows_resource_runs(
 }
 
 /* True if the node still has an active resource or unsynced writes; `text` says which. */
-static bool describe_unstopped_resource(
+static bool find_unstopped_resource_or_writes(
     const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
 {
     const struct sim_node *at = &sim->node[node];
     bool by_hand = false;
 
     if (!at->on || at->excused || at->share_cut || self_fencing_expired_while_hung(sim, node) ||
-        sim_guardian_is_past_deadline(sim, node) || sim->inside->guard[node].resumed_late) {
+        sim_is_node_hung_past_guardian_deadline(sim, node) ||
+        sim->inside->guard[node].resumed_late) {
         return false;
     }
     for (int i = 0; i < at->n_resources; i++) {
@@ -86,7 +87,7 @@ void exclusion_detect_unsafe_start(struct sim *sim, int node, const char *resour
     sim->node[node].excused = sim->node[node].arp_reply_lost = false;
     for (int other = 0; other < sim->n_nodes && sim->unsafe.at_ms < 0; other++) {
         if (other != node &&
-            describe_unstopped_resource(sim, other, sent_ms, conflict, sizeof conflict)) {
+            find_unstopped_resource_or_writes(sim, other, sent_ms, conflict, sizeof conflict)) {
             sim->unsafe.at_ms = sim->now_ms;
             snprintf(
                 sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s",
@@ -95,13 +96,13 @@ void exclusion_detect_unsafe_start(struct sim *sim, int node, const char *resour
     }
 }
 
-void exclusion_restore_share_access(struct sim *sim, int node)
+void restore_share_access_and_check(struct sim *sim, int node)
 {
     char conflict[SIM_NAME_MAX * 3];
 
     sim->node[node].share_cut = false;
     if (sim->unsafe.at_ms < 0 &&
-        describe_unstopped_resource(sim, node, sim->now_ms, conflict, sizeof conflict)) {
+        find_unstopped_resource_or_writes(sim, node, sim->now_ms, conflict, sizeof conflict)) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
             sim->unsafe.text, sizeof sim->unsafe.text, "access to the share was restored while %s",
@@ -109,7 +110,7 @@ void exclusion_restore_share_access(struct sim *sim, int node)
     }
 }
 
-void exclusion_report_double_start(struct sim *sim, int node, const char *resource)
+void exclusion_report_two_starts_on_one_node(struct sim *sim, int node, const char *resource)
 {
     if (sim->unsafe.at_ms < 0 && model_is_resource_exclusive(sim, resource)) {
         sim->unsafe.at_ms = sim->now_ms;

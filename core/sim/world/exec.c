@@ -16,7 +16,7 @@ const char *exec_split_resource_and_verb(const char *action, char resource[SIM_N
     return dot + 1;
 }
 
-static bool is_in_list(const char *const *list, const char *verb)
+static bool is_string_in_list(const char *const *list, const char *verb)
 {
     for (; *list != NULL; list++) {
         if (strcmp(*list, verb) == 0) {
@@ -30,7 +30,7 @@ bool sim_is_stop_verb(const char *verb)
 {
     static const char *const down[] = {"stop", "kill", "down", "delete", "remove", "off", NULL};
 
-    return is_in_list(down, verb);
+    return is_string_in_list(down, verb);
 }
 
 /* ---- Injected action faults ---- */
@@ -51,7 +51,7 @@ static bool fault_matches_request(
     return strcmp(wanted_verb, verb) == 0 && model_resource_name_matches(wanted, resource);
 }
 
-struct exec_delays exec_apply_injected_faults(struct sim *sim, struct event *event)
+struct exec_delays apply_injected_faults_to_request(struct sim *sim, struct event *event)
 {
     struct exec_delays delays = {0};
     int i = 0;
@@ -106,16 +106,16 @@ void exec_cancel_older_commands(struct sim *sim, int node, const char *resource,
 }
 
 /* Applies a verb such as "start" to one resource. Returns false if the resource refuses. */
-static bool apply_verb_to_resource(
+static bool start_or_stop_resource(
     struct sim *sim, const struct event *event, struct sim_resource *resource, const char *verb)
 {
     bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
-    /* A command without a "#N" version is the policy's own, which no config edit changes. */
+    /* Only a command with a version suffix "#N" is affected by a configuration edit. */
     if (event->payload->version > 0 &&
-        edit_model_is_other_version(resource, event->payload->version)) {
+        was_started_by_other_config(resource, event->payload->version)) {
         if (!sim_is_stop_verb(verb)) {
-            exclusion_report_double_start(sim, event->node, resource->name);
+            exclusion_report_two_starts_on_one_node(sim, event->node, resource->name);
         }
         return true;
     }
@@ -138,7 +138,7 @@ static bool apply_verb_to_resource(
 }
 
 /* Applies a verb to all resources of the node that match `name`. */
-static void apply_verb_to_matching_resources(
+static void start_or_stop_matching_resources(
     struct sim *sim, struct event *event, const char *name, const char *verb)
 {
     struct sim_node *node = &sim->node[event->node];
@@ -149,14 +149,14 @@ static void apply_verb_to_matching_resources(
     for (i = 0; i < node->n_resources; i++) {
         if (model_resource_name_matches(name, node->resource[i].name)) {
             found = true;
-            done = apply_verb_to_resource(sim, event, &node->resource[i], verb) && done;
+            done = start_or_stop_resource(sim, event, &node->resource[i], verb) && done;
         }
     }
     resource = found ? NULL : model_get_or_create_resource(sim, event->node, name);
     if (resource != NULL) {
-        done = apply_verb_to_resource(sim, event, resource, verb);
+        done = start_or_stop_resource(sim, event, resource, verb);
     }
-    availability_update(sim, SERVE_BY_COMMAND);
+    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
     event->applied = done;
     if (!done) {
         event->end = END_REFUSES;
@@ -170,10 +170,10 @@ static void fence_node(struct sim *sim, struct event *event, int node)
         event->end = END_UNFENCED;
         event->code = 1;
     } else if (sim->fence == SIM_FENCE_LIES && node != GROUP_NOBODY) {
-        sim_exempt_from_split_brain_check(sim, node);
+        sim_exempt_node_from_split_brain_check(sim, node);
     } else if (node != GROUP_NOBODY) {
-        model_power_off(sim, node);
-        availability_update(sim, SERVE_BY_COMMAND);
+        model_power_off_node(sim, node);
+        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
 }
@@ -193,8 +193,8 @@ static bool apply_power_switch_command(
     if (sim_is_stop_verb(verb)) {
         fence_node(sim, event, node);
     } else if (!sim->node[node].on) {
-        model_boot(sim, node);
-        availability_update(sim, SERVE_BY_COMMAND);
+        model_boot_node(sim, node);
+        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
     return true;
@@ -218,19 +218,19 @@ static bool apply_file_server_access_command(
         return true;
     }
     if (!sim_is_stop_verb(verb)) {
-        exclusion_restore_share_access(sim, node);
+        restore_share_access_and_check(sim, node);
     } else if (sim->fence == SIM_FENCE_LIES) {
-        sim_exempt_from_split_brain_check(sim, node);
+        sim_exempt_node_from_split_brain_check(sim, node);
     } else {
         sim->node[node].share_cut = true;
     }
-    availability_update(sim, SERVE_BY_FAULT);
+    update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
     event->applied = true;
     return true;
 }
 
 /* True if the host that executes the request can exchange packets with the node. */
-static bool can_reach_node(struct sim *sim, const struct event *event, int node)
+static bool can_executing_host_reach_node(struct sim *sim, const struct event *event, int node)
 {
     int64_t delay_ms = 0;
 
@@ -240,7 +240,7 @@ static bool can_reach_node(struct sim *sim, const struct event *event, int node)
 }
 
 /* Returns the node named at the start of a name such as "server01.address", or GROUP_NOBODY. */
-static int parse_node_name_prefix(const struct sim *sim, const char *resource, const char **what)
+static int parse_leading_node_name(const struct sim *sim, const char *resource, const char **what)
 {
     const char *dot = strchr(resource, '.');
     char name[SIM_NAME_MAX];
@@ -259,25 +259,25 @@ static bool apply_command_to_other_node(
     struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     const char *what = NULL;
-    int node = parse_node_name_prefix(sim, resource, &what);
+    int node = parse_leading_node_name(sim, resource, &what);
     int8_t from = event->node;
 
     if (node == GROUP_NOBODY) {
         return false;
     }
-    if (!can_reach_node(sim, event, node)) {
+    if (!can_executing_host_reach_node(sim, event, node)) {
         event->end = END_FAILS;
         event->code = 1;
         return true;
     }
     exec_cancel_older_commands(sim, node, what, event->number);
     event->node = (int8_t)node;
-    apply_verb_to_matching_resources(sim, event, what, verb);
+    start_or_stop_matching_resources(sim, event, what, verb);
     event->node = from;
     return true;
 }
 
-static void apply_request_to_model(struct sim *sim, struct event *event)
+static void apply_state_changing_request(struct sim *sim, struct event *event)
 {
     char resource[SIM_NAME_MAX];
     const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
@@ -290,30 +290,30 @@ static void apply_request_to_model(struct sim *sim, struct event *event)
     if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES || verb == NULL) {
         return;
     }
-    if (self_fencing_handle_request(sim, event) || replica_handle_request(sim, event) ||
+    if (self_fencing_handle_request(sim, event) || replica_handle_drbd_request(sim, event) ||
         apply_power_switch_command(sim, event, resource, verb) ||
         apply_file_server_access_command(sim, event, resource, verb) ||
         apply_command_to_other_node(sim, event, resource, verb) || event->node == GROUP_NOBODY) {
         return;
     }
-    /* Nothing to prepare: every simulated node already stops its resources when it shuts down. */
+    /* "shutdown.prepare" has no effect: a simulated node always stops its resources at shutdown. */
     if (strcmp(event->payload->action, "shutdown.prepare") == 0) {
         return;
     }
     if (strcmp(event->payload->action, "share.sync") == 0) {
         event->applied = lifecycle_flush_cached_writes(sim, event->node);
         event->end = event->applied ? event->end : END_TIMEOUT;
-        availability_update(sim, SERVE_BY_COMMAND);
+        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
         return;
     }
     exec_cancel_older_commands(sim, event->node, resource, event->number);
     if (strcmp(resource, "power") == 0 && sim_is_stop_verb(verb)) {
-        model_power_off(sim, event->node);
-        availability_update(sim, SERVE_BY_COMMAND);
+        model_power_off_node(sim, event->node);
+        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
         event->applied = true;
         return;
     }
-    apply_verb_to_matching_resources(sim, event, resource, verb);
+    start_or_stop_matching_resources(sim, event, resource, verb);
     if (event->injected == SIM_ACTION_DENIES && event->end == END_REFUSES) {
         event->end = END_FAILS;
     }
@@ -338,7 +338,7 @@ static bool is_resource_up(struct sim *sim, int node, const char *name)
         return up;
     }
     resource = model_get_or_create_resource(sim, node, name);
-    availability_update(sim, SERVE_BY_COMMAND);
+    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
     return resource == NULL || resource->up;
 }
 
@@ -374,7 +374,7 @@ static bool query_other_node(
     struct sim *sim, struct event *event, const char *resource, const char *verb, bool *yes)
 {
     const char *what = NULL;
-    int node = parse_node_name_prefix(sim, resource, &what);
+    int node = parse_leading_node_name(sim, resource, &what);
 
     if (node == GROUP_NOBODY) {
         return false;
@@ -388,7 +388,7 @@ static bool query_other_node(
     } else if (strcmp(what, "share_access") == 0) {
         *yes = !sim->node[node].share_cut;
         event->code = 3;
-    } else if (can_reach_node(sim, event, node)) {
+    } else if (can_executing_host_reach_node(sim, event, node)) {
         *yes = is_resource_up(sim, node, what);
         event->code = 3; /* exit code of the queried node: LSB "not running" */
     } else {
@@ -416,7 +416,7 @@ static bool other_node_answers_arp(struct sim *sim, struct event *event, const c
 
         for (int j = 0; i != event->node && j < other->n_resources; j++) {
             if (other->resource[j].up && strcmp(other->resource[j].name, resource) == 0) {
-                bool answers = can_reach_node(sim, event, i);
+                bool answers = can_executing_host_reach_node(sim, event, i);
 
                 other->arp_reply_lost = !answers;
                 has_reply = has_reply || answers;
@@ -440,11 +440,11 @@ static void evaluate_node_state_query(struct sim *sim, struct event *event)
         return;
     }
     if (strcmp(event->payload->action, "status") == 0 && event->node != GROUP_NOBODY) {
-        status_build_output(sim, event);
+        build_status_check_output(sim, event);
         return;
     }
     if (verb == NULL || self_fencing_handle_request(sim, event) ||
-        replica_handle_request(sim, event)) {
+        replica_handle_drbd_request(sim, event)) {
         return;
     }
     if (query_other_node(sim, event, resource, verb, &yes)) {
@@ -473,7 +473,7 @@ static void evaluate_node_state_query(struct sim *sim, struct event *event)
         yes = is_resource_up(sim, event->node, resource);
         event->code = 3; /* LSB exit code for "not running" */
     }
-    if (yes != is_in_list(reversed, verb)) {
+    if (yes != is_string_in_list(reversed, verb)) {
         event->code = 0;
     } else {
         event->end = END_NO;
@@ -491,7 +491,7 @@ static void run_address_request(struct sim *sim, struct event *event)
     resource = model_get_or_create_resource(sim, event->node, name);
     event->code = -1; /* IP address requests have no exit code, as on real nodes */
     if (event->effect) {
-        apply_request_to_model(sim, event);
+        apply_state_changing_request(sim, event);
         event->code = -1;
     } else if (resource == NULL || !resource->up) {
         event->end = END_ADDRESS_ABSENT;
@@ -502,7 +502,7 @@ static void run_address_request(struct sim *sim, struct event *event)
                 sim->address[i].missed &= strcmp(sim->address[i].resource, name) != 0;
             }
             resource->up_since_ms = sim->now_ms;
-            availability_update(sim, SERVE_BY_COMMAND);
+            update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
         }
     }
 }
@@ -512,7 +512,7 @@ static void run_address_request(struct sim *sim, struct event *event)
 static void run_http_request(struct sim *sim, struct event *event, int16_t status)
 {
     if (event->effect) {
-        apply_request_to_model(sim, event);
+        apply_state_changing_request(sim, event);
     } else {
         evaluate_node_state_query(sim, event);
     }
@@ -527,10 +527,10 @@ static void run_http_request(struct sim *sim, struct event *event, int16_t statu
 
 /* ---- Dispatch ---- */
 
-/* Returns false if the node rejects the command as outdated; else records it as the newest. */
-static bool accept_command_unless_stale(struct sim *sim, const struct event *event)
+/* Returns false if the node rejects the command as outdated; else records its operation's time. */
+static bool accept_command_unless_late_or_superseded(struct sim *sim, const struct event *event)
 {
-    if (exec_is_command_stale(sim, event)) {
+    if (exec_is_command_expired_or_superseded(sim, event)) {
         return false;
     }
     if (event->node != GROUP_NOBODY &&
@@ -547,7 +547,7 @@ void exec_run_request(struct sim *sim, struct event *event)
     event->end = END_DONE;
     event->code = 0;
     if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) &&
-        !accept_command_unless_stale(sim, event)) {
+        !accept_command_unless_late_or_superseded(sim, event)) {
         event->effect = false;
         event->end =
             event->starts && event->operation_ms < sim->node[event->node].newest_operation_ms
@@ -578,7 +578,7 @@ void exec_run_request(struct sim *sim, struct event *event)
             event->end = END_POWERED;
         }
     } else if (event->effect) {
-        apply_request_to_model(sim, event);
+        apply_state_changing_request(sim, event);
     } else if (event->is_query) {
         evaluate_node_state_query(sim, event);
     }
@@ -595,7 +595,7 @@ void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event)
     }
 }
 
-bool exec_is_command_stale(const struct sim *sim, const struct event *event)
+bool exec_is_command_expired_or_superseded(const struct sim *sim, const struct event *event)
 {
     const struct sim_node *node;
     int64_t uptime_ms;
@@ -616,7 +616,8 @@ bool sim_has_orphaned_command(const struct sim *sim)
         const struct event *event = &sim->queue->event[i];
 
         if (event->phase == PHASE_EXECUTE && event->effect && event->u.done == NULL &&
-            event->node_deadline_ms != 0 && !event->parked && !exec_is_command_stale(sim, event)) {
+            event->node_deadline_ms != 0 && !event->parked &&
+            !exec_is_command_expired_or_superseded(sim, event)) {
             return true;
         }
     }

@@ -46,8 +46,8 @@ static void trace_guardian_event(struct sim *sim, enum sim_trace_kind kind, int 
 
 /* ---- The watchdog ---------------------------------------------------------------------------- */
 
-/* Schedules the watchdog's reset. The last feed is early enough that the machine is reset by the
- * time the service must have stopped. */
+/* Schedules the node's reset by the hardware watchdog, which is no longer fed. The reset comes no
+ * later than the time by which the service must have stopped. */
 void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node)
 {
     const struct lease_times *times = &sim->inside->setup.times;
@@ -78,7 +78,7 @@ static void disarm_guardian(struct sim *sim, int node)
 }
 
 /* Stops or kills one resource. Returns false if it still has a process or job. */
-static bool stop_resource(
+static bool stop_or_kill_resource(
     struct sim *sim, int node, struct sim_resource *resource, int version, bool kill)
 {
     bool is_address = sim_is_address_resource(resource->name);
@@ -91,7 +91,7 @@ static bool stop_resource(
     if (resource->outside && !sim_is_resource_stopped(resource)) {
         return !get_guardian(sim, node)->checks_ports;
     }
-    if (sim_is_resource_stopped(resource) || edit_model_is_other_version(resource, version)) {
+    if (sim_is_resource_stopped(resource) || was_started_by_other_config(resource, version)) {
         return true;
     }
     if (is_address || (kill && !resource->survives_kill)) {
@@ -102,8 +102,8 @@ static bool stop_resource(
     return sim_is_resource_stopped(resource);
 }
 
-/* Runs the guardian's stop commands, and returns false if a resource is still running. A normal
- * stop ends at the first such resource; a kill continues. */
+/* Runs the guardian's stop commands. Returns false if a resource still runs. A normal stop gives up
+ * at the first such resource; a kill goes on to the others. */
 static bool run_guardian_stop_commands(struct sim *sim, int node)
 {
     const struct sim_guard *guard = get_guardian(sim, node);
@@ -112,12 +112,12 @@ static bool run_guardian_stop_commands(struct sim *sim, int node)
 
     sim->inside->starts[node] = false;
     for (int i = 0; i < guard->n_stops && (stopped || guard->kills); i++) {
-        stopped = stop_resource(
+        stopped = stop_or_kill_resource(
                       sim, node, &at->resource[guard->stop[i]], guard->version[i], guard->kills) &&
                   stopped;
     }
     stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_flush_cached_writes(sim, node));
-    availability_update(sim, SERVE_BY_COMMAND);
+    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
     return stopped;
 }
 
@@ -131,7 +131,7 @@ static void finish_guardian_stop_attempt(struct sim *sim, int node, bool stopped
     } else if (sim->inside->setup.times.watchdog_ms > 0) {
         sim_guardian_schedule_watchdog_reset(sim, node);
     } else {
-        sim_exempt_from_split_brain_check(sim, node);
+        sim_exempt_node_from_split_brain_check(sim, node);
     }
     disarm_guardian(sim, node);
     if (!stopped) {
@@ -144,7 +144,7 @@ static void finish_guardian_stop_attempt(struct sim *sim, int node, bool stopped
     }
 }
 
-/* Handles the guardian's timer: begins to stop the service at the deadline, or continues to. */
+/* Handles the guardian's timer: begins the service stop, or runs its next stop or kill attempt. */
 static void advance_guardian_service_stop(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
@@ -178,13 +178,13 @@ void sim_guardian_on_timer(struct sim *sim, struct event *event)
         int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
 
         queue_stop_timer(sim, &get_guardian(sim, node)->watchdog);
-        model_power_off(sim, node);
-        availability_update(sim, SERVE_BY_FAULT);
+        model_power_off_node(sim, node);
+        update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
         trace_guardian_event(sim, SIM_TRACE_RESET, node, false);
     }
 }
 
-bool sim_guardian_is_past_deadline(const struct sim *sim, int node)
+bool sim_is_node_hung_past_guardian_deadline(const struct sim *sim, int node)
 {
     const struct sim_guard *guard = get_guardian(sim, node);
     const struct event *event =
@@ -205,7 +205,7 @@ void sim_guardian_kill(struct sim *sim, int node)
     disarm_guardian(sim, node);
     guard->running = false;
     guard->killed = true;
-    availability_update(sim, SERVE_BY_FAULT);
+    update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
 }
 
 bool sim_guardian_is_dead(const struct sim *sim, int node)
@@ -217,7 +217,7 @@ void sim_guardian_on_node_resume(struct sim *sim, int node)
 {
     struct sim_guard *guard = get_guardian(sim, node);
 
-    guard->resumed_late = guard->resumed_late || sim_guardian_is_past_deadline(sim, node);
+    guard->resumed_late = guard->resumed_late || sim_is_node_hung_past_guardian_deadline(sim, node);
     guard->resumed_ms = sim->now_ms;
     if (guard->running && !guard->failed) {
         queue_stop_timer(sim, &guard->watchdog);
@@ -256,7 +256,7 @@ static void set_guardian_stop_commands(struct sim *sim, int node, const char *li
 
         if (is_resource) {
             text_copy(name, sizeof name, line.value);
-            guard->version[guard->n_stops] = (uint8_t)edit_model_strip_version_suffix(name);
+            guard->version[guard->n_stops] = (uint8_t)strip_config_version_suffix(name);
             resource = model_get_or_create_resource(sim, node, name);
         }
         if (resource != NULL) {
@@ -273,7 +273,7 @@ void sim_guardian_start_request(
     event->to = event->from;
     queue_alloc_payload(event, "");
     if (event->instance == 0 || !sim->inside->setup.guardian) {
-        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "no guardian is configured");
+        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "no guardian is configured");
         return;
     }
     event->node = (int8_t)(event->instance - 1);
@@ -281,13 +281,11 @@ void sim_guardian_start_request(
         set_guardian_stop_commands(sim, event->node, request->u.guard.stop_list);
     }
     event->value = request->u.guard.until_ms;
-    event->payload->seq = request->u.guard.epoch;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
-    sim_response_schedule_execution(sim, event, sim->now_ms + GUARD_REQUEST_MS);
+    sim_schedule_request_execution(sim, event, sim->now_ms + GUARD_REQUEST_MS);
 }
 
-static void arm_guardian(
-    struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
+static void arm_guardian(struct sim *sim, uint64_t number, int node, int64_t until_ms)
 {
     struct sim_guard *guard = get_guardian(sim, node);
     int64_t true_ms = sim_daemon_clock_to_true_time(&sim->instance[1 + node], until_ms);
@@ -296,7 +294,6 @@ static void arm_guardian(
     guard->killed = guard->kills = guard->failed = false;
     queue_stop_timer(sim, &guard->watchdog);
     guard->until_ms = until_ms;
-    guard->epoch = epoch;
     set_guardian_or_watchdog_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
     if (true_ms <= sim->now_ms) {
         sim_response_set_result(
@@ -320,7 +317,7 @@ void sim_guardian_handle_request(struct sim *sim, struct event *event)
         queue_stop_timer(sim, &guard->watchdog);
         if (guard->saved) {
             guard->saved = false;
-            arm_guardian(sim, number, node, guard->until_ms, guard->epoch);
+            arm_guardian(sim, number, node, guard->until_ms);
             event = queue_find_event(sim, number);
         }
     }
@@ -333,7 +330,7 @@ void sim_guardian_handle_request(struct sim *sim, struct event *event)
         sim_response_set_result(
             event, END_FAIL_TEXT, "too late: the guardian is already stopping the service");
     } else if (op == WORLD_GUARD_ARM) {
-        arm_guardian(sim, number, node, event->value, event->payload->seq);
+        arm_guardian(sim, number, node, event->value);
     } else {
         disarm_guardian(sim, node);
         queue_stop_timer(sim, &guard->watchdog);
@@ -344,7 +341,7 @@ void sim_guardian_handle_request(struct sim *sim, struct event *event)
 
 /* ---- The fencing token of a grant ------------------------------------------------------------ */
 
-void sim_fencing_token_handle_request(struct sim *sim, struct event *event)
+void sim_read_or_write_fencing_token(struct sim *sim, struct event *event)
 {
     struct world_fencing_token *stored = &sim->node[event->node].fencing_token,
                                *wanted = &event->payload->fencing_token;

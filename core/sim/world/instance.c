@@ -38,7 +38,7 @@ static int64_t sim_world_now_ms(struct world *world)
 
     return instance->place < SIM_NODE
                ? instance->sim->now_ms
-               : model_clock_ms(
+               : model_node_monotonic_ms(
                      instance->sim, get_simulated_daemon_node(instance), instance->sim->now_ms);
 }
 
@@ -50,10 +50,10 @@ static int64_t node_clock_to_true_time(const struct sim *sim, int node, int64_t 
 
     true_ms =
         at->clock_at_ms + (int64_t)ceil((double)(local_ms - then_ms) / (1 + at->drift_ppm / 1e6));
-    while (model_clock_ms(sim, node, true_ms) < local_ms) {
+    while (model_node_monotonic_ms(sim, node, true_ms) < local_ms) {
         true_ms++;
     }
-    while (model_clock_ms(sim, node, true_ms - 1) >= local_ms) {
+    while (model_node_monotonic_ms(sim, node, true_ms - 1) >= local_ms) {
         true_ms--;
     }
     return true_ms;
@@ -67,13 +67,14 @@ int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64
                      instance->sim, get_simulated_daemon_node(instance), local_ms);
 }
 
-static bool request_ends_at_deadline(const struct event *event)
+static bool is_request_scheduled_to_time_out(const struct event *event)
 {
     return event->phase != PHASE_EXECUTE && event->heap_at >= 0 && event->kind != EVENT_RECORD &&
            event->at_ms == event->deadline_ms;
 }
 
-void sim_daemon_on_clock_change(struct sim *sim, int node, const struct sim_node *before)
+void sim_reschedule_timers_after_clock_change(
+    struct sim *sim, int node, const struct sim_node *before)
 {
     struct sim_node after = sim->node[node];
     int i;
@@ -88,9 +89,9 @@ void sim_daemon_on_clock_change(struct sim *sim, int node, const struct sim_node
             continue;
         }
         sim->node[node] = *before;
-        local_ms = model_clock_ms(sim, node, event->deadline_ms);
+        local_ms = model_node_monotonic_ms(sim, node, event->deadline_ms);
         sim->node[node] = after;
-        ends = request_ends_at_deadline(event);
+        ends = is_request_scheduled_to_time_out(event);
         event->deadline_ms = node_clock_to_true_time(sim, node, local_ms);
         if (ends) {
             queue_unschedule(sim, event);
@@ -122,14 +123,14 @@ static uint64_t sim_world_start_request(
     if (instance->killed) { /* this is the first request of the killed daemon's successor */
         sim_update_availability_counters(instance->sim);
         if (instance->place >= SIM_NODE && !sim_daemon_is_suspended(instance)) {
-            availability_discount_daemon_pause(instance->sim, instance);
+            extend_detection_grace_by_downtime(instance->sim, instance);
         }
         instance->killed = false;
     }
     return sim_request_start(instance, request, done, arg);
 }
 
-/* A command that was sent to a node still takes effect; a process on the daemon's own machine is
+/* Cancels a request. A command already sent to another node still takes effect; a local one is
  * killed. */
 static void sim_world_cancel_request(struct world *world, uint64_t request)
 {
@@ -305,10 +306,10 @@ void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool sto
 
     if (waited && !hung && !stopped) {
         if (!instance->sim->peers || !instance->killed) {
-            availability_discount_daemon_pause(instance->sim, instance);
+            extend_detection_grace_by_downtime(instance->sim, instance);
         }
         instance->hung = instance->stopped = false;
-        sim_response_resume_requests(instance->sim, instance, GROUP_NOBODY);
+        sim_resume_requests_after_hang(instance->sim, instance, GROUP_NOBODY);
         sim_store_retry_etcd_requests(instance->sim);
         return;
     }
@@ -354,7 +355,7 @@ static void commit_or_drop_journal_write(
 }
 
 /* Returns the daemon's oldest request whose number is greater than `number`, or NULL. */
-static struct event *find_next_request(struct sim_instance *instance, uint64_t number)
+static struct event *find_next_request_of_daemon(struct sim_instance *instance, uint64_t number)
 {
     struct sim *sim = instance->sim;
     struct event *next = NULL;
@@ -364,7 +365,7 @@ static struct event *find_next_request(struct sim_instance *instance, uint64_t n
         struct event *event = &sim->queue->event[i];
 
         if (event->phase != PHASE_FREE && sim_daemon_for_event(sim, event) == instance &&
-            !queue_is_internal_timer(event) && event->number > number &&
+            !queue_is_lease_or_guardian_timer(event) && event->number > number &&
             (next == NULL || event->number < next->number)) {
             next = event;
         }
@@ -384,13 +385,13 @@ void sim_kill_daemon(struct sim *sim, int place, bool keep_records)
     }
     instance->killed = true;
     instance->stopped = false; /* a restarted daemon does not inherit the suspension */
-    sim_consent_discard_requests(sim, instance);
-    while ((event = find_next_request(instance, number)) != NULL) {
+    discard_consent_requests_to_daemon(sim, instance);
+    while ((event = find_next_request_of_daemon(instance, number)) != NULL) {
         number = event->number;
         if (event->kind == EVENT_RECORD) {
             commit_or_drop_journal_write(instance, event, keep_records);
         } else if (event->phase == PHASE_EXECUTE && event->effect && !event->deferred) {
-            event->u.done = NULL; /* a hook's program outlives the daemon that started it */
+            event->u.done = NULL; /* the command keeps running after its daemon is killed */
         } else {
             queue_free_event(sim, event);
         }

@@ -102,7 +102,7 @@ struct event_payload {
     char *text;                  /* HTTP body, "ADDRESS INTERFACE", or detail text */
     char *out;                   /* output of a status check; `text` lists the checked resources */
     uint8_t
-        reported[SIM_RESOURCES_MAX / 8 + 1]; /* bitmap of manually started resources in a status */
+        reported[SIM_RESOURCES_MAX / 8 + 1]; /* bitmap of the manual starts that `out` reveals */
     struct group_record *record;
     int n_records;
     int64_t seq;
@@ -121,7 +121,7 @@ struct event {
     } u;
     void *arg;
     struct event_payload *payload;
-    int64_t value;   /* END_CLOCK: the clock reading; a probe with an open connection: its port */
+    int64_t value;   /* clock reading, port, lease ID or guardian deadline, depending on `kind` */
     int64_t late_ms; /* additional delay of the response, as by SIM_POSTPONE */
     int64_t operation_ms; /* start time of the request's operation, to detect outdated commands */
     int64_t arrives_ms;   /* time at which the request arrives at its node */
@@ -175,7 +175,7 @@ void queue_destroy(struct sim *sim);
  * until the next event is allocated. */
 struct event *queue_new_event(struct sim *sim);
 void queue_insert(struct sim *sim, struct event *event, int64_t at_ms);
-/* unschedules the event without freeing it */
+/* Removes an event from the queue without freeing it. */
 void queue_unschedule(struct sim *sim, struct event *event);
 void queue_free_event(struct sim *sim, struct event *event); /* also frees the event's payload */
 /* Cancels the event whose number is `*timer`, and sets `*timer` to 0. */
@@ -185,7 +185,7 @@ struct event *queue_first_event(const struct sim *sim); /* returns NULL if no ev
 struct event_payload *queue_alloc_payload(struct event *event, const char *action);
 void queue_free_payload(struct event *event);
 /* True for an internal timer, which belongs to no daemon and survives a daemon's death. */
-static inline bool queue_is_internal_timer(const struct event *event)
+static inline bool queue_is_lease_or_guardian_timer(const struct event *event)
 {
     return event->kind >= EVENT_EXPIRE;
 }
@@ -193,26 +193,26 @@ static inline bool queue_is_internal_timer(const struct event *event)
 /* ---- edit_model.c ------------------------------------------------------------------------ */
 
 /* Removes the version suffix "#N" from `action` and returns N; 0 if there is none. */
-int edit_model_strip_version_suffix(char *action);
+int strip_config_version_suffix(char *action);
 /* True if commands of another configuration version than `version` have started the resource. */
-bool edit_model_is_other_version(const struct sim_resource *resource, int version);
+bool was_started_by_other_config(const struct sim_resource *resource, int version);
 /* True if a configuration edit has added or removed this stopped service, and another service runs
  * on the node. The node then still counts as serving. */
-bool edit_model_is_optional_service(
+bool is_service_optional_after_edit(
     const struct sim_node *node, const struct sim_resource *resource);
 
 /* ---- replica.c --------------------------------------------------------------------------- */
 
 /* True if the resource name denotes a replicated disk. */
-bool replica_is_drbd_resource_name(const char *resource);
+bool replica_is_resource_a_drbd_disk(const char *resource);
 /* True if this DRBD primary has suspended its writes to wait for its fence-peer handler. */
 bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource);
 /* True if DRBD refuses to promote this resource, or first waits for its fence-peer handler. */
-bool replica_blocks_drbd_promotion(struct sim *sim, struct sim_resource *resource);
+bool drbd_refuses_or_delays_promotion(struct sim *sim, struct sim_resource *resource);
 /* Connects the DRBD copies if their nodes can reach each other. */
 void replica_update_drbd_connections(struct sim *sim);
 /* Handles a request about a DRBD copy. Returns false for any other request. */
-bool replica_handle_request(struct sim *sim, struct event *event);
+bool replica_handle_drbd_request(struct sim *sim, struct event *event);
 
 /* ---- model.c ----------------------------------------------------------------------------- */
 
@@ -233,7 +233,7 @@ struct sim_injected_fault { /* an injected fault that affects matching commands 
 
 enum serve_blame {
     BLAME_NONE = 0,
-    /* split brain, not Baton's fault while a resumed node's guardian is stopping the service */
+    /* a split brain that is excused while the guardian of a resumed node stops the service */
     BLAME_UNLESS_RESUMED,
     BLAME_ALWAYS /* split brain that Baton has caused */
 };
@@ -252,9 +252,8 @@ struct sim_guard { /* state of a node's guardian */
     bool resumed_late;  /* the node hung past the guardian's deadline, and is still being stopped */
     int64_t resumed_ms; /* time when the node last resumed */
     int64_t until_ms;   /* when the guardian stops the service, by the node's clock */
-    int64_t epoch;
-    uint64_t timer;    /* event number of the guardian's timer; 0: none */
-    uint64_t watchdog; /* event number of the watchdog's timer; 0: none */
+    uint64_t timer;     /* event number of the guardian's timer; 0: none */
+    uint64_t watchdog;  /* event number of the watchdog's timer; 0: none */
 };
 
 struct sim_inside {
@@ -265,10 +264,10 @@ struct sim_inside {
     char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* names of the policy's state-changing commands */
     int n_declarations;
     struct sim_declaration declaration[SIM_MOVES_MAX];
-    int64_t lifecycle_ms;                  /* time when lifecycle_run_due_jobs must run next */
-    bool starts[SIM_NODES_MAX];            /* the nodes that serve at the start */
-    bool several;                          /* more than one node served when the simulation began */
-    bool had_resources[SIM_NODES_MAX];     /* last result of has_serving_resources for each node */
+    int64_t lifecycle_ms;              /* time when lifecycle_run_due_jobs must run next */
+    bool starts[SIM_NODES_MAX];        /* the nodes that serve at the start */
+    bool several;                      /* more than one node served when the simulation began */
+    bool had_resources[SIM_NODES_MAX]; /* last result of are_required_resources_up for each node */
     enum serve_cause cause[SIM_NODES_MAX]; /* why each node began to serve */
     int64_t cause_ms[SIM_NODES_MAX];
     /* enum serve_blame for each pair of serving nodes */
@@ -294,16 +293,16 @@ bool model_resource_name_matches(const char *name, const char *resource);
 struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, const char *name);
 /* Sets a resource up or down, and ends its job. */
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up);
-void model_power_off(struct sim *sim, int node);
-void model_boot(struct sim *sim, int node);
-/* model_replace_machine gives the node's name to a freshly booted machine; model_restore_machine
- * gives it back to the old one. */
+void model_power_off_node(struct sim *sim, int node);
+void model_boot_node(struct sim *sim, int node);
+/* model_replace_machine gives the node's name to a freshly booted machine;
+ * model_undo_machine_replacement gives it back to the old one. */
 void model_replace_machine(struct sim *sim, int node);
-void model_restore_machine(struct sim *sim, int node);
+void model_undo_machine_replacement(struct sim *sim, int node);
 /* Maps SIM_CONTROLLER to the node on which the controller runs, if any; else returns `place`. */
 int model_resolve_controller_host(const struct sim *sim, int place);
 /* Returns a node's monotonic clock at a given simulation time. It drifts, but never jumps. */
-int64_t model_clock_ms(const struct sim *sim, int node, int64_t true_ms);
+int64_t model_node_monotonic_ms(const struct sim *sim, int node, int64_t true_ms);
 /* True if the host `place` is a node that is off or hung. */
 bool model_is_host_unresponsive(const struct sim *sim, int place);
 /* True if the network link between two hosts is cut in neither direction. */
@@ -320,19 +319,19 @@ bool model_send_datagram(struct sim *sim, int from, int to, int64_t *delay_ms);
 /* ---- availability.c ---- */
 
 /* Recomputes which nodes serve and updates the counters. Call it after each change of the model. */
-void availability_update(struct sim *sim, enum serve_cause cause);
+void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause);
 /* Returns how long the daemon has had to notice a service that it did not start: one started
  * manually, or one of several at the start. Returns -1 if there is none, or SIM_NOTICE_MS has
  * passed. */
-int64_t availability_unnoticed_start_age_ms(const struct sim *sim, int node);
-/* Call when a daemon resumes: its downtime is not counted as time to detect a service. */
-void availability_discount_daemon_pause(struct sim *sim, const struct sim_instance *instance);
+int64_t get_unnoticed_service_age_ms(const struct sim *sim, int node);
+/* Call when a daemon resumes: its downtime does not count as time to notice a manual start. */
+void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instance *instance);
 /* Returns the number of replaced machines (SIM_REPLACE) that still serve. */
-int availability_count_replaced_serving(const struct sim *sim);
+int count_replaced_machines_serving(const struct sim *sim);
 /* Returns the node that added this floating address last and still has it, or GROUP_NOBODY. */
-int availability_find_address_owner(const struct sim *sim, const struct sim_address *address);
+int find_floating_ip_holder(const struct sim *sim, const struct sim_address *address);
 /* Returns the node that clients reach at this floating address, or GROUP_NOBODY. */
-int availability_find_node_at_address(const struct sim *sim, const struct sim_address *address);
+int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address);
 
 /* ---- instance.c ------------------------------------------------------------------------------ */
 
@@ -348,7 +347,7 @@ static inline int sim_daemon_index(int place)
                                      : SIM_INSTANCES - 1;
 }
 /* Returns the daemon that is responsible for the node. */
-static inline const struct sim_instance *sim_daemon_for_node(const struct sim *sim, int node)
+static inline const struct sim_instance *sim_daemon_managing_node(const struct sim *sim, int node)
 {
     return &sim->instance[sim->peers ? 1 + node : sim_daemon_index(sim->controller_place)];
 }
@@ -359,20 +358,21 @@ static inline bool sim_daemon_is_suspended(const struct sim_instance *instance)
 /* Returns the host from which the daemon's requests originate. */
 int sim_daemon_get_host(const struct sim_instance *instance);
 bool sim_daemon_disk_is_full(
-    const struct sim_instance *instance); /* checks the journal's disk and the node's disk */
+    const struct sim_instance *instance); /* true if the journal's or the node's disk is full */
 /* Converts a time on the daemon's drifting clock to simulation time. */
 int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64_t local_ms);
 /* Sets whether the daemon's machine hangs, and whether the daemon is suspended by a signal. */
 void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool stopped);
 /* Reschedules the deadlines of a node's daemon after a clock change; `before` has the old clock. */
-void sim_daemon_on_clock_change(struct sim *sim, int node, const struct sim_node *before);
+void sim_reschedule_timers_after_clock_change(
+    struct sim *sim, int node, const struct sim_node *before);
 
 /* ---- sim_request.c ---- */
 
 /* True for a long poll: an etcd watch, a wait for peers or a held connection. Not traced. */
 bool sim_request_is_long_poll(const struct event *event);
 /* Closes the connections to those services of a running node that have stopped. */
-void sim_request_close_dead_connections(struct sim *sim, int node);
+void close_connections_to_dead_services(struct sim *sim, int node);
 /* Starts a request, and returns its number. */
 uint64_t sim_request_start(
     struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
@@ -384,32 +384,33 @@ uint64_t sim_request_start(
 bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow);
 /* Returns the result of connecting to a service's port on a running node: END_ANSWERED, END_REFUSED
  * or END_NO_RESPONSE. With `connect_only`, a hung service also counts as answering. */
-enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only);
+enum event_end simulate_connect_to_service_port(
+    const struct sim *sim, int node, int port, bool connect_only);
 /* Returns the service that listens on the port, or NULL. */
 const struct sim_resource *ports_find_listener(const struct sim *sim, int node, int port);
 
 /* ---- lifecycle.c ------------------------------------------------------------------------- */
 
-/* Start or stop a resource; return false on failure. The caller must call availability_update. */
+/* Start or stop a resource; return false on failure. The caller must update which nodes serve. */
 bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *resource);
 bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *resource, bool kill);
 /* Flushes the node's cached writes to the share. Returns false if the share is unreachable. */
 bool lifecycle_flush_cached_writes(struct sim *sim, int node);
-void lifecycle_shut_down(struct sim *sim, int node);
+void lifecycle_begin_node_shutdown(struct sim *sim, int node);
 /* Shortens a node's shutdown, once a status check has seen that its resources have stopped. */
 void lifecycle_shorten_shutdown(struct sim *sim, int node);
 /* Applies a life cycle fault to a resource, or lifts such faults. */
-void lifecycle_apply_fault(
+void apply_systemd_unit_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault);
 /* Recomputes which nodes have unflushed writes, and when the next systemd job or shutdown ends. */
-void lifecycle_recompute_next_due(struct sim *sim);
+void lifecycle_update_next_job_time(struct sim *sim);
 /* Finishes the systemd jobs and node shutdowns that are due. */
 void lifecycle_run_due_jobs(struct sim *sim);
 
 /* ---- watcher.c --------------------------------------------------------------------------- */
 
 /* Updates a node's self-fencing state. Returns when self_fencing_handle_timer is due. */
-int64_t self_fencing_update_state(struct sim *sim, int node);
+int64_t self_fencing_renew_or_schedule_stop(struct sim *sim, int node);
 void self_fencing_handle_timer(struct sim *sim, int node);
 /* Handles a self-fencing request (lua/fences/watcher.lua). Returns false for any other request. */
 bool self_fencing_handle_request(struct sim *sim, struct event *event);
@@ -420,7 +421,7 @@ void self_fencing_disarm(struct sim_watcher *w);
 bool self_fencing_expired_while_hung(const struct sim *sim, int node);
 /* Handles an expired self-fencing lease: resets the node, or on Windows kills its resources. */
 void self_fencing_on_lease_expiry(struct sim *sim, int node);
-void self_fencing_hang_watcher(struct sim *sim, int node);
+void inject_self_fencing_watcher_hang(struct sim *sim, int node);
 /* Records that a response tells the controller that the node's self-fencing is not armed. */
 void self_fencing_mark_seen_disarmed(struct sim *sim, int node);
 uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node);
@@ -428,14 +429,14 @@ uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node)
 /* ---- status.c, exclusion.c --------------------------------------------------------------- */
 
 /* Sets the output of a status check. */
-void status_build_output(struct sim *sim, struct event *event);
+void build_status_check_output(struct sim *sim, struct event *event);
 
 /* Records a violation: after a configuration edit, a resource was started twice on one node. */
-void exclusion_report_double_start(struct sim *sim, int node, const char *resource);
+void exclusion_report_two_starts_on_one_node(struct sim *sim, int node, const char *resource);
 
 /* Restores the node's access to the share; records a violation if the node could still write. */
-void exclusion_restore_share_access(struct sim *sim, int node);
-/* Records that the daemon has received the status of the resources in the bitmap `resources`. */
+void restore_share_access_and_check(struct sim *sim, int node);
+/* Marks the manual starts in the bitmap `resources` as reported to the daemon by a status check. */
 void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *resources);
 /* Checks that a start command sent at `sent_ms` risks no split brain; else sets `sim->unsafe`. */
 void exclusion_detect_unsafe_start(
@@ -444,33 +445,33 @@ void exclusion_detect_unsafe_start(
 /* ---- sim_response.c ---- */
 
 /* Schedules the request to execute at `at_ms`; it times out if that is after its deadline. */
-void sim_response_schedule_execution(struct sim *sim, struct event *event, int64_t at_ms);
+void sim_schedule_request_execution(struct sim *sim, struct event *event, int64_t at_ms);
 /* Schedules a duplicate of the request, without a callback, for `at_ms`. Returns the new address of
  * the original event. */
-struct event *sim_response_schedule_duplicate(struct sim *sim, struct event *event, int64_t at_ms);
+struct event *sim_schedule_duplicate_request(struct sim *sim, struct event *event, int64_t at_ms);
 /* Sets the result and its detail text. `end` is END_OK_TEXT, END_FAIL_TEXT or END_UNKNOWN_TEXT. */
 void sim_response_set_result(struct event *event, enum event_end end, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Sends the response back to the host that made the request. */
 void sim_response_send(struct sim *sim, struct event *event);
 /* Ends the request immediately, without using the network. */
-void sim_response_finish_now(struct sim *sim, struct event *event, enum event_end end);
+void sim_end_request_now(struct sim *sim, struct event *event, enum event_end end);
 /* Ends the request immediately, with `text` as the result's detail. */
-void sim_response_finish_with_text(
+void sim_end_request_now_with_text(
     struct sim *sim, struct event *event, enum event_end end, const char *text);
 /* Ends the request at its deadline, with the result `end`. */
-void sim_response_finish_at_deadline(struct sim *sim, struct event *event, enum event_end end);
+void sim_end_request_at_deadline(struct sim *sim, struct event *event, enum event_end end);
 /* Handles an event that has become due, according to its kind and phase. */
-void sim_response_handle_event(struct sim *sim, struct event *event);
+void sim_dispatch_due_event(struct sim *sim, struct event *event);
 /* Counts and traces the records of a journal write that has become durable. */
 void sim_response_trace_durable_records(
     struct sim_instance *instance, const struct event_payload *payload);
 /* Completes a journal write, successfully or not, and calls its callback. */
 void sim_response_finish_journal_write(struct sim *sim, struct event *event);
-/* Reschedules the events that wait for the hung daemon or, if that is NULL, the hung node. */
-void sim_response_resume_requests(struct sim *sim, const struct sim_instance *instance, int node);
+/* Reschedules the events held up by a daemon's hang or, if `instance` is NULL, by a node's hang. */
+void sim_resume_requests_after_hang(struct sim *sim, const struct sim_instance *instance, int node);
 /* Returns the next due request for which a caller waits, or NULL. */
-struct event *sim_response_find_next_due(struct sim *sim);
+struct event *sim_find_next_due_request(struct sim *sim);
 void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms);
 
 /* ---- exec.c ------------------------------------------------------------------------------ */
@@ -480,7 +481,7 @@ struct exec_delays {
     int64_t duplicate_ms;        /* delay of a duplicate of the request; 0: no duplicate */
 };
 /* Applies the injected command faults that match the request, and returns their delays. */
-struct exec_delays exec_apply_injected_faults(struct sim *sim, struct event *event);
+struct exec_delays apply_injected_faults_to_request(struct sim *sim, struct event *event);
 /* Splits an action such as "service:postfix.start": copies the resource name to `resource` and
  * returns the verb, or NULL if there is no dot. */
 const char *exec_split_resource_and_verb(const char *action, char resource[SIM_NAME_MAX]);
@@ -494,7 +495,7 @@ void exec_cancel_older_commands(struct sim *sim, int node, const char *resource,
 /* Sets the deadline, in the node's uptime, after which the node rejects the command. */
 void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event);
 /* True if the node would now reject the command as expired or superseded. */
-bool exec_is_command_stale(const struct sim *sim, const struct event *event);
+bool exec_is_command_expired_or_superseded(const struct sim *sim, const struct event *event);
 
 /* ---- store.c ------------------------------------------------------------------------------- */
 
@@ -553,7 +554,7 @@ void sim_consent_start_request(
 void sim_consent_receive_request(struct sim *sim, struct event *event);
 void sim_consent_on_timeout(struct sim *sim, struct event *event);
 /* Discards the requests of other peers that wait for a daemon which has been killed. */
-void sim_consent_discard_requests(struct sim *sim, const struct sim_instance *instance);
+void discard_consent_requests_to_daemon(struct sim *sim, const struct sim_instance *instance);
 
 /* ---- guardian.c ---------------------------------------------------------------------------- */
 
@@ -567,9 +568,9 @@ void sim_guardian_on_node_resume(struct sim *sim, int node);
 void sim_guardian_on_node_power_off(struct sim *sim, int node);
 void sim_guardian_on_node_boot(struct sim *sim, int node);
 /* True if the time at which the guardian must stop the service has passed while its node hangs. */
-bool sim_guardian_is_past_deadline(const struct sim *sim, int node);
+bool sim_is_node_hung_past_guardian_deadline(const struct sim *sim, int node);
 
-void sim_fencing_token_handle_request(struct sim *sim, struct event *event);
+void sim_read_or_write_fencing_token(struct sim *sim, struct event *event);
 
 /* ---- fault/ ---- */
 
@@ -578,16 +579,16 @@ void fault_resolve_resource_name(
     const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX]);
 
 /* True if the node has a resource that matches the name. */
-bool fault_targets_has_resource(const struct sim_node *node, const char *resource);
+bool node_has_matching_resource(const struct sim_node *node, const char *resource);
 /* Returns the i-th resource name that the policy declares, or NULL after the last. Names may
  * repeat. `name` is a buffer for the result. */
-const char *fault_targets_get_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
+const char *get_nth_declared_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
 /* Creates on the node every service that the policy acts on. */
-void fault_targets_create_services(struct sim *sim, int node);
-/* `where` begins the error message, as in "server01 has". */
-enum baton_err fault_targets_check_resource(
+void create_policy_services_on_node(struct sim *sim, int node);
+/* Checks the resource name in a fault. `where` begins the error message: "server01 has". */
+enum baton_err validate_fault_resource_name(
     const struct sim *sim, const char *where, const char *resource, struct baton_error *error);
-enum baton_err fault_targets_check_address(
+enum baton_err validate_fault_floating_ip(
     const struct sim *sim, const char *ip, struct baton_error *error);
 bool fault_targets_is_declared_command(const struct sim *sim, const char *effect);
 void fault_apply(struct sim *sim, const struct sim_fault *fault);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define SHUTDOWN_WAIT_MS 10000 /* a node powers off this long after stopping its resources */
-#define FETCHED_WAIT_MS  1000  /* a shutdown ends this long after batond has confirmed its stop */
+#define FETCHED_WAIT_MS  1000  /* power-off delay once batond has seen the resources stopped */
 #define REBOOT_MS        20000 /* time for which a rebooting node is off */
 
 bool sim_is_resource_stopped(const struct sim_resource *resource)
@@ -25,7 +25,7 @@ static void begin_systemd_job(
 /* Executes a systemd start job; the resource's processes exist from now on. */
 static void run_systemd_start_job(struct sim *sim, int node, struct sim_resource *resource)
 {
-    if (replica_blocks_drbd_promotion(sim, resource)) {
+    if (drbd_refuses_or_delays_promotion(sim, resource)) {
         resource->job = resource->job == SIM_JOB_STARTING ? resource->job : SIM_JOB_NONE;
     } else if (resource->loops) {
         begin_systemd_job(sim, resource, SIM_JOB_LOOPING, 0);
@@ -45,7 +45,7 @@ static void finish_systemd_job(struct sim *sim, int node, struct sim_resource *r
     }
     if (resource->auto_restart && resource->up) {
         resource->auto_restart = false;
-        availability_update(sim, SERVE_BY_FAULT);
+        update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
     }
 }
 
@@ -116,7 +116,7 @@ bool lifecycle_flush_cached_writes(struct sim *sim, int node)
 
 /* ---- Faults ------------------------------------------------------------------------------ */
 
-void lifecycle_apply_fault(
+void apply_systemd_unit_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
     switch (fault->kind) {
@@ -149,7 +149,7 @@ void lifecycle_apply_fault(
         break;
     case SIM_RUN_OUTSIDE_UNIT:
         model_set_resource_state(sim, node, resource, false);
-        availability_update(sim, SERVE_BY_MANUAL_START);
+        update_serving_nodes_and_outage(sim, SERVE_BY_MANUAL_START);
         model_set_resource_state(sim, node, resource, true);
         resource->outside = true;
         resource->manual = SIM_MANUAL_UNSEEN;
@@ -176,9 +176,9 @@ void lifecycle_apply_fault(
 
 /* ---- Shutdown ---------------------------------------------------------------------------- */
 
-/* Stops the resources of a node that shuts down, until a stop must be waited for. Schedules the
- * power-off once all have stopped. */
-static void continue_shutdown(struct sim *sim, int node)
+/* Stops the resources of a node that shuts down, and returns at one that is still stopping.
+ * Schedules the power-off once all have stopped. */
+static void advance_node_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
@@ -200,14 +200,14 @@ static void continue_shutdown(struct sim *sim, int node)
     at->off_ms = sim->now_ms + (at->system == SIM_WINDOWS ? 1 : SHUTDOWN_WAIT_MS);
 }
 
-void lifecycle_shut_down(struct sim *sim, int node)
+void lifecycle_begin_node_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
     if (at->on && !at->hung && !at->shuts_down) {
         at->shuts_down = true;
         at->off_ms = GROUP_NEVER_MS;
-        continue_shutdown(sim, node);
+        advance_node_shutdown(sim, node);
     }
 }
 
@@ -217,7 +217,7 @@ void lifecycle_shorten_shutdown(struct sim *sim, int node)
 
     if (at->stopped_at_shutdown && at->off_ms > sim->now_ms + FETCHED_WAIT_MS) {
         at->off_ms = sim->now_ms + FETCHED_WAIT_MS;
-        lifecycle_recompute_next_due(sim);
+        lifecycle_update_next_job_time(sim);
     }
 }
 
@@ -235,14 +235,14 @@ static bool is_writing_to_file_share(const struct sim *sim, const struct sim_res
            model_is_resource_movable(sim, resource->name);
 }
 
-void lifecycle_recompute_next_due(struct sim *sim)
+void lifecycle_update_next_job_time(struct sim *sim)
 {
     int64_t due_ms = GROUP_NEVER_MS;
 
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_node *at = &sim->node[node];
         bool caches = sim->has_share && at->delays_writes;
-        int64_t watcher_ms = self_fencing_update_state(sim, node);
+        int64_t watcher_ms = self_fencing_renew_or_schedule_stop(sim, node);
 
         due_ms = watcher_ms < due_ms ? watcher_ms : due_ms;
 
@@ -273,7 +273,7 @@ void lifecycle_run_due_jobs(struct sim *sim)
         struct sim_node *at = &sim->node[node];
 
         if (!at->on && at->reboots && at->off_ms + REBOOT_MS <= sim->now_ms) {
-            model_boot(sim, node);
+            model_boot_node(sim, node);
         }
         if (!at->on || at->hung) {
             continue;
@@ -286,13 +286,13 @@ void lifecycle_run_due_jobs(struct sim *sim)
         }
         self_fencing_handle_timer(sim, node);
         if (at->shuts_down && at->off_ms == GROUP_NEVER_MS) {
-            continue_shutdown(sim, node);
+            advance_node_shutdown(sim, node);
         } else if (at->shuts_down && at->off_ms <= sim->now_ms) {
             bool reboots = at->reboots;
 
-            model_power_off(sim, node);
+            model_power_off_node(sim, node);
             at->reboots = reboots;
         }
     }
-    availability_update(sim, SERVE_BY_COMMAND);
+    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
 }

@@ -186,7 +186,7 @@ void sim_declare_resource(struct sim *sim, const char *resource, int port, bool 
         declaration->port = port;
         declaration->exclusive = exclusive;
         sim->has_replica =
-            sim->has_replica || (sim->n_nodes == 2 && replica_is_drbd_resource_name(resource));
+            sim->has_replica || (sim->n_nodes == 2 && replica_is_resource_a_drbd_disk(resource));
     }
 }
 
@@ -213,7 +213,7 @@ struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, con
     }
     resource = sim_node_find_or_add_resource(at, name);
     if (resource != NULL) {
-        /* No command has changed the resource yet, so it has its initial or post-boot state. */
+        /* A new resource is up if it runs on every node, or if this node serves since the start. */
         resource->up =
             at->on && (sim->inside->starts[node] || !model_is_resource_movable(sim, name));
     }
@@ -235,7 +235,7 @@ void sim_add_movable_resource(struct sim *sim, const char *resource)
             created->up = inside->starts[i];
         }
     }
-    availability_update(sim, SERVE_BY_START);
+    update_serving_nodes_and_outage(sim, SERVE_BY_START);
 }
 
 void sim_set_initially_active(struct sim *sim, int node)
@@ -253,11 +253,11 @@ void sim_set_initially_active(struct sim *sim, int node)
     for (i = 0; i < at->n_resources; i++) {
         at->resource[i].up =
             at->resource[i].up || model_is_resource_movable(sim, at->resource[i].name);
-        if (sim->peers) { /* no lease protects a service that runs when the simulation begins */
+        if (sim->peers) { /* in peer mode, serving without a lease counts as a manual start */
             at->resource[i].manual = SIM_MANUAL_UNSEEN;
         }
     }
-    availability_update(sim, SERVE_BY_START);
+    update_serving_nodes_and_outage(sim, SERVE_BY_START);
 }
 
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up)
@@ -290,7 +290,7 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
                      .kind = SIM_TRACE_CHANGE, .node = node, .resource = resource->name, .up = up});
     }
     if (closes_connections && sim->node[node].on && sim_is_service_resource(resource->name)) {
-        sim_request_close_dead_connections(sim, node);
+        close_connections_to_dead_services(sim, node);
     }
 }
 
@@ -311,7 +311,7 @@ static void discard_node_commands(struct sim *sim, int node)
     }
 }
 
-void model_power_off(struct sim *sim, int node)
+void model_power_off_node(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
     int i;
@@ -331,14 +331,14 @@ void model_power_off(struct sim *sim, int node)
     for (i = 0; i <= sim->n_nodes; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        /* The daemon is now dead, and no longer counts as hung. */
+        /* A daemon on the powered-off node is dead, and no longer counts as hung. */
         if (sim_daemon_get_host(instance) == SIM_NODE + node) {
             instance->hung = instance->stopped = false;
         }
     }
 }
 
-void model_boot(struct sim *sim, int node)
+void model_boot_node(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
     int i;
@@ -369,16 +369,16 @@ void model_replace_machine(struct sim *sim, int node)
         }
     }
     memset(&at->fencing_token, 0, sizeof at->fencing_token);
-    model_power_off(sim, node);
-    model_boot(sim, node);
+    model_power_off_node(sim, node);
+    model_boot_node(sim, node);
 }
 
-void model_restore_machine(struct sim *sim, int node)
+void model_undo_machine_replacement(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
-    model_power_off(sim, node);
-    model_boot(sim, node);
+    model_power_off_node(sim, node);
+    model_boot_node(sim, node);
     for (int i = 0; i < at->n_resources; i++) {
         if (at->resource[i].was_up) {
             at->resource[i].was_up = false;
@@ -404,7 +404,7 @@ bool model_is_file_share_usable(const struct sim *sim, int node)
            model_is_link_up(sim, SIM_NODE + node, SIM_SHARE);
 }
 
-int64_t model_clock_ms(const struct sim *sim, int node, int64_t true_ms)
+int64_t model_node_monotonic_ms(const struct sim *sim, int node, int64_t true_ms)
 {
     const struct sim_node *at = &sim->node[node];
 

@@ -56,7 +56,7 @@ static uint64_t hash_etcd_value(struct kv_value *value)
     return value->digest = hash;
 }
 
-/* A lease is identified by its creator, whether that daemon can reuse it, and its time left. */
+/* Returns a value that stands for an etcd lease in the state hash: its creator and time left. */
 uint64_t sim_lease_to_hash_input(const void *arg, int64_t id)
 {
     const struct sim *sim = arg;
@@ -70,7 +70,7 @@ uint64_t sim_lease_to_hash_input(const void *arg, int64_t id)
            (lease->machine == sim_machine_boot_id(sim, sim->instance[lease->instance].place));
 }
 
-/* For the state hash, an etcd revision is identified by the set of keys changed since then. */
+/* Returns a value that stands for an etcd revision in the state hash: the keys changed since. */
 uint64_t sim_etcd_revision_to_hash_input(const void *arg, int64_t revision)
 {
     const struct store_content *now = &((const struct sim *)arg)->store->now;
@@ -92,7 +92,7 @@ static uint64_t hash_key_value_pair(
     return digest_mix(hash, sim_lease_to_hash_input(sim, pair->lease));
 }
 
-/* Hashes etcd's content, without the peer status keys of its backup, which peers soon rewrite. */
+/* Hashes etcd's keys and leases, and its backup without the peers' status keys. */
 static uint64_t hash_etcd_content(uint64_t hash, const struct sim *sim)
 {
     const struct sim_store *store = sim->store;
@@ -188,7 +188,8 @@ uint64_t hash_peer_mode_request(uint64_t hash, const struct sim *sim, const stru
     }
     if (event->kind == EVENT_GUARD) {
         hash = digest_mix(
-            hash, (uint64_t)(event->value - model_clock_ms(sim, event->instance - 1, sim->now_ms)));
+            hash, (uint64_t)(event->value -
+                             model_node_monotonic_ms(sim, event->instance - 1, sim->now_ms)));
     }
     if (payload == NULL) {
         return hash;

@@ -87,7 +87,7 @@ static bool is_port_used_by_any_service(
             return true;
         }
     }
-    for (i = 0; (resource = fault_targets_get_resource_name(sim, i, name)) != NULL; i++) {
+    for (i = 0; (resource = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
         if (is_known_port_of_service(sim, resource, port)) {
             return true;
         }
@@ -97,7 +97,7 @@ static bool is_port_used_by_any_service(
 
 /* True if the port depends on this service. The unnamed "service" stands for all services, and a
  * port without a known owner depends on every service. */
-static bool port_depends_on_service(
+static bool is_port_served_by_service(
     const struct sim *sim, const struct sim_node *node, const char *resource, int port)
 {
     return strcmp(resource, "service") == 0 || is_known_port_of_service(sim, resource, port) ||
@@ -115,7 +115,7 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
         const struct sim_resource *resource = &at->resource[i];
 
         if ((resource->slow || resource->broken) && sim_is_service_resource(resource->name) &&
-            port_depends_on_service(sim, at, resource->name, port)) {
+            is_port_served_by_service(sim, at, resource->name, port)) {
             *slow |= resource->slow;
             broken |= resource->broken;
         }
@@ -123,7 +123,8 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
     return broken;
 }
 
-enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only)
+enum event_end simulate_connect_to_service_port(
+    const struct sim *sim, int node, int port, bool connect_only)
 {
     const struct sim_node *at = &sim->node[node];
     enum event_end end = END_ANSWERED;
@@ -134,8 +135,8 @@ enum event_end ports_connect(const struct sim *sim, int node, int port, bool con
 
         if (!sim_is_service_resource(resource->name) ||
             (resource->up && (!resource->hung || connect_only)) ||
-            edit_model_is_optional_service(at, resource) ||
-            !port_depends_on_service(sim, at, resource->name, port)) {
+            is_service_optional_after_edit(at, resource) ||
+            !is_port_served_by_service(sim, at, resource->name, port)) {
             continue;
         }
         if (!resource->up) {
@@ -154,7 +155,7 @@ const struct sim_resource *ports_find_listener(const struct sim *sim, int node, 
         const struct sim_resource *resource = &at->resource[i];
 
         if (resource->up && sim_is_service_resource(resource->name) &&
-            port_depends_on_service(sim, at, resource->name, port)) {
+            is_port_served_by_service(sim, at, resource->name, port)) {
             return resource;
         }
     }

@@ -21,10 +21,10 @@ enum {
     CONSISTENT = 1 << 2,    /* booted without the peer, so DRBD can't tell if the copy is current */
     PEER_OUTDATED = 1 << 3, /* the fence-peer handler has allowed writes without the peer */
     PROMOTING = 1 << 4,     /* the promotion waits for the fence-peer handler */
-    DOUBTED = 1 << 5,       /* the controller saw the other node's DRBD fence handler waiting */
+    DOUBTED = 1 << 5,       /* the controller saw the other node wait in its fence handler */
 };
 
-bool replica_is_drbd_resource_name(const char *resource)
+bool replica_is_resource_a_drbd_disk(const char *resource)
 {
     return strncmp(resource, PRIMARY, strlen(PRIMARY)) == 0;
 }
@@ -44,7 +44,7 @@ static bool is_drbd_promotion_pending(const struct sim_resource *resource)
 bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource)
 {
     return sim->has_replica && resource->up && (resource->copy & PEER_OUTDATED) == 0 &&
-           replica_is_drbd_resource_name(resource->name) && !are_replicas_connected(sim);
+           replica_is_resource_a_drbd_disk(resource->name) && !are_replicas_connected(sim);
 }
 
 bool sim_is_drbd_copy_current(const struct sim_resource *resource)
@@ -63,14 +63,14 @@ void replica_update_drbd_connections(struct sim *sim)
                 resource->copy &= DOUBTED;
             } else if (
                 !sim->node[node].on && (resource->copy & PEER_OUTDATED) == 0 &&
-                replica_is_drbd_resource_name(resource->name)) {
+                replica_is_resource_a_drbd_disk(resource->name)) {
                 resource->copy |= CONSISTENT;
             }
         }
     }
 }
 
-static void flag_stale_drbd_promotion(
+static void report_if_stale_drbd_promotion(
     struct sim *sim, int node, const struct sim_resource *resource)
 {
     if ((resource->copy & STALE) != 0 && sim->unsafe.at_ms < 0) {
@@ -81,10 +81,10 @@ static void flag_stale_drbd_promotion(
     }
 }
 
-bool replica_blocks_drbd_promotion(struct sim *sim, struct sim_resource *resource)
+bool drbd_refuses_or_delays_promotion(struct sim *sim, struct sim_resource *resource)
 {
     resource->copy &= (uint8_t)~PROMOTING;
-    if (!sim->has_replica || !replica_is_drbd_resource_name(resource->name) ||
+    if (!sim->has_replica || !replica_is_resource_a_drbd_disk(resource->name) ||
         are_replicas_connected(sim)) {
         return false;
     }
@@ -125,7 +125,7 @@ static void finish_drbd_fence_peer_handler(
     struct sim *sim, int node, struct sim_resource *resource, struct sim_resource *peer)
 {
     if (is_drbd_promotion_pending(resource)) {
-        flag_stale_drbd_promotion(sim, node, resource);
+        report_if_stale_drbd_promotion(sim, node, resource);
         model_set_resource_state(sim, node, resource, true);
     }
     if (replica_are_writes_suspended(sim, resource)) {
@@ -134,7 +134,7 @@ static void finish_drbd_fence_peer_handler(
     }
 }
 
-bool replica_handle_request(struct sim *sim, struct event *event)
+bool replica_handle_drbd_request(struct sim *sim, struct event *event)
 {
     char copy[SIM_NAME_MAX], name[2 * SIM_NAME_MAX];
     const char *verb = exec_split_resource_and_verb(event->payload->action, copy);
@@ -162,6 +162,6 @@ bool replica_handle_request(struct sim *sim, struct event *event)
         resource->copy |= OUTDATED;
     }
     event->applied = true;
-    availability_update(sim, SERVE_BY_COMMAND);
+    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
     return true;
 }

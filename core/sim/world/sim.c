@@ -67,7 +67,7 @@ int64_t sim_next_event_ms(const struct sim *sim)
                                                                      : sim->inside->lifecycle_ms;
 }
 
-bool sim_has_pending_systemd_job(const struct sim *sim)
+bool sim_has_pending_job_or_shutdown(const struct sim *sim)
 {
     return sim->inside->lifecycle_ms != GROUP_NEVER_MS;
 }
@@ -76,7 +76,7 @@ bool sim_step(struct sim *sim, int64_t until_ms)
 {
     int64_t due_ms = sim_next_event_ms(sim);
 
-    if ((queue_first_event(sim) == NULL && !sim_has_pending_systemd_job(sim)) ||
+    if ((queue_first_event(sim) == NULL && !sim_has_pending_job_or_shutdown(sim)) ||
         due_ms > until_ms) {
         return false;
     }
@@ -87,16 +87,16 @@ bool sim_step(struct sim *sim, int64_t until_ms)
     } else {
         sim->stuck++;
     }
-    if (sim_has_pending_systemd_job(sim) && due_ms == sim->inside->lifecycle_ms) {
+    if (sim_has_pending_job_or_shutdown(sim) && due_ms == sim->inside->lifecycle_ms) {
         lifecycle_run_due_jobs(sim);
     } else {
-        sim_response_handle_event(sim, queue_first_event(sim));
+        sim_dispatch_due_event(sim, queue_first_event(sim));
     }
     sim_store_update_quorum(sim); /* a fence or a watchdog may have switched a node off */
     return true;
 }
 
-void sim_run(struct sim *sim, int64_t until_ms)
+void sim_run_until(struct sim *sim, int64_t until_ms)
 {
     while (sim_step(sim, until_ms)) {
     }

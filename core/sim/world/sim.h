@@ -151,7 +151,7 @@ enum sim_fault_kind {
     SIM_FILL_DISK, /* the journal's disk is full on one node or, with SIM_NOWHERE, on all */
     SIM_FREE_DISK,
     SIM_POSTPONE, /* the next due response is delayed by `ms` */
-    /* The remaining faults are possible only in peer mode. */
+    /* The remaining faults need peer mode; those of etcd also work with a controller pool. */
     SIM_HANG_DAEMON, /* a node's daemon is suspended by a signal; the node keeps running */
     SIM_RECOVER_DAEMON,
     SIM_KILL_GUARDIAN,      /* the guardian is killed; the daemon's next request restarts it */
@@ -196,7 +196,7 @@ struct sim_fault_definition {
     const char *name; /* function name in scenarios, such as "crash_service" */
     enum sim_shape shape;
     bool lifts; /* this fault kind repairs another fault, and is not a fault itself */
-    /* the fault kind that repairs this fault; the fault's own kind if it is instantaneous */
+    /* the fault kind that repairs this fault; the fault's own kind if there is none */
     enum sim_fault_kind lifted_by;
     bool in_ms; /* the fault's numeric argument is a duration in `ms`; else it is in `value` */
     double least, most; /* range of the fault's numeric argument, as written in a scenario */
@@ -238,7 +238,7 @@ struct sim_resource {
     bool orphaned, outside; /* running although its systemd unit failed; running outside systemd */
     bool port_checked;      /* a status check has seen the resource's port open */
     enum sim_manual_start manual;
-    bool auto_restart; /* systemd, and not a command, has begun the current start */
+    bool auto_restart; /* systemd restarted the service by itself */
     int64_t seen_ms;   /* time when a status check reported the manual start */
     int version;       /* configuration version that started the resource; see edit_model.c */
     bool optional;     /* a configuration edit has added or removed the resource */
@@ -263,7 +263,7 @@ struct sim_address {
     char ip[GROUP_NAME_MAX];     /* IP address without prefix length */
     char resource[SIM_NAME_MAX]; /* name of the resource that holds this address on a node */
     bool stolen;                 /* another machine answers for the address */
-    bool will_miss, missed;      /* ARP caches will miss the address's next move; missed its last */
+    bool will_miss, missed;      /* ARP caches will miss, or missed, the address's move */
 };
 
 enum sim_share {
@@ -281,7 +281,7 @@ enum sim_system {
 struct sim_watcher { /* state of a node's self-fencing watcher; see watcher.c */
     int64_t grant;   /* number of the self-fencing lease; 0: self-fencing is not armed */
     int64_t lease_ms, watchdog_ms;
-    /* when the self-fencing lease was last renewed by the controller, and through the file share */
+    /* when the controller, and the file share, last renewed the self-fencing lease */
     int64_t echoed_ms, share_ms;
     bool renews;     /* the self-fencing lease is being renewed through the file share */
     bool was_seen;   /* the last response to the controller showed self-fencing as armed */
@@ -345,7 +345,7 @@ enum sim_trace_kind {
     SIM_TRACE_CHANGE, /* a resource of a node came up or went down, for any reason */
     SIM_TRACE_SERVED, /* the set of serving nodes or the client's availability has changed */
     SIM_TRACE_GUARD,  /* the node's guardian begins to stop the service (`up`), or has finished */
-    SIM_TRACE_SELF_FENCED, /* the self-fencing lease has expired; `up`: late, after a hang */
+    SIM_TRACE_SELF_FENCED, /* self-fencing fired; `up` is true if late, after a hang */
     /* The watchdog has reset the node; the caller must kill its daemon before the next step. */
     SIM_TRACE_RESET,
 };
@@ -372,7 +372,7 @@ typedef void sim_trace_fn(void *arg, const struct sim_trace *trace);
 
 /* One simulated daemon: a controller, or in peer mode the daemon of a node. */
 struct sim_instance {
-    struct world world; /* the daemon's I/O interface; first member, because it is cast back */
+    struct world world; /* the daemon's I/O interface; must be first, for casts */
     struct sim *sim;
     int place;       /* SIM_CONTROLLER, or SIM_NODE + i for the daemon of node i */
     bool hung;       /* the daemon's machine hangs; responses wait until it resumes */
@@ -399,7 +399,7 @@ struct sim {
     int home;
     int n_addresses; /* number of floating addresses */
     struct sim_address address[SITE_ADDRESSES_MAX];
-    /* a login port, which is open regardless of the services, like those of ssh and WinRM */
+    /* the configured ssh or WinRM port, which is open whether or not the services run */
     int ssh_port;
     int64_t exec_ms, probe_ms, record_ms; /* durations of commands, probes and journal writes */
     int64_t clock_ms, clock_at_ms; /* offset of the controller's clock; see struct sim_node */
@@ -408,7 +408,7 @@ struct sim {
     bool veto;
     bool has_share, has_replica;
     int64_t job_ended_ms; /* when a node last finished a systemd job or a shutdown */
-    bool beyond_watcher;  /* a Windows node counts as fenced, but its self-fencing has failed */
+    bool beyond_watcher;  /* a Windows node counts as fenced, but still runs resources */
     bool models_arp;      /* a fence relies on ARP, so the nodes' ARP replies are modelled */
     bool no_fence_hook;   /* the fence and fence-status hooks fail because none is installed */
     struct {              /* the first start of a resource while another node had not stopped */
@@ -482,7 +482,7 @@ void sim_apply_edited_resource_list(
     struct sim *sim, const struct sim_declaration *declaration, int count);
 /* Records that a person or a fence has reported the node as stopped. Resources that run on the node
  * are not blamed on Baton, until the node boots or Baton starts a resource on it. */
-void sim_exempt_from_split_brain_check(struct sim *sim, int node);
+void sim_exempt_node_from_split_brain_check(struct sim *sim, int node);
 /* Registers the name of a policy command ("service.start"), so that faults may refer to it. */
 void sim_declare_command_name(struct sim *sim, const char *effect);
 /* True if a resource is down on the node that the policy requires but can't start. */
@@ -532,7 +532,7 @@ int64_t sim_next_event_ms(const struct sim *sim);
  * is due by `until_ms`. */
 bool sim_step(struct sim *sim, int64_t until_ms);
 /* Handles all events that are due by `until_ms`, and then advances the clock to that time. */
-void sim_run(struct sim *sim, int64_t until_ms);
+void sim_run_until(struct sim *sim, int64_t until_ms);
 
 /* sim_update_availability_counters brings the availability counters up to the current time.
  * sim_reset_outage_counters also zeroes the outage, so that startup is not counted. */
@@ -543,9 +543,9 @@ bool sim_is_node_serving(const struct sim *sim, int node);
 /* True if a command is in transit that its node would still execute, although no caller waits. */
 bool sim_has_orphaned_command(const struct sim *sim);
 /* True while a node works on a systemd job or shuts down. */
-bool sim_has_pending_systemd_job(const struct sim *sim);
+bool sim_has_pending_job_or_shutdown(const struct sim *sim);
 /* Saves etcd's content for SIM_ROLL_BACK_STORE. In peer mode each ownership grant also does so. */
-void sim_back_up_store(struct sim *sim);
+void sim_back_up_etcd_content(struct sim *sim);
 /* True if the host `place` can't reach a majority of etcd's members. */
 bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place);
 /* Returns the simulated etcd's revision, which increases with each change of a key. */

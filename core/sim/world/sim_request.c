@@ -8,7 +8,7 @@
 
 /* ---- Probes -------------------------------------------------------------------------------- */
 
-/* Returns the simulated host with a name or address; SIM_NOWHERE for an unassigned floating one. */
+/* Returns the host with this name or IP address; SIM_NOWHERE for a floating IP that no node has. */
 static int find_simulated_host(const struct sim *sim, const char *host, size_t len)
 {
     int i;
@@ -23,11 +23,11 @@ static int find_simulated_host(const struct sim *sim, const char *host, size_t l
     }
     i = model_find_address(sim, host, len);
     if (i >= 0) {
-        i = availability_find_node_at_address(sim, &sim->address[i]);
+        i = find_node_reached_via_floating_ip(sim, &sim->address[i]);
         if (i != GROUP_NOBODY) {
             return SIM_NODE + i;
         }
-        return availability_count_replaced_serving(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
+        return count_replaced_machines_serving(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
     }
     return SIM_GATEWAY;
 }
@@ -41,10 +41,12 @@ static bool is_login_port(const struct sim *sim, int port)
 
 /* Returns the result of connecting to a node's port. With `connect_only` the probe needs only the
  * TCP handshake, which also succeeds for a hung service. */
-static enum event_end connect_to_port(const struct sim *sim, int place, int port, bool connect_only)
+static enum event_end get_port_connect_result(
+    const struct sim *sim, int place, int port, bool connect_only)
 {
-    return is_login_port(sim, port) ? END_ANSWERED
-                                    : ports_connect(sim, place - SIM_NODE, port, connect_only);
+    return is_login_port(sim, port)
+               ? END_ANSWERED
+               : simulate_connect_to_service_port(sim, place - SIM_NODE, port, connect_only);
 }
 
 enum depth { /* how much a probe requires of the service */
@@ -53,7 +55,7 @@ enum depth { /* how much a probe requires of the service */
     WANTS_WORK, /* the probe needs real work, such as accepting a recipient or rendering a page */
 };
 
-static void start_probe(
+static void start_probe_of_host_and_port(
     struct sim *sim, struct event *event, const char *host, size_t len, int port, enum depth depth,
     int64_t response_timeout_ms)
 {
@@ -66,15 +68,16 @@ static void start_probe(
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_host_unresponsive(sim, place) ||
         !model_send_with_retransmission(sim, event->from, place, &delay_ms)) {
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
-    event->end = (uint8_t)(place >= SIM_NODE ? connect_to_port(sim, place, port, connect_only)
-                                             : END_ANSWERED);
+    event->end =
+        (uint8_t)(place >= SIM_NODE ? get_port_connect_result(sim, place, port, connect_only)
+                                    : END_ANSWERED);
     if (event->end != END_ANSWERED) {
         event->effect = event->is_query = false;
     } else if (event->effect && sim->n_injected > 0) {
-        struct exec_delays delays = exec_apply_injected_faults(sim, event);
+        struct exec_delays delays = apply_injected_faults_to_request(sim, event);
 
         delay_ms += delays.transit_ms + delays.work_ms;
     }
@@ -101,9 +104,9 @@ static void start_probe(
         if (event->deadline_ms < event->began_ms + response_timeout_ms) {
             event->deadline_ms = event->began_ms + response_timeout_ms;
         }
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_response_schedule_execution(sim, event, sim->now_ms + delay_ms);
+        sim_schedule_request_execution(sim, event, sim->now_ms + delay_ms);
     }
 }
 
@@ -117,7 +120,7 @@ static void start_tcp_probe(
 
     event->keeps_open = request->u.tcp.stay_connected;
     event->value = event->keeps_open ? port : 0;
-    start_probe(
+    start_probe_of_host_and_port(
         sim, event, host, strlen(host), port,
         (expect == NULL && request->u.tcp.send == NULL) || event->keeps_open ? WANTS_CONNECTION
                                                                              : WANTS_GREETING,
@@ -145,7 +148,7 @@ static void start_ping(struct sim *sim, struct event *event, const char *host)
             return;
         }
     }
-    sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+    sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
 }
 
 /* Returns the state of the resource or port that a probe's held-open connection monitors. */
@@ -155,7 +158,7 @@ static enum event_end get_watched_port_or_process_state(struct sim *sim, const s
     const struct sim_resource *resource;
 
     if (event->payload == NULL || event->payload->action[0] == '\0') {
-        return connect_to_port(sim, event->to, (int)event->value, true);
+        return get_port_connect_result(sim, event->to, (int)event->value, true);
     }
     resource = exec_split_resource_and_verb(event->payload->action, name) != NULL
                    ? model_get_or_create_resource(sim, event->node, name)
@@ -176,14 +179,14 @@ static void start_process_watch(
     event->value = request->u.process.port;
     queue_alloc_payload(event, query != NULL ? query : "");
     if (event->node == GROUP_NOBODY || (query == NULL && event->value == 0)) {
-        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "unknown process");
+        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown process");
         return;
     }
     event->end = (uint8_t)get_watched_port_or_process_state(sim, event);
-    sim_response_schedule_execution(sim, event, sim->now_ms);
+    sim_schedule_request_execution(sim, event, sim->now_ms);
 }
 
-void sim_request_close_dead_connections(struct sim *sim, int node)
+void close_connections_to_dead_services(struct sim *sim, int node)
 {
     int i;
 
@@ -195,7 +198,7 @@ void sim_request_close_dead_connections(struct sim *sim, int node)
             continue; /* a hung daemon gets the result when it resumes */
         }
         if (event->accepted && event->node == node && event->end == END_NO_RESPONSE) {
-            enum event_end end = connect_to_port(sim, event->to, (int)event->value, false);
+            enum event_end end = get_port_connect_result(sim, event->to, (int)event->value, false);
 
             if (end != END_NO_RESPONSE &&
                 model_send_with_retransmission(sim, event->to, event->from, &transit_ms)) {
@@ -248,7 +251,7 @@ static void start_http_request(
 {
     const char *query = request->u.http.query, *effect = request->u.http.effect, *host;
     int port, status = request->u.http.expect > 0 ? request->u.http.expect : 200;
-    uint64_t number = event->number; /* start_probe may move the event in memory */
+    uint64_t number = event->number; /* start_probe_of_host_and_port may move the event in memory */
     size_t len;
 
     host = parse_url_host(request->u.http.url, &len, &port);
@@ -263,7 +266,8 @@ static void start_http_request(
         memory_replace_string(&event->payload->text, request->u.http.match);
     }
     event->code = (int16_t)status;
-    start_probe(sim, event, host, len, port, WANTS_WORK, request->response_timeout_ms);
+    start_probe_of_host_and_port(
+        sim, event, host, len, port, WANTS_WORK, request->response_timeout_ms);
     event = queue_find_event(sim, number);
     if (event->end == END_BROKEN) {
         event->end = END_ANSWERED; /* a broken service responds with status 500 */
@@ -289,7 +293,7 @@ static void send_request_to_node(struct sim *sim, struct event *event, const cha
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
     if (instance->place >= SIM_NODE && event->to != event->from) {
         event->effect = false;
-        sim_response_finish_now(sim, event, END_OTHER_NODE);
+        sim_end_request_now(sim, event, END_OTHER_NODE);
         return;
     }
     if (model_is_host_unresponsive(sim, event->to) ||
@@ -297,16 +301,16 @@ static void send_request_to_node(struct sim *sim, struct event *event, const cha
         transit_ms > timeout_limit_ms ||
         (event->node != GROUP_NOBODY && sim->node[event->node].disk_hangs)) {
         event->effect = false;
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
     if (event->node != GROUP_NOBODY && event->to != event->from && sim->node[event->node].locked) {
         event->effect = event->is_query = false;
-        sim_response_finish_now(sim, event, END_LOGIN_DENIED);
+        sim_end_request_now(sim, event, END_LOGIN_DENIED);
         return;
     }
     if (event->effect && sim->n_injected > 0) {
-        delays = exec_apply_injected_faults(sim, event);
+        delays = apply_injected_faults_to_request(sim, event);
     }
     work_ms += delays.work_ms;
     /* timeout(1) kills a command that is too slow */
@@ -315,10 +319,10 @@ static void send_request_to_node(struct sim *sim, struct event *event, const cha
     exec_set_command_expiry_on_node(sim, event);
     if (event->effect && delays.duplicate_ms > 0 && event->to != event->from) {
         event->arrives_ms += delays.duplicate_ms;
-        event = sim_response_schedule_duplicate(sim, event, event->arrives_ms + work_ms);
+        event = sim_schedule_duplicate_request(sim, event, event->arrives_ms + work_ms);
         event->arrives_ms -= delays.duplicate_ms;
     }
-    sim_response_schedule_execution(sim, event, event->arrives_ms + work_ms);
+    sim_schedule_request_execution(sim, event, event->arrives_ms + work_ms);
 }
 
 /* Guesses from a program's name which operating system it is for. */
@@ -413,7 +417,7 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
             event->node = (int8_t)names_find(NODES_OF(sim), request->u.hook.fact[i].value);
         }
     }
-    sim_response_schedule_execution(sim, event, sim->now_ms + sim->exec_ms);
+    sim_schedule_request_execution(sim, event, sim->now_ms + sim->exec_ms);
 }
 
 static void start_fencing_token_request(
@@ -431,7 +435,7 @@ static void start_fencing_token_request(
     }
     if (names_find(NODES_OF(sim), request->u.fencing_token.node) == GROUP_NOBODY) {
         event->effect = false;
-        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
+        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
         return;
     }
     send_request_to_node(sim, event, request->u.fencing_token.node);
@@ -486,12 +490,12 @@ uint64_t sim_request_start(
         start_ping(sim, event, request->u.ping.host);
         break;
     case WORLD_SSH: /* sshd also responds if it refuses logins */
-        start_probe(
+        start_probe_of_host_and_port(
             sim, event, request->u.ssh.node, strlen(request->u.ssh.node), SIM_SSH_PORT,
             WANTS_GREETING, request->response_timeout_ms);
         break;
     case WORLD_MAIL:
-        start_probe(
+        start_probe_of_host_and_port(
             sim, event, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port,
             request->u.mail.proto == WORLD_SMTP ? WANTS_WORK : WANTS_GREETING,
             request->response_timeout_ms);
@@ -527,7 +531,7 @@ uint64_t sim_request_start(
     case WORLD_POOL:
         event->kind = EVENT_EXEC;
         queue_alloc_payload(event, "");
-        sim_response_finish_with_text(
+        sim_end_request_now_with_text(
             sim, event, END_UNKNOWN_TEXT,
             "lease requests can't be simulated without a lease store client");
         break;

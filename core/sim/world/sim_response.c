@@ -178,7 +178,7 @@ static const char *get_http_body(const struct event *event)
 }
 
 /* Frees the event, and passes its result to the request's callback, if there is one. */
-static void finish_request(struct sim *sim, struct event *ending)
+static void free_request_and_call_callback(struct sim *sim, struct event *ending)
 {
     struct event event = *ending;
     struct world_result result = {.out = "", .err = ""};
@@ -231,18 +231,18 @@ void sim_response_set_result(struct event *event, enum event_end end, const char
 
 /* ---- Delivery ---- */
 
-void sim_response_finish_now(struct sim *sim, struct event *event, enum event_end end)
+void sim_end_request_now(struct sim *sim, struct event *event, enum event_end end)
 {
     event->end = (uint8_t)end;
     event->phase = PHASE_RESPOND;
     queue_insert(sim, event, sim->now_ms);
 }
 
-void sim_response_finish_with_text(
+void sim_end_request_now_with_text(
     struct sim *sim, struct event *event, enum event_end end, const char *text)
 {
     sim_response_set_result(event, end, "%s", text);
-    sim_response_finish_now(sim, event, end);
+    sim_end_request_now(sim, event, end);
 }
 
 /* True if the request uses an ssh connection, which is closed when its keepalives get no reply. */
@@ -253,7 +253,7 @@ static bool uses_ssh_keepalive(const struct sim *sim, const struct event *event)
            !sim->node[event->to - SIM_NODE].disk_hangs;
 }
 
-void sim_response_finish_at_deadline(struct sim *sim, struct event *event, enum event_end end)
+void sim_end_request_at_deadline(struct sim *sim, struct event *event, enum event_end end)
 {
     if (event->u.done == NULL) {
         queue_free_event(sim, event);
@@ -295,7 +295,7 @@ static void detach_command_from_caller(
     *event = old;
 }
 
-struct event *sim_response_schedule_duplicate(struct sim *sim, struct event *event, int64_t at_ms)
+struct event *sim_schedule_duplicate_request(struct sim *sim, struct event *event, int64_t at_ms)
 {
     event->phase = PHASE_EXECUTE;
     detach_command_from_caller(sim, &event, at_ms, false);
@@ -303,7 +303,7 @@ struct event *sim_response_schedule_duplicate(struct sim *sim, struct event *eve
     return event;
 }
 
-void sim_response_schedule_execution(struct sim *sim, struct event *event, int64_t at_ms)
+void sim_schedule_request_execution(struct sim *sim, struct event *event, int64_t at_ms)
 {
     event->phase = PHASE_EXECUTE;
     if (at_ms <= event->deadline_ms) {
@@ -317,7 +317,7 @@ void sim_response_schedule_execution(struct sim *sim, struct event *event, int64
         detach_command_from_caller(sim, &event, at_ms, false);
     }
     event->effect = false;
-    sim_response_finish_at_deadline(sim, event, END_TIMEOUT);
+    sim_end_request_at_deadline(sim, event, END_TIMEOUT);
 }
 
 void sim_response_send(struct sim *sim, struct event *event)
@@ -327,14 +327,14 @@ void sim_response_send(struct sim *sim, struct event *event)
     if (event->u.done == NULL) {
         queue_free_event(sim, event);
     } else if (!model_send_with_retransmission(sim, event->to, event->from, &delay_ms)) {
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
     } else if (delay_ms == 0 && sim_daemon_is_suspended(sim_daemon_for_event(sim, event))) {
         event->phase = PHASE_RESPOND;
         event->deferred = true;
     } else if (delay_ms == 0) {
-        finish_request(sim, event);
+        free_request_and_call_callback(sim, event);
     } else if (sim->now_ms + delay_ms > event->deadline_ms) {
-        sim_response_finish_at_deadline(sim, event, END_TIMEOUT);
+        sim_end_request_at_deadline(sim, event, END_TIMEOUT);
     } else {
         event->phase = PHASE_RESPOND;
         queue_insert(sim, event, sim->now_ms + delay_ms);
@@ -350,7 +350,7 @@ static void execute_peer_mode_request(struct sim *sim, struct event *event)
     } else if (event->kind == EVENT_GUARD) {
         sim_guardian_handle_request(sim, event);
     } else {
-        sim_fencing_token_handle_request(sim, event);
+        sim_read_or_write_fencing_token(sim, event);
         sim_response_send(sim, event);
     }
 }
@@ -358,9 +358,9 @@ static void execute_peer_mode_request(struct sim *sim, struct event *event)
 static void handle_wait_timeout(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_PROBE) {
-        finish_request(sim, event);
+        free_request_and_call_callback(sim, event);
     } else if (event->kind == EVENT_STORE) {
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
         sim_consent_on_timeout(sim, event);
     }
@@ -379,7 +379,7 @@ static void execute_request(struct sim *sim, struct event *event)
             detach_command_from_caller(sim, &event, 0, true);
         }
         event->effect = false;
-        sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
     if (event->kind >= EVENT_STORE) {
@@ -390,16 +390,16 @@ static void execute_request(struct sim *sim, struct event *event)
         exec_run_request(sim, event);
         /* The command may have powered off its own node, which then can't respond. */
         if (model_is_host_unresponsive(sim, event->to)) {
-            sim_response_finish_at_deadline(sim, event, END_NO_RESPONSE);
+            sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
             return;
         }
         if (event->end == END_TIMEOUT) { /* the command hangs */
-            sim_response_finish_at_deadline(sim, event, END_TIMEOUT);
+            sim_end_request_at_deadline(sim, event, END_TIMEOUT);
             return;
         }
         if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE &&
-            event->code != 3) { /* Exit code 3 is a response from a power switch. */
-            sim_response_finish_at_deadline(sim, event, END_NO);
+            event->code != 3) { /* exit code 3: a power switch did answer, so reply now */
+            sim_end_request_at_deadline(sim, event, END_NO);
             return;
         }
     }
@@ -411,7 +411,7 @@ static void execute_request(struct sim *sim, struct event *event)
     sim_response_send(sim, event);
 }
 
-void sim_response_handle_event(struct sim *sim, struct event *event)
+void sim_dispatch_due_event(struct sim *sim, struct event *event)
 {
     const struct sim_instance *instance = sim_daemon_for_event(sim, event);
     /* A local command hangs with the daemon's machine, but not if only the daemon is suspended. */
@@ -421,7 +421,7 @@ void sim_response_handle_event(struct sim *sim, struct event *event)
     queue_unschedule(sim, event);
     if (event->kind == EVENT_EXPIRE) {
         sim_store_expire_lease(sim, event);
-    } else if (queue_is_internal_timer(event)) {
+    } else if (queue_is_lease_or_guardian_timer(event)) {
         sim_guardian_on_timer(sim, event);
     } else if (deferred && (event->u.done != NULL || event->kind == EVENT_RECORD)) {
         event->deferred = true;
@@ -432,7 +432,7 @@ void sim_response_handle_event(struct sim *sim, struct event *event)
     } else if (event->phase == PHASE_WAIT) {
         handle_wait_timeout(sim, event);
     } else {
-        finish_request(sim, event);
+        free_request_and_call_callback(sim, event);
     }
 }
 
@@ -471,7 +471,7 @@ void sim_response_finish_journal_write(struct sim *sim, struct event *event)
 
 /* ---- Resuming and postponing requests ---- */
 
-/* Returns the earliest event that waits for the hung daemon, or else for the hung node; or NULL. */
+/* Returns the earliest event held up by the daemon's hang or, if it is NULL, by the node's hang. */
 static struct event *find_first_suspended_event(
     struct sim *sim, const struct sim_instance *instance, int node)
 {
@@ -493,7 +493,7 @@ static struct event *find_first_suspended_event(
     return first;
 }
 
-void sim_response_resume_requests(struct sim *sim, const struct sim_instance *instance, int node)
+void sim_resume_requests_after_hang(struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *event;
 
@@ -503,7 +503,7 @@ void sim_response_resume_requests(struct sim *sim, const struct sim_instance *in
     }
 }
 
-struct event *sim_response_find_next_due(struct sim *sim)
+struct event *sim_find_next_due_request(struct sim *sim)
 {
     struct sim_queue *queue = sim->queue;
     const struct due *earliest = NULL;
@@ -535,7 +535,7 @@ void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms)
     if (event->at_ms + ms <= event->deadline_ms) {
         queue_insert(sim, event, event->at_ms + ms);
     } else {
-        sim_response_finish_at_deadline(
+        sim_end_request_at_deadline(
             sim, event, event->end == END_NO_RESPONSE ? END_NO_RESPONSE : END_TIMEOUT);
     }
 }

@@ -57,7 +57,8 @@ static void format_resource_status(
 
 /* Returns the resource that a status check names. If the name matches several, as "address" may,
  * the first one that is not stopped represents all. */
-static const struct sim_resource *find_status_resource(struct sim *sim, int node, const char *item)
+static const struct sim_resource *find_resource_for_status_check(
+    struct sim *sim, int node, const char *item)
 {
     const struct sim_node *at = &sim->node[node];
     const struct sim_resource *found = NULL;
@@ -70,7 +71,7 @@ static const struct sim_resource *find_status_resource(struct sim *sim, int node
     }
     if (found == NULL) {
         found = model_get_or_create_resource(sim, node, item);
-        availability_update(sim, SERVE_BY_COMMAND);
+        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
     }
     return found;
 }
@@ -79,7 +80,7 @@ static void format_status_output_line(
     struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     struct sim_node *at = &sim->node[event->node];
-    int version = edit_model_strip_version_suffix(item);
+    int version = strip_config_version_suffix(item);
     const struct sim_resource *resource, *seen = NULL;
 
     if (strncmp(item, "port:", 5) == 0) {
@@ -99,9 +100,9 @@ static void format_status_output_line(
             text, size, "%s%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", grant,
             at->boots);
         lifecycle_shorten_shutdown(sim, event->node);
-    } else if ((resource = find_status_resource(sim, event->node, item)) == NULL) {
+    } else if ((resource = find_resource_for_status_check(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many resources");
-    } else if (edit_model_is_other_version(resource, version)) {
+    } else if (was_started_by_other_config(resource, version)) {
         snprintf(text, size, "stopped: inactive");
     } else {
         format_resource_status(sim, resource, text, size);
@@ -114,7 +115,7 @@ static void format_status_output_line(
     }
 }
 
-void status_build_output(struct sim *sim, struct event *event)
+void build_status_check_output(struct sim *sim, struct event *event)
 {
     const char *items = event->payload->text;
     size_t size = LINE_MAX_BYTES, used = 0;

@@ -35,7 +35,7 @@ static struct kv_pair *find_key_value_pair(const struct store_content *content, 
 }
 
 /* Sets a key, or deletes it if `value` is NULL. */
-static void set_key(
+static void put_or_delete_etcd_key(
     struct store_content *content, const char *key, struct kv_value *value, int64_t lease,
     int64_t revision)
 {
@@ -139,7 +139,7 @@ static void remove_lease(struct sim *sim, struct store_lease *lease)
 
     for (int i = 0; i < now->n_pairs; i++) {
         if (now->pair[i]->lease == lease->id) {
-            set_key(now, now->pair[i]->key, NULL, 0, revision);
+            put_or_delete_etcd_key(now, now->pair[i]->key, NULL, 0, revision);
         }
     }
     queue_stop_timer(sim, &lease->timer);
@@ -168,7 +168,7 @@ static bool is_transaction_condition_true(
     }
 }
 
-static void read_keys(
+static void read_etcd_key_or_prefix(
     const struct store_content *now, const struct kv_step *step, struct kv_answer *answer)
 {
     for (int i = find_key_index(now, step->key); i < now->n_pairs; i++) {
@@ -191,13 +191,14 @@ static void apply_transaction_step(
     const struct kv_pair *pair;
 
     if (step->op == KV_PUT) {
-        set_key(now, step->key, step->value, step->number, revision);
+        put_or_delete_etcd_key(now, step->key, step->value, step->number, revision);
     } else if (step->op >= KV_GET) {
-        read_keys(now, step, answer);
+        read_etcd_key_or_prefix(now, step, answer);
     } else if ((pair = find_key_value_pair(now, step->key)) != NULL) {
         bool rebinds = step->op == KV_REBIND;
 
-        set_key(now, step->key, rebinds ? pair->value : NULL, rebinds ? step->number : 0, revision);
+        put_or_delete_etcd_key(
+            now, step->key, rebinds ? pair->value : NULL, rebinds ? step->number : 0, revision);
     }
 }
 
@@ -237,7 +238,7 @@ static void execute_etcd_request(
     struct store_lease *lease = sim_store_find_lease(&store->now, call->lease);
 
     if (call->kind == KV_READ) {
-        read_keys(&store->now, &call->step[0], answer);
+        read_etcd_key_or_prefix(&store->now, &call->step[0], answer);
     } else if (call->kind == KV_TRANSACTION) {
         run_transaction(store, call, answer);
     } else if (call->kind == KV_GRANT && lease == NULL) {
@@ -267,7 +268,7 @@ static bool have_watched_keys_changed(
 }
 
 /* Queues an unanswered etcd request, which is resent as soon as possible, until its deadline. */
-static void defer_etcd_request(struct sim *sim, struct event *event)
+static void queue_etcd_request_for_retry(struct sim *sim, struct event *event)
 {
     event->effect = false;
     if (event->u.done == NULL) {
@@ -292,7 +293,7 @@ static void dispatch_queued_etcd_request(struct sim *sim, struct event *event)
             model_send_with_retransmission(sim, event->from, SIM_STORE, &transit_ms)) {
             event->effect = kv_call_is_write(call);
             queue_unschedule(sim, event);
-            sim_response_schedule_execution(sim, event, sim->now_ms + transit_ms);
+            sim_schedule_request_execution(sim, event, sim->now_ms + transit_ms);
         }
     } else if (
         have_watched_keys_changed(&sim->store->now, &call->step[0]) &&
@@ -348,7 +349,7 @@ void sim_store_start_etcd_request(
     event->to = SIM_STORE;
     queue_alloc_payload(event, "")->call = request->u.store.call;
     event->payload->call->refs++;
-    defer_etcd_request(sim, event);
+    queue_etcd_request_for_retry(sim, event);
     if (!sim->store->lost) {
         dispatch_queued_etcd_request(sim, event);
     }
@@ -360,7 +361,7 @@ void sim_store_execute_etcd_request(struct sim *sim, struct event *event)
     uint64_t number = event->number;
 
     if (sim->store->lost) {
-        defer_etcd_request(sim, event);
+        queue_etcd_request_for_retry(sim, event);
         return;
     }
     event->effect = false;
@@ -374,7 +375,7 @@ void sim_store_execute_etcd_request(struct sim *sim, struct event *event)
         sim_response_send(sim, event);
     } else {
         kv_answer_fini(&event->payload->answer);
-        defer_etcd_request(sim, event);
+        queue_etcd_request_for_retry(sim, event);
     }
 }
 
@@ -399,7 +400,7 @@ void sim_set_etcd_members(struct sim *sim, int total, const int on_node[SIM_NODE
     memcpy(sim->store->on_node, on_node, sizeof sim->store->on_node);
 }
 
-/* The host SIM_STORE reaches all running members. */
+/* For `place` SIM_STORE, links are ignored: only etcd members on dead or hung nodes are missing. */
 bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place)
 {
     const struct sim_store *store = sim->store;
@@ -461,7 +462,7 @@ void sim_store_apply_fault(struct sim *sim, enum sim_fault_kind kind)
     begin_raft_term(sim, false);
 }
 
-void sim_back_up_store(struct sim *sim)
+void sim_back_up_etcd_content(struct sim *sim)
 {
     copy_store_content(&sim->store->backup, &sim->store->now);
 }

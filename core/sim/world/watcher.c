@@ -19,7 +19,7 @@ static bool is_on_windows(const struct sim *sim, int node)
     return sim->node[node].system == SIM_WINDOWS;
 }
 
-static int64_t lease_end_ms(const struct sim *sim, int node)
+static int64_t self_fencing_lease_expiry_ms(const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
     int64_t since_ms = w->echoed_ms > w->share_ms ? w->echoed_ms : w->share_ms;
@@ -34,7 +34,7 @@ static int64_t lease_end_ms(const struct sim *sim, int node)
 
 bool self_fencing_expired_while_hung(const struct sim *sim, int node)
 {
-    return sim->node[node].hung && lease_end_ms(sim, node) <= sim->now_ms;
+    return sim->node[node].hung && self_fencing_lease_expiry_ms(sim, node) <= sim->now_ms;
 }
 
 void self_fencing_disarm(struct sim_watcher *w)
@@ -43,7 +43,7 @@ void self_fencing_disarm(struct sim_watcher *w)
     w->renews = w->kills = false;
 }
 
-void self_fencing_hang_watcher(struct sim *sim, int node)
+void inject_self_fencing_watcher_hang(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
@@ -93,14 +93,14 @@ void self_fencing_on_lease_expiry(struct sim *sim, int node)
         sim->node[node].watcher.kills = true;
         stop_movable_resources(sim, node, true);
     } else {
-        model_power_off(sim, node);
+        model_power_off_node(sim, node);
         sim->node[node].reboots = true;
         sim->node[node].off_ms = sim->now_ms;
     }
     sim_emit_trace(sim, &trace);
 }
 
-int64_t self_fencing_update_state(struct sim *sim, int node)
+int64_t self_fencing_renew_or_schedule_stop(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
     bool works = w->grant != 0 && w->hung_ms == 0 && !sim->node[node].hung;
@@ -121,8 +121,9 @@ int64_t self_fencing_update_state(struct sim *sim, int node)
     if (sim->node[node].hung) {
         return GROUP_NEVER_MS;
     }
-    return w->stop_ms != 0 && w->stop_ms < lease_end_ms(sim, node) ? w->stop_ms
-                                                                   : lease_end_ms(sim, node);
+    return w->stop_ms != 0 && w->stop_ms < self_fencing_lease_expiry_ms(sim, node)
+               ? w->stop_ms
+               : self_fencing_lease_expiry_ms(sim, node);
 }
 
 bool self_fencing_may_disarm(const struct sim *sim, int node)
@@ -143,14 +144,14 @@ void self_fencing_handle_timer(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
-    if (lease_end_ms(sim, node) <= sim->now_ms) {
+    if (self_fencing_lease_expiry_ms(sim, node) <= sim->now_ms) {
         self_fencing_on_lease_expiry(sim, node);
     }
     if (w->stop_ms == 0 || w->stop_ms > sim->now_ms) {
         return;
     }
     if (!w->stopping) {
-        w->kill_ms = (sim->now_ms + lease_end_ms(sim, node)) / 2;
+        w->kill_ms = (sim->now_ms + self_fencing_lease_expiry_ms(sim, node)) / 2;
     }
     stop_movable_resources(sim, node, w->kills || sim->now_ms >= w->kill_ms);
     if (self_fencing_may_disarm(sim, node) &&
@@ -207,9 +208,9 @@ static void fail_self_fencing_request(struct event *event, int16_t code)
     event->code = code;
 }
 
-/* True for the cases that Windows self-fencing can't cover: a dead watcher, or a process that
- * survives its kill, on a node that can't report that. */
-static bool has_windows_self_fencing_failed(const struct sim *sim, int node)
+/* True if Windows self-fencing has failed unnoticed: its watcher died, or a process survived the
+ * kill on a node that can't tell the controller. */
+static bool did_windows_self_fencing_fail_silently(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     bool reports = can_reach_controller(sim, node) && !at->hung && !at->locked &&
@@ -236,7 +237,7 @@ static void revoke_or_confirm_remote_lease(
         event->applied = true;
     } else if (w->attempt < request->number) {
         fail_self_fencing_request(event, 3);
-    } else if (has_windows_self_fencing_failed(sim, request->node)) {
+    } else if (did_windows_self_fencing_fail_silently(sim, request->node)) {
         sim->beyond_watcher = true;
     }
     snprintf(event->payload->out, OUTPUT_MAX, "done");
@@ -260,7 +261,7 @@ static void arm_self_fencing_watcher(
     }
 }
 
-static void handle_local_self_fencing_request(
+static void arm_renew_or_disarm_own_watcher(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
@@ -297,16 +298,16 @@ bool self_fencing_handle_request(struct sim *sim, struct event *event)
         return false;
     }
     event->payload->out = memory_calloc(1, OUTPUT_MAX);
-    (request.node == event->node ? handle_local_self_fencing_request
+    (request.node == event->node ? arm_renew_or_disarm_own_watcher
                                  : revoke_or_confirm_remote_lease)(sim, event, &request);
-    lifecycle_recompute_next_due(sim);
+    lifecycle_update_next_job_time(sim);
     return true;
 }
 
 uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
-    int64_t left_ms = lease_end_ms(sim, node) - sim->now_ms;
+    int64_t left_ms = self_fencing_lease_expiry_ms(sim, node) - sim->now_ms;
 
     if (w->last_created == 0) {
         return hash;

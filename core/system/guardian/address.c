@@ -98,7 +98,8 @@ static bool is_socket_bound_to_address(
            memcmp(local + sizeof mapped, bytes, 4) == 0;
 }
 
-/* Lists the sockets of `socket_family` on fds[0], and destroys those of the address on fds[1]. */
+/* Destroys the TCP sockets bound to the address. Netlink fds[0] lists them, fds[1] destroys
+ * them. */
 static void destroy_sockets_of_address(
     const int fds[2], int socket_family, int family, const unsigned char *bytes)
 {
@@ -193,7 +194,7 @@ static int delete_address_with_any_prefix(
     unsigned char bytes[16];
     int family, prefix, failed = 0;
 
-    if (!guardian_address_parse(address, &family, bytes, &prefix)) {
+    if (!guardian_parse_cidr(address, &family, bytes, &prefix)) {
         return EINVAL;
     }
     if (family == AF_INET6) { /* An interface has an IPv6 address at most once. */
@@ -212,7 +213,7 @@ static int delete_address_with_any_prefix(
     return failed == EADDRNOTAVAIL || failed == ENODEV ? 0 : failed;
 }
 
-int address_remove(const char *address, const char *interface, bool *removed)
+int address_remove_from_interface(const char *address, const char *interface, bool *removed)
 {
     unsigned index = if_nametoindex(interface);
     int fd, failed;

@@ -18,6 +18,6 @@ void address_reset_connections(int family, const unsigned char *bytes);
 /* Removes only `address` from `interface`, whatever prefix length it has there. Returns 0 (also
  * if the address or the interface does not exist), or an errno. Sets `removed` if the address
  * existed. */
-int address_remove(const char *address, const char *interface, bool *removed);
+int address_remove_from_interface(const char *address, const char *interface, bool *removed);
 
 #endif

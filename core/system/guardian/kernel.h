@@ -1,4 +1,4 @@
-/* Detects containers and network namespaces, in which a reset would reboot the host. */
+/* Detects containers and network namespaces, in which a watchdog reset would reboot the host. */
 #ifndef BATON_SYSTEM_GUARDIAN_KERNEL_H
 #define BATON_SYSTEM_GUARDIAN_KERNEL_H
 

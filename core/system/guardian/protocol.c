@@ -35,14 +35,14 @@ static const char *validate_stop_commands(const char *list, size_t size)
     while (stop_list_read_header_line(&list, &line)) {
         if (strcmp(line.key, "address") == 0 &&
             (guardian_split_ip_and_interface(line.value)[0] == 0 ||
-             !guardian_address_parse(line.value, &family, bytes, &prefix_len))) {
+             !guardian_parse_cidr(line.value, &family, bytes, &prefix_len))) {
             return "a floating address without a prefix length or an interface";
         }
     }
     return NULL;
 }
 
-const char *guardian_request_check(const void *message, size_t size)
+const char *guardian_validate_request(const void *message, size_t size)
 {
     const struct guardian_request *request = message;
 
@@ -85,7 +85,7 @@ const char *guardian_request_check(const void *message, size_t size)
     return validate_stop_commands((const char *)message + sizeof *request, size - sizeof *request);
 }
 
-const char *guardian_answer_check(const void *message, size_t size)
+const char *guardian_validate_answer(const void *message, size_t size)
 {
     const struct guardian_answer *answer = message;
 
@@ -119,7 +119,7 @@ bool guardian_request_init(
     return true;
 }
 
-bool guardian_address_parse(const char *text, int *family, unsigned char bytes[16], int *prefix_len)
+bool guardian_parse_cidr(const char *text, int *family, unsigned char bytes[16], int *prefix_len)
 {
     const char *slash = strchr(text, '/');
     size_t len = slash != NULL ? (size_t)(slash - text) : 0;

@@ -95,10 +95,10 @@ struct guardian_answer {
 
 /* Validates a request: version, sizes, string termination, times and addresses. Returns NULL if it
  * is valid, else a static description of the problem. Reads at most `size` bytes. */
-const char *guardian_request_check(const void *message, size_t size);
+const char *guardian_validate_request(const void *message, size_t size);
 
 /* Validates an answer. Returns NULL if it is valid, else a static error message. */
-const char *guardian_answer_check(const void *message, size_t size);
+const char *guardian_validate_answer(const void *message, size_t size);
 
 /* Zeroes `request` and sets its header and group. Returns false if the group name is too long. */
 bool guardian_request_init(
@@ -109,7 +109,6 @@ const char *guardian_split_ip_and_interface(char *value);
 
 /* Parses "10.9.0.100/24" or "fd00::9/64" into the family (AF_INET or AF_INET6), 4 or 16 bytes and
  * the prefix length. Returns false if `text` is invalid. */
-bool guardian_address_parse(
-    const char *text, int *family, unsigned char bytes[16], int *prefix_len);
+bool guardian_parse_cidr(const char *text, int *family, unsigned char bytes[16], int *prefix_len);
 
 #endif

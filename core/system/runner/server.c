@@ -40,7 +40,7 @@ struct runner {
 
 /* ---- Running programs -------------------------------------------------------------------- */
 
-static void program_free(struct running *program)
+static void free_running_program(struct running *program)
 {
     DL_DELETE(program->runner->programs, program);
     event_free(program->readable);
@@ -51,14 +51,14 @@ static void program_free(struct running *program)
 static void kill_program(struct running *program)
 {
     if (program->reaped) {
-        reaper_stop(program->pid);
+        reaper_kill_program_tree(program->pid);
     } else {
         program->sweep = true;
         spawn_kill_process_group(program->pid);
     }
 }
 
-static void on_control_socket_readable(evutil_socket_t fd, short what, void *arg)
+static void on_request_to_kill_program(evutil_socket_t fd, short what, void *arg)
 {
     struct running *program = arg;
     char command;
@@ -102,14 +102,14 @@ static void on_child_exit(evutil_socket_t number, short what, void *arg)
 
             send_exit_status(
                 program->link, exited ? info.si_status : -1, exited ? 0 : info.si_status);
-            program_free(program);
+            free_running_program(program);
         }
     }
 }
 
 /* ---- Requests from batond ---------------------------------------------------------------- */
 
-static void close_descriptors(const int *fd, int n)
+static void close_descriptors_in_array(const int *fd, int n)
 {
     int i;
 
@@ -160,16 +160,16 @@ static void start_program(struct runner *runner, const struct runner_call *call,
     } else {
         DL_APPEND(runner->programs, program);
         program->readable = event_new(
-            runner->base, program->link, EV_READ | EV_PERSIST, on_control_socket_readable, program);
+            runner->base, program->link, EV_READ | EV_PERSIST, on_request_to_kill_program, program);
         if (event_add(program->readable, NULL) != 0) {
             kill_program(program);
         }
     }
-    close_descriptors(fd, RUNNER_LINK);
+    close_descriptors_in_array(fd, RUNNER_LINK);
 }
 
 /* Copies the file descriptors that came with `message` into `fd`, and returns their number. */
-static int extract_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
+static int extract_passed_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
     size_t len;
@@ -214,12 +214,12 @@ static void on_request_readable(evutil_socket_t from, short what, void *arg)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    n = got > 0 ? extract_descriptors(&message, fd) : 0;
+    n = got > 0 ? extract_passed_descriptors(&message, fd) : 0;
     if (n == RUNNER_DESCRIPTORS && runner_parse_request(data, (size_t)got, &call)) {
         start_program(caller->runner, &call, fd);
         return;
     }
-    close_descriptors(fd, n);
+    close_descriptors_in_array(fd, n);
     close_connection(caller); /* EOF, or a malformed request */
 }
 
@@ -249,7 +249,7 @@ static void on_listener_readable(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Event loop -------------------------------------------------------------------------- */
 
-static bool register_events(struct runner *runner, int fd)
+static bool watch_sigchld_and_socket(struct runner *runner, int fd)
 {
     runner->ended = evsignal_new(runner->base, SIGCHLD, on_child_exit, runner);
     if (event_add(runner->ended, NULL) != 0) {
@@ -263,7 +263,7 @@ static bool register_events(struct runner *runner, int fd)
     return event_add(runner->listener, NULL) == 0;
 }
 
-enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
+enum baton_err runner_serve_spawn_requests(int fd, bool listens, struct baton_error *error)
 {
     struct runner runner = {.base = event_base_new(), .listens = listens};
     struct running *program, *next;
@@ -273,19 +273,19 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
         return baton_fail(error, BATON_IO, "can't start the event loop: %s", strerror(errno));
     }
     signal(SIGPIPE, SIG_IGN);
-    if (!register_events(&runner, fd)) {
+    if (!watch_sigchld_and_socket(&runner, fd)) {
         err =
             baton_fail(error, BATON_IO, "can't wait for requests from batond: %s", strerror(errno));
     } else {
         event_base_dispatch(runner.base);
     }
-    /* Kill the programs that run under a reaper; the other programs outlive the runner. */
+    /* On exit, kill the programs (and their descendants) that were started with `reaped` set. */
     DL_FOREACH_SAFE(runner.programs, program, next)
     {
         if (program->reaped) {
             kill_program(program);
         }
-        program_free(program);
+        free_running_program(program);
     }
     while (runner.callers != NULL) {
         close_connection(runner.callers);

@@ -233,6 +233,13 @@ await runTest("history-only records appear in the event stream", async () => {
     const next = await callApi("/v1/events", { headers: { "Last-Event-ID": id } });
     if (!next.text.includes("the planned drill is cancelled")) throw new Error(next.text.slice(0, 500));
 });
+await runTest("a refused GET does not erase an idempotency key", async () => {
+    const headers = { "Idempotency-Key": "7c9e667b" };
+    assertEqual((await act("pause", {}, { headers })).status, 200);
+    assertEqual((await act("resume", {})).status, 200);
+    assertEqual((await callApi("/v1/groups/nowhere", { headers })).status, 404);
+    assertResponse(await act("pause", {}, { headers }), 409, "replayed");
+});
 await runTest("the idempotency key of a refused request can be reused", async () => {
     const headers = { "Idempotency-Key": "7c9e667a" };
     assertResponse(await act("failover", { to: (await group()).active_node }, { headers }), 409, "");

@@ -3,17 +3,17 @@
 ---
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>; lua/defaults.lua lists the settings.
 ---
---- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local defaults = require "defaults"
 
--- Tags whose module has another name. Any other tag loads the module of its own name, so a new kind is one Lua file.
+-- Resource XML tags whose Lua module has another name. Any other tag loads the module of its own name.
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
 
 local function read_resource(element)
     local found, kind = pcall(require, MODULES[element.tag] or element.tag:gsub("%-", "_"))
     if not found or type(kind) ~= "table" or not kind.from_xml then
-        error(("%s: <%s> is not a kind of resource; see baton.xml(5)%s")
+        error(("%s: <%s> is not a kind of resource; see baton-resources(7)%s")
             :format(element.where, element.tag, found and "" or ": " .. kind), 0)
     end
     return kind.from_xml(element)

@@ -60,9 +60,27 @@ local service = require("resource").new {
 -- Peers refuse two groups that have no address and the same resource names, so use the group's name.
 service.name = group.peers and group.name or service.name
 
+-- With volume="true", a second resource starts before the service. It runs on a node if the file NODE.volume exists.
+local volume = param.volume and require("resource").new {
+    kind = "test", name = "volume", sim_name = "service:volume", start_timeout = 10, stop_timeout = 10,
+    start = function(node)
+        return exec { command = { "touch", path(node, "volume") }, timeout = 5 }
+    end,
+    stop = function(node)
+        return exec { command = { "rm", "-f", path(node, "volume") }, timeout = 5 }
+    end,
+    status = function(node)
+        if is_dark(node) then
+            return nil, "no answer"
+        end
+        local up, detail = exists(node, "volume")
+        return up and "running" or up == false and "stopped" or nil, detail
+    end,
+}
+
 return policy {
     defaults = false,
-    resources = { service },
+    resources = volume and { volume, service } or { service },
     status_every = param.every or 0.05,
     probes = {
         health = probe.custom {

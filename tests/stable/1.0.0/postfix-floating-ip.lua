@@ -11,7 +11,7 @@
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua) and those below.
 ---
---- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local address     = require "address"
 local defaults    = require "defaults"

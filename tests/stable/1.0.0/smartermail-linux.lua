@@ -7,7 +7,7 @@
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
 ---
---- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local address     = require "address"
 local settings    = require "settings"
@@ -17,7 +17,7 @@ local systemd     = require "systemd"
 
 local set = smartermail.read_settings {
     unit           = "smartermail.service",
-    order          = settings.choice { "address-first", "service-first" }, -- the start order
+    order          = settings.choice { "address-first", "service-first" }, -- which of the two is started first
     service_folder = settings.path "/etc/smartermail", -- system files before the migration to the share
     mail_folder    = settings.path "/var/lib/smartermail", -- mail data before the migration to the share
 }

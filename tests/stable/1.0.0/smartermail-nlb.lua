@@ -9,7 +9,7 @@
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
 ---
---- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local fence       = require "fence"
 local fence_levels = require "fence_levels"
@@ -33,14 +33,14 @@ local set = smartermail.read_settings {
     grant            = settings.optional "string", -- accounts that may write the shared Service folder: "DOM\\mail$, …"
     winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm>
 
-    order            = settings.choice { "nlb-first", "service-first" }, -- the start order
+    order            = settings.choice { "nlb-first", "service-first" }, -- which of the two is started first
     nlb_deadline     = settings.number(30, 0.1), -- seconds for a start or stop of the NLB node
     drain            = settings.number(0, 0), -- minutes for open connections to end in a planned move
 
     -- Longer times in seconds, because Windows responds more slowly than the defaults assume.
     every            = settings.number(5, 0.05),
     timeout          = settings.number(3, 0.05),
-    status_deadline    = settings.number(10, 0.1),
+    status_deadline  = settings.number(10, 0.1),
     share_every      = settings.number(30, 0), -- 0: no probe, for sites where Baton can't log in to the share
     settle           = settings.number(15, 0),
 }

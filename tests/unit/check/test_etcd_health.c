@@ -77,8 +77,8 @@ TEST_EACH(endpoints_are_assumed_to_be_the_members, COUNT(listed))
     while (listed[_i].endpoint[count] != NULL) {
         count++;
     }
-    store = etcd_placement_from_endpoints(&placement, count, listed[_i].endpoint);
-    ck_assert_int_eq(etcd_placement_find_critical_node(&store, 0), listed[_i].critical);
+    store = etcd_count_members_per_node(&placement, count, listed[_i].endpoint);
+    ck_assert_int_eq(etcd_find_node_needed_for_quorum(&store, 0), listed[_i].critical);
 }
 
 /* ---- Quorum, from etcd's member list ---- */
@@ -150,7 +150,7 @@ static void read_metrics(int server, const char *size, int revision, int compact
         "etcd_mvcc_db_total_size_in_bytes %s\netcd_server_quota_backend_bytes 2.147483648e+09\n",
         compacted, revision, size);
     report.n_servers = server + 1;
-    etcd_parse_metrics(body, &report.server[server]);
+    etcd_parse_db_size_metrics(body, &report.server[server]);
 }
 
 TEST(space_check_uses_the_fullest_member)
@@ -188,7 +188,7 @@ TEST_EACH(compaction_shows_in_the_command_line_or_in_the_history, COUNT(historie
     char body[256];
 
     snprintf(body, sizeof body, "{\"cmdline\":[\"etcd\"%s]}", histories[_i].arguments);
-    etcd_parse_debug_vars(body, &report.server[0]);
+    etcd_parse_auto_compaction_flag(body, &report.server[0]);
     read_metrics(0, "20480", histories[_i].revision, histories[_i].compacted);
     assert_fact(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
 }

@@ -90,7 +90,7 @@ static enum baton_err load_policy(void)
         .file = file,
         .lua_directory = folder,
         .site = &site,
-        .world = loader_stub_io_interface(),
+        .world = loader_get_noop_io_interface(),
         .check_trust = check_trust};
     struct policy *policy = NULL;
     enum baton_err err = loader_load_policy(&want, &policy, &error);

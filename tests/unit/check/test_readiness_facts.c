@@ -24,7 +24,7 @@ static void set_up(void)
         .file = SOURCE_DIR "/tests/unit/fixtures/preflight.lua",
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_stub_io_interface(),
+        .world = loader_get_noop_io_interface(),
     };
     struct baton_error error = {0};
 
@@ -55,7 +55,8 @@ static void write_exploration(uint64_t digest)
     struct baton_error error = {0};
 
     ck_assert_msg(
-        last_exploration_write(state, "mail", &explored, &error) == BATON_OK, "%s", error.text);
+        last_exploration_save_result(state, "mail", &explored, &error) == BATON_OK, "%s",
+        error.text);
 }
 
 static void assert_fact(int64_t read_ms, enum group_outcome outcome, const char *detail)

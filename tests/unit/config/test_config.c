@@ -690,8 +690,8 @@ TEST(a_group_has_several_addresses)
     ck_assert_str_eq(
         site_format_floating_ips(&site, text),
         "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
-    ck_assert_str_eq(site_get_floating_ip(&site, 2).interface, "eth0");
-    ck_assert_str_eq(site_get_floating_ip(&site, 3).interface, "eth1");
+    ck_assert_str_eq(site_get_floating_ip_by_index(&site, 2).interface, "eth0");
+    ck_assert_str_eq(site_get_floating_ip_by_index(&site, 3).interface, "eth1");
 }
 
 #define SECOND(ip)                                                                                 \

@@ -295,7 +295,7 @@ TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
     ck_assert_int_eq(pool->renew_ms, 2000);
     ck_assert_ptr_eq(config_etcd(config), &pool->etcd);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_SSH);
-    ck_assert(config_is_group_managed(config, &config->group[0]));
+    ck_assert(config_is_group_run_here(config, &config->group[0]));
     assert_loads_as(CONTROLLERS("self='monitor1' ttl='4s' renew='500ms'", ETCD), "monitor2");
     ck_assert_str_eq(config->pool->self, "monitor2");
     ck_assert_int_eq(config->pool->ttl_ms, 4000);

@@ -57,45 +57,45 @@ struct args {
 /* ---- Commands ---- */
 
 int command_status(const struct args *args);
-int command_why(const struct args *args);
+int command_explain_no_failover(const struct args *args);
 int command_failover(const struct args *args);
 int command_failback(const struct args *args);
-int command_drill(const struct args *args);
+int command_failover_drill(const struct args *args);
 int command_pause(const struct args *args);
 int command_resume(const struct args *args);
 int command_confirm_stopped(const struct args *args);
-int command_announce(const struct args *args);
-int command_maintenance(const struct args *args);
+int command_announce_floating_ip(const struct args *args);
+int command_set_node_maintenance(const struct args *args);
 int command_version(const struct args *args);
 int command_reload(const struct args *args);
-int command_history(const struct args *args);
-int command_fsm(const struct args *args);
+int command_print_history(const struct args *args);
+int command_print_state_machine(const struct args *args);
 int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
-int command_explore(const struct args *args);
-int command_new_group(const struct args *args);
-int command_init(const struct args *args);
-int command_migrate(const struct args *args);
-int command_rewrite(const struct args *args);
-int command_run_migrate(const struct args *args);
+int command_search_policy_faults(const struct args *args);
+int command_run_setup_wizard(const struct args *args);
+int command_run_init_steps(const struct args *args);
+int command_run_migration_steps(const struct args *args);
+int command_rewrite_paths_in_file(const struct args *args);
+int command_exec_baton_migrate(const struct args *args);
 int command_preflight(const struct args *args);
-int command_restrict(const struct args *args);
-int command_support(const struct args *args);
-int command_cluster(const struct args *args);
-int command_certificates(const struct args *args);
+int command_write_ssh_allowlist(const struct args *args);
+int command_write_support_report(const struct args *args);
+int command_print_server_table(const struct args *args);
+int command_issue_certificates(const struct args *args);
 int command_api_token_add(const struct args *args);
 int command_api_token_remove(const struct args *args);
 int command_api_token_list(const struct args *args);
-int command_hooks(const struct args *args);
+int command_list_hooks(const struct args *args);
 int command_hooks_test(const struct args *args);
-int command_check(const struct args *args); /* returns the exit code of a Nagios plugin */
+int command_nagios_check(const struct args *args); /* returns the exit code of a Nagios plugin */
 int command_metrics(const struct args *args);
-int command_alert(const struct args *args);
+int command_report_external_alarm(const struct args *args);
 
 void status_print_last_alert(FILE *out, const json_t *group); /* monitoring.c */
 
-int status_watch(const struct args *args);          /* watch.c */
-void status_print(FILE *out, const json_t *status); /* prints a response to GET /v1/groups */
+int watch_status_continuously(const struct args *args); /* watch.c */
+void status_print(FILE *out, const json_t *status);     /* prints a response to GET /v1/groups */
 /* Prints a group's one-line summary. Returns the exit code. */
 int status_fetch_and_print_summary(const struct args *args);
 
@@ -119,8 +119,8 @@ const char *peers_format_liveness(const json_t *node, char *text, size_t size);
 /* Prints "the move of mail was forwarded to …", without a newline, for a forwarded command. */
 void peers_print_forwarding_notice(const json_t *answer, const char *group);
 
-/* Builds the POST request of an operator's command, with its group, reason and user. `verb` is the
- * last segment of the URL path (move.c). */
+/* Builds the POST request for an operator's command such as "pause", with its group, reason and
+ * user. `verb` is the last segment of the URL path (move.c). */
 json_t *build_operator_command_request(const struct args *args, const char *verb);
 /* Sends and frees the request, and prints each step of the move. Returns the exit code. */
 int send_command_and_show_progress(const struct args *args, json_t *request);
@@ -159,12 +159,12 @@ json_t *client_request_all_pages(
 
 /* Connects, sends one request and waits up to 10 s for the response. On failure, prints the error
  * (as JSON with --json), stores the exit code in `*code` and returns NULL. */
-json_t *client_call(const struct args *args, json_t *request, int *code);
-json_t *client_call_with_timeout(
+json_t *client_request_and_wait(const struct args *args, json_t *request, int *code);
+json_t *client_request_with_timeout(
     const struct args *args, json_t *request, int timeout_ms, int *code);
-/* Like client_call, but prints the response: as JSON with --json, else with `print`. Returns the
- * exit code. */
-int client_call_and_print(
+/* Like client_request_and_wait, but prints the response: as JSON with --json, else with `print`.
+ * Returns the exit code. */
+int client_request_and_print(
     const struct args *args, json_t *request,
     void (*print)(const struct args *args, const json_t *answer));
 /* Returns the status of all groups, or NULL without a message. Stores batond's user ID in `*uid`
@@ -175,8 +175,8 @@ int64_t client_now_ms(void); /* CLOCK_MONOTONIC */
 
 /* Prints the error of a response, or with --json the whole response. Returns the exit code. */
 int client_report_error(const struct args *args, const json_t *answer);
-/* Reports that the connection was closed, after checking whether batond has exited. `if_ended`
- * completes the sentence "batond has ended". Returns the exit code. */
+/* Prints an error that the connection to batond was closed. If batond has exited, the error is
+ * "batond has ended" followed by `if_ended`. Returns the exit code. */
 int client_report_closed(
     const struct args *args, const struct client *client, const char *if_ended);
 /* Reports that batond did not respond; `gone` is from client_receive. Returns the exit code. */
@@ -216,9 +216,9 @@ static inline const char *args_group_name(const struct args *args)
     return args->n_args > 0 ? args->arg[0] : NULL;
 }
 
-const char *text_at(const json_t *object, const char *key); /* "" if the key is missing */
-int64_t int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
-bool bool_at(const json_t *object, const char *key);
+const char *json_text_at(const json_t *object, const char *key); /* "" if the key is missing */
+int64_t json_int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
+bool json_bool_at(const json_t *object, const char *key);
 /* Returns the first object of `array` whose `key` is the string `value`, or NULL. */
 const json_t *find_json_object_by_field(const json_t *array, const char *key, const char *value);
 bool is_in_name_list(const char *name, const char *const *names); /* `names` ends with NULL */
@@ -228,7 +228,7 @@ struct duration {
 };
 
 /* Formats the milliseconds at `key` like date_format_duration. */
-struct duration duration_at(const json_t *object, const char *key);
+struct duration json_duration_text(const json_t *object, const char *key);
 
 /* ---- wrap.c: wrapping text to the terminal's width ---- */
 
@@ -238,9 +238,10 @@ struct wrap {
     size_t size;
 };
 
-/* Returns a stream whose text wrap_close prints word-wrapped; plain stdout if not a terminal. */
-FILE *wrap_open(struct wrap *fold);
-void wrap_close(struct wrap *fold);
+/* Returns a stream whose text close_word_wrapping_stream prints word-wrapped; plain stdout if not a
+ * terminal. */
+FILE *open_word_wrapping_stream(struct wrap *fold);
+void close_word_wrapping_stream(struct wrap *fold);
 void wrap_text(FILE *out, const char *text, int columns);
 /* Prints one line, truncated with "…" if it is wider than `columns`. */
 void wrap_print_truncated(FILE *out, const char *text, int columns);

@@ -27,7 +27,7 @@ struct client {
     size_t used;
 };
 
-static int report_unreachable(const struct args *args, int why)
+static int print_batond_unreachable_error(const struct args *args, int why)
 {
     if (why == EACCES) {
         return print_error(
@@ -91,7 +91,7 @@ static size_t on_data_received(char *data, size_t one, size_t len, void *arg)
     return one * len;
 }
 
-static int on_socket_created(void *arg, curl_socket_t fd, curlsocktype purpose)
+static int on_socket_created_store_fd(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     (void)purpose;
     ((struct client *)arg)->fd = fd;
@@ -114,7 +114,7 @@ static int drain_and_close_socket(void *arg, curl_socket_t fd)
 }
 
 /* Creates a client. Returns NULL with errno set if batond can't be reached. */
-static struct client *client_new(const char *socket)
+static struct client *client_connect_silently(const char *socket)
 {
     struct client *client;
     struct ucred peer;
@@ -134,7 +134,7 @@ static struct client *client_new(const char *socket)
     curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, socket);
     curl_easy_setopt(client->easy, CURLOPT_PROXY, "");
     curl_easy_setopt(client->easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_created);
+    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_created_store_fd);
     curl_easy_setopt(client->easy, CURLOPT_SOCKOPTDATA, client);
     curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, drain_and_close_socket);
     curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETDATA, client);
@@ -145,11 +145,11 @@ static struct client *client_new(const char *socket)
 
 struct client *client_open(const struct args *args)
 {
-    struct client *client = client_new(args->socket);
+    struct client *client = client_connect_silently(args->socket);
     int why = errno;
 
     if (client == NULL) {
-        report_unreachable(args, why);
+        print_batond_unreachable_error(args, why);
     }
     errno = why;
     return client;
@@ -199,7 +199,8 @@ static void print_url_encoded(FILE *url, const json_t *value)
 /* Builds a request's URL from `keys`, and deletes the keys that the URL's path has used. */
 static char *build_url(json_t *keys, bool posts)
 {
-    const char *path = strchr(text_at(keys, "route"), '/'), *slot = strstr(path, "{group}"), *name;
+    const char *path = strchr(json_text_at(keys, "route"), '/'), *slot = strstr(path, "{group}"),
+               *name;
     char *text, separator = '?';
     size_t len;
     FILE *url = open_memstream(&text, &len);
@@ -238,7 +239,7 @@ static void advance_curl_transfer(struct client *client)
 void client_send(struct client *client, json_t *request)
 {
     json_t *keys = json_copy(request);
-    bool posts = strncmp(text_at(keys, "route"), "POST", 4) == 0;
+    bool posts = strncmp(json_text_at(keys, "route"), "POST", 4) == 0;
     char *url = build_url(keys, posts), *body = json_dumps(keys, JSON_COMPACT);
 
     curl_multi_remove_handle(client->multi, client->easy);
@@ -257,7 +258,8 @@ void client_send(struct client *client, json_t *request)
     json_decref(request);
 }
 
-/* Parses a line of JSON or server-sent events. A "retry:" line means the request was accepted. */
+/* Parses a line of JSON or of server-sent events. An event stream starts with a "retry:" line,
+ * which yields {"ok":true}. */
 static json_t *parse_json_or_event_line(const char *line, size_t len)
 {
     size_t skip = len > 6 && strncmp(line, "data: ", 6) == 0 ? 6 : 0;
@@ -344,18 +346,21 @@ int client_report_error(const struct args *args, const json_t *answer)
     if (args->json) {
         print_json_line(answer);
     } else {
-        fprintf(stderr, "baton: %s: %s\n", text_at(error, "code"), text_at(error, "text"));
-        if (strcmp(text_at(error, "code"), "refused") == 0 && args->has_group && args->n_args > 0) {
+        fprintf(
+            stderr, "baton: %s: %s\n", json_text_at(error, "code"), json_text_at(error, "text"));
+        if (strcmp(json_text_at(error, "code"), "refused") == 0 && args->has_group &&
+            args->n_args > 0) {
             fprintf(stderr, "For the group's state and advice: baton why %s\n", args->arg[0]);
         }
     }
-    return strcmp(text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;
+    return strcmp(json_text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;
 }
 
-/* Returns whether batond has exited. Sends a request, since an exiting process may still accept. */
+/* Returns whether batond has exited. Sends a request, because an exiting process may still accept
+ * connections. */
 static bool has_batond_ended(const struct client *client)
 {
-    struct client *second = client_new(client->socket);
+    struct client *second = client_connect_silently(client->socket);
     bool ended = true;
 
     if (second == NULL) {
@@ -403,9 +408,9 @@ json_t *client_request_all_pages(struct client *client, json_t *request, int tim
 
         client_send(client, json_incref(request));
         answer = client_receive(client, timeout_ms, gone);
-        after = int_at(answer, "after");
+        after = json_int_at(answer, "after");
         json_object_set_new(request, "after", json_integer(after));
-        if (groups != NULL && bool_at(answer, "ok")) {
+        if (groups != NULL && json_bool_at(answer, "ok")) {
             json_array_extend(groups, json_object_get(answer, "groups"));
             json_decref(answer);
         } else {
@@ -421,12 +426,12 @@ json_t *client_request_all_pages(struct client *client, json_t *request, int tim
     return whole;
 }
 
-json_t *client_call(const struct args *args, json_t *request, int *code)
+json_t *client_request_and_wait(const struct args *args, json_t *request, int *code)
 {
-    return client_call_with_timeout(args, request, RESPONSE_MS, code);
+    return client_request_with_timeout(args, request, RESPONSE_MS, code);
 }
 
-json_t *client_call_with_timeout(
+json_t *client_request_with_timeout(
     const struct args *args, json_t *request, int timeout_ms, int *code)
 {
     struct client *client = client_open(args);
@@ -441,7 +446,7 @@ json_t *client_call_with_timeout(
     answer = client_request_all_pages(client, request, timeout_ms, &gone);
     *code = answer == NULL ? client_report_no_response(args, client, gone) : BATON_DONE;
     client_close(client);
-    if (answer != NULL && !bool_at(answer, "ok")) {
+    if (answer != NULL && !json_bool_at(answer, "ok")) {
         *code = client_report_error(args, answer);
         json_decref(answer);
         return NULL;
@@ -449,12 +454,12 @@ json_t *client_call_with_timeout(
     return answer;
 }
 
-int client_call_and_print(
+int client_request_and_print(
     const struct args *args, json_t *request,
     void (*print)(const struct args *args, const json_t *answer))
 {
     int code;
-    json_t *answer = client_call(args, request, &code);
+    json_t *answer = client_request_and_wait(args, request, &code);
 
     if (answer != NULL && args->json) {
         print_json(answer);
@@ -467,7 +472,7 @@ int client_call_and_print(
 
 json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid)
 {
-    struct client *client = client_new(socket);
+    struct client *client = client_connect_silently(socket);
     json_t *answer;
     bool gone;
 

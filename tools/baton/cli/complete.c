@@ -22,7 +22,7 @@
 struct typed {
     const struct command *command; /* NULL until the command name is complete */
     const char *first;             /* first word of the command name */
-    const char *value_of;          /* option that still needs its value, without "--" */
+    const char *value_of;          /* option whose value is being completed, without "--" */
     const char *socket, *config;
     int n_args;
     const char *group; /* group whose node names are completion candidates */
@@ -54,11 +54,11 @@ static void find_synopsis_placeholder(const struct command *command, int index, 
         at = start + len + strspn(start + len, "] ");
     }
     if (strstr(word, "…") == NULL && strstr(word, "...") == NULL) {
-        word[0] = '\0'; /* no such argument: the last one can't be repeated */
+        word[0] = '\0'; /* the command takes no further argument */
     }
 }
 
-static void print_candidate(const char *word, const char *current, const char *about)
+static void print_completion_if_matching(const char *word, const char *current, const char *about)
 {
     if (strncmp(word, current, strlen(current)) == 0) {
         printf("%s\t%s\n", word, about);
@@ -69,7 +69,7 @@ static bool complete_names_from_batond(const struct typed *typed, bool nodes, co
 {
     json_t *status = client_try_fetch_status(typed->socket, RESPONSE_MS, NULL);
     const json_t *group, *node;
-    bool answered = bool_at(status, "ok");
+    bool answered = json_bool_at(status, "ok");
     size_t i, j;
 
     json_array_foreach(json_object_get(status, "groups"), i, group)
@@ -79,15 +79,16 @@ static bool complete_names_from_batond(const struct typed *typed, bool nodes, co
         if (!nodes) {
             snprintf(
                 about, sizeof about, "active on %s",
-                text_at(group, "active_node")[0] != '\0' ? text_at(group, "active_node")
-                                                         : "nobody");
-            print_candidate(text_at(group, "name"), current, about);
+                json_text_at(group, "active_node")[0] != '\0' ? json_text_at(group, "active_node")
+                                                              : "nobody");
+            print_completion_if_matching(json_text_at(group, "name"), current, about);
             continue;
         }
         json_array_foreach(json_object_get(group, "nodes"), j, node)
         {
-            if (typed->group == NULL || strcmp(typed->group, text_at(group, "name")) == 0) {
-                print_candidate(text_at(node, "name"), current, text_at(node, "state"));
+            if (typed->group == NULL || strcmp(typed->group, json_text_at(group, "name")) == 0) {
+                print_completion_if_matching(
+                    json_text_at(node, "name"), current, json_text_at(node, "state"));
             }
         }
     }
@@ -109,11 +110,11 @@ static void complete_names_from_config(const struct typed *typed, bool nodes, co
         const struct config_group *group = &config->group[i];
 
         if (!nodes) {
-            print_candidate(group->name, current, "configured");
+            print_completion_if_matching(group->name, current, "configured");
         }
         for (j = 0; nodes && j < group->n_nodes; j++) {
             if (typed->group == NULL || strcmp(typed->group, group->name) == 0) {
-                print_candidate(group->node[j].name, current, "configured");
+                print_completion_if_matching(group->node[j].name, current, "configured");
             }
         }
     }
@@ -128,7 +129,7 @@ static void complete_listed_choices(const char *word, const char *current)
         size_t len = strcspn(word, "|");
 
         snprintf(one, sizeof one, "%.*s", (int)len, word);
-        print_candidate(one, current, "");
+        print_completion_if_matching(one, current, "");
         word += len + (word[len] == '|');
     }
 }
@@ -147,11 +148,11 @@ static void complete_placeholder_values(
         }
     } else if (strncmp(word, "EVENT", 5) == 0) {
         for (i = 0; i < hooks_n_events; i++) {
-            print_candidate(hooks_events[i].name, current, hooks_events[i].when);
+            print_completion_if_matching(hooks_events[i].name, current, hooks_events[i].when);
         }
     } else if (strcmp(word, "KIND") == 0) {
-        for (i = 0; journal_record_kind_name((int)i) != NULL; i++) {
-            print_candidate(journal_record_kind_name((int)i), current, "");
+        for (i = 0; journal_nth_filter_kind_name((int)i) != NULL; i++) {
+            print_completion_if_matching(journal_nth_filter_kind_name((int)i), current, "");
         }
     } else if (strncmp(word, "DIRECTORY", 9) == 0) {
         puts(":directories");
@@ -165,7 +166,7 @@ static void complete_placeholder_values(
     }
 }
 
-static void complete_options(const struct typed *typed, const char *current)
+static void print_option_completions(const struct typed *typed, const char *current)
 {
     char word[WORD_SIZE], about[160];
 
@@ -173,12 +174,12 @@ static void complete_options(const struct typed *typed, const char *current)
         if (options_is_valid_for_command(row, typed->command->name)) {
             snprintf(word, sizeof word, "--%s", row->name);
             snprintf(about, sizeof about, "%.*s", (int)strcspn(row->help, "\n"), row->help);
-            print_candidate(word, current, about);
+            print_completion_if_matching(word, current, about);
         }
     }
 }
 
-static void complete_commands(const struct typed *typed, const char *current)
+static void print_command_completions(const struct typed *typed, const char *current)
 {
     size_t i, len = typed->first == NULL ? 0 : strlen(typed->first) + 1;
     char word[WORD_SIZE], last[WORD_SIZE] = "";
@@ -192,7 +193,7 @@ static void complete_commands(const struct typed *typed, const char *current)
         name += len;
         snprintf(word, sizeof word, "%.*s", (int)strcspn(name, " "), name);
         if (strcmp(word, last) != 0) { /* offer "token" once for "token add" and "token list" */
-            print_candidate(word, current, commands[i].about);
+            print_completion_if_matching(word, current, commands[i].about);
         }
         snprintf(last, sizeof last, "%s", word);
     }
@@ -215,7 +216,7 @@ const char *command_find_similar(const char *word)
     return nearest;
 }
 
-static void parse_typed_option(struct typed *typed, const char *word, const char *value)
+static void parse_option_for_completion(struct typed *typed, const char *word, const char *value)
 {
     const char *equals = strchr(word, '=');
     const struct option_row *option;
@@ -240,7 +241,7 @@ static void parse_typed_option(struct typed *typed, const char *word, const char
 
 /* Appends `word` to the command name and returns whether a command has that name. The name can
  * still grow: "hooks" is a command, and also the first word of "hooks test". */
-static bool extend_typed_command_name(struct typed *typed, const char *word)
+static bool add_word_and_match_command(struct typed *typed, const char *word)
 {
     char name[2 * WORD_SIZE];
     size_t i;
@@ -260,12 +261,12 @@ static bool extend_typed_command_name(struct typed *typed, const char *word)
     return i < n_commands;
 }
 
-static void parse_typed_argument(struct typed *typed, const char *word)
+static void parse_argument_for_completion(struct typed *typed, const char *word)
 {
     bool begins = typed->command == NULL || strchr(typed->command->name, ' ') == NULL;
 
     if (typed->n_args > 0 || !begins ||
-        (!extend_typed_command_name(typed, word) && typed->command != NULL)) {
+        (!add_word_and_match_command(typed, word) && typed->command != NULL)) {
         typed->group =
             typed->n_args++ == 0 && typed->command != NULL && command_has_group_arg(typed->command)
                 ? word
@@ -274,26 +275,26 @@ static void parse_typed_argument(struct typed *typed, const char *word)
 }
 
 /* Parses the arguments so far. bash splits "--format=svg" into three words; zsh does not. */
-static void parse_typed_line(struct typed *typed, int n, char **words)
+static void parse_words_for_completion(struct typed *typed, int n, char **words)
 {
     int i;
 
     for (i = 0; i < n; i++) {
         if (typed->value_of != NULL) {
             if (strcmp(words[i], "=") != 0) {
-                parse_typed_option(typed, typed->value_of, words[i]);
+                parse_option_for_completion(typed, typed->value_of, words[i]);
             }
         } else if (strcmp(words[i], "--") == 0) {
             typed->no_options = true;
         } else if (words[i][0] == '-' && !typed->no_options) {
-            parse_typed_option(typed, words[i] + strspn(words[i], "-"), NULL);
+            parse_option_for_completion(typed, words[i] + strspn(words[i], "-"), NULL);
         } else {
-            parse_typed_argument(typed, words[i]);
+            parse_argument_for_completion(typed, words[i]);
         }
     }
 }
 
-int command_complete(const struct args *args, int n, char **words)
+int command_print_completions(const struct args *args, int n, char **words)
 {
     struct typed typed = {.socket = args->socket};
     const char *current = n > 0 ? words[n - 1] : "", *equals = strchr(current, '=');
@@ -303,28 +304,28 @@ int command_complete(const struct args *args, int n, char **words)
     if (freopen("/dev/null", "w", stderr) == NULL) {
         return BATON_NO;
     }
-    parse_typed_line(&typed, n - 1, words);
+    parse_words_for_completion(&typed, n - 1, words);
     if (typed.value_of == NULL && strncmp(current, "--", 2) == 0 && equals != NULL) {
         char option[WORD_SIZE];
 
         snprintf(option, sizeof option, "%.*s", (int)(equals - current - 2), current + 2);
-        parse_typed_option(&typed, option, NULL);
+        parse_option_for_completion(&typed, option, NULL);
         current = equals + 1;
     } else if (strcmp(current, "=") == 0) {
         current = "";
     }
     if (typed.command == NULL && typed.value_of == NULL) {
-        complete_commands(&typed, current);
+        print_command_completions(&typed, current);
     } else if (typed.value_of != NULL) {
         const struct option_row *row =
             options_find(typed.command != NULL ? typed.command->name : "", typed.value_of);
 
         complete_placeholder_values(&typed, row != NULL ? row->value.word : "", current);
     } else if (current[0] == '-' && !typed.no_options) {
-        complete_options(&typed, current);
+        print_option_completions(&typed, current);
     } else {
         if (typed.n_args == 0 && strchr(typed.command->name, ' ') == NULL) {
-            complete_commands(&typed, current);
+            print_command_completions(&typed, current);
         }
         find_synopsis_placeholder(typed.command, typed.n_args, word);
         complete_placeholder_values(&typed, word, current);

@@ -26,15 +26,14 @@ static void on_termination_signal(evutil_socket_t signal, short what, void *arg)
     context->stopped = true;
 }
 
-static void on_wakeup_timer(evutil_socket_t fd, short what, void *arg)
+static void on_wakeup_timer_do_nothing(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     (void)arg;
 }
 
-/* Creates a temporary state directory, for ssh's sockets and for a test write of a fencing
- * token. */
+/* Uses a new temporary directory as the state directory, for ssh's sockets and test files. */
 static enum baton_err use_temp_state_directory(struct context *context, struct baton_error *error)
 {
     snprintf(context->temp_dir, sizeof context->temp_dir, "/tmp/baton-temp-XXXXXX");
@@ -68,7 +67,7 @@ static enum baton_err create_event_loop_and_io(struct context *context, struct b
     context->world = &context->front.world;
     context->signals[0] = evsignal_new(context->base, SIGINT, on_termination_signal, context);
     context->signals[1] = evsignal_new(context->base, SIGTERM, on_termination_signal, context);
-    context->tick = event_new(context->base, -1, EV_PERSIST, on_wakeup_timer, context);
+    context->tick = event_new(context->base, -1, EV_PERSIST, on_wakeup_timer_do_nothing, context);
     event_add(context->tick, &tick);
     if (event_add(context->signals[0], NULL) != 0 || event_add(context->signals[1], NULL) != 0) {
         return baton_fail(error, BATON_IO, "can't listen for signals: %s", strerror(errno));
@@ -81,18 +80,18 @@ void context_run_loop_once(struct context *context)
     event_base_loop(context->base, EVLOOP_ONCE);
 }
 
-/* Creates an empty state for the failover group, because its Lua policy reads that state. */
-static void create_group_state(struct context *context, struct context_group *group)
+struct group *give_policy_empty_group_state(struct policy *policy, struct world *world)
 {
     struct group_setup setup = {
-        .site = policy_get_site_config(group->policy),
-        .rules = &policy_table(group->policy)->rules,
+        .site = policy_get_group_config(policy),
+        .rules = &policy_get_parsed_definition(policy)->rules,
         .memory = {.owner = GROUP_NOBODY},
-        .now_ms = world_now_ms(context->world),
+        .now_ms = world_now_ms(world),
     };
+    struct group *state = group_new(&setup);
 
-    group->state = group_new(&setup);
-    policy_bind_group(group->policy, group->state);
+    policy_bind_group(policy, state);
+    return state;
 }
 
 static enum baton_err load_group_policy(
@@ -106,7 +105,7 @@ static enum baton_err load_group_policy(
     err = loader_load_group_policy(
         context->config, config, context->world, &group->site, &group->policy, error);
     if (err == BATON_OK) {
-        create_group_state(context, group);
+        group->state = give_policy_empty_group_state(group->policy, context->world);
     }
     return err;
 }
@@ -123,7 +122,7 @@ static enum baton_err load_group_policies(
         const struct config_group *group = &config->group[i];
 
         if (name != NULL ? strcmp(group->name, name) == 0
-                         : config_is_group_managed(config, group)) {
+                         : config_is_group_run_here(config, group)) {
             err = load_group_policy(context, group, error);
         }
     }
@@ -172,7 +171,7 @@ void context_infer_daemon_user(struct config *config)
     }
 }
 
-enum baton_err context_open_without_policies(
+enum baton_err context_load_config_and_init_io(
     struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err;
@@ -189,10 +188,10 @@ enum baton_err context_open_without_policies(
     return err;
 }
 
-enum baton_err context_open(
+enum baton_err context_load_config_and_policies(
     struct context *context, const char *file, const char *name, struct baton_error *error)
 {
-    enum baton_err err = context_open_without_policies(context, file, error);
+    enum baton_err err = context_load_config_and_init_io(context, file, error);
 
     return err == BATON_OK ? load_group_policies(context, name, error) : err;
 }
@@ -206,7 +205,7 @@ static int remove_file_or_directory(
     return remove(path);
 }
 
-void context_close(struct context *context)
+void context_free_policies_and_io(struct context *context)
 {
     int i;
 
@@ -233,7 +232,8 @@ void context_close(struct context *context)
     free(context->group);
 }
 
-json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid)
+json_t *context_fetch_batond_status(
+    const struct args *args, const struct config *config, uid_t *uid)
 {
     bool chosen = strcmp(args->socket, SOCKET_DEFAULT) != 0; /* the user chose another socket */
 

@@ -2,7 +2,7 @@
  * nodes directly, without a daemon: `baton preflight`, `cluster` and `support`.
  *
  * Nothing is written to the state directory. The transports keep their files in a temporary
- * directory, which context_close removes. */
+ * directory, which context_free_policies_and_io removes. */
 #ifndef BATON_CLI_CONTEXT_H
 #define BATON_CLI_CONTEXT_H
 
@@ -19,7 +19,7 @@ struct context_group {
     const struct config_group *config;
     struct site site;
     struct policy *policy;
-    struct group *state; /* an empty group state for the policy to read */
+    struct group *state; /* empty failover group state, which the Lua policy reads */
     int self;            /* index of the local node in peer mode; else GROUP_NOBODY */
 };
 
@@ -37,13 +37,15 @@ struct context {
 };
 
 /* Loads the group `name`; if NULL, all enabled groups (in peer mode, those of this node). The
- * caller must call context_close even after a failure. */
-enum baton_err context_open(
+ * caller must call context_free_policies_and_io even after a failure. */
+enum baton_err context_load_config_and_policies(
     struct context *context, const char *file, const char *name, struct baton_error *error);
-/* Like context_open, but loads no group. This is enough to send requests to the nodes. */
-enum baton_err context_open_without_policies(
+/* Like context_load_config_and_policies, but loads no group. This is enough to send requests to the
+ * nodes. */
+enum baton_err context_load_config_and_init_io(
     struct context *context, const char *file, struct baton_error *error);
-void context_close(struct context *context);
+void context_free_policies_and_io(struct context *context);
+struct group *give_policy_empty_group_state(struct policy *policy, struct world *world);
 
 /* Sets `config->user` to the owner of the state directory, if run as root and no user is
  * configured. Root acts in batond's place, so it must use that user's ssh keys and known hosts. */
@@ -56,6 +58,7 @@ void context_run_loop_once(struct context *context);
 
 /* Returns batond's status response, or NULL without a message if batond is not running. Stores
  * batond's user ID in `*uid` unless that is NULL. */
-json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid);
+json_t *context_fetch_batond_status(
+    const struct args *args, const struct config *config, uid_t *uid);
 
 #endif

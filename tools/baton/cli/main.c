@@ -19,7 +19,7 @@ bool command_has_group_arg(const struct command *command)
 }
 
 /* Returns whether `word` is the command's name, or the first word of that name. */
-static bool command_name_starts_with(const struct command *command, const char *word)
+static bool command_name_starts_with_word(const struct command *command, const char *word)
 {
     size_t len = strlen(word);
 
@@ -36,7 +36,7 @@ static void print_usage_and_commands(FILE *out, const char *word)
         out, "usage: %s %s%s [ARGUMENTS]\n\n", commands_program, word != NULL ? word : "COMMAND",
         word != NULL ? " COMMAND" : "");
     for (i = 0; i < n_commands; i++) {
-        if (word == NULL || command_name_starts_with(&commands[i], word)) {
+        if (word == NULL || command_name_starts_with_word(&commands[i], word)) {
             fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
         }
     }
@@ -48,7 +48,7 @@ static void print_usage_and_commands(FILE *out, const char *word)
 static void print_command_help(const struct command *command)
 {
     struct wrap fold;
-    FILE *out = wrap_open(&fold);
+    FILE *out = open_word_wrapping_stream(&fold);
     char usage[USAGE_MAX];
 
     options_format_usage(command->name, command->arguments, usage, sizeof usage);
@@ -62,7 +62,7 @@ static void print_command_help(const struct command *command)
     fprintf(
         out, "Example%s:\n%s", strstr(command->examples, "\n ") != NULL ? "s" : "",
         command->examples);
-    wrap_close(&fold);
+    close_word_wrapping_stream(&fold);
 }
 
 /* Flushes stdout and reports a write error, except EPIPE (the reader wants no more output). */
@@ -107,7 +107,7 @@ static const struct command *find_command(int argc, char **argv, int *used)
 }
 
 /* Returns true if the command can run; otherwise prints the error or the help, and sets `*code`. */
-static bool parse_arguments(
+static bool parse_arguments_or_print_help(
     const struct command *command, int argc, char **argv, struct args *args, int *code)
 {
     char what[192];
@@ -151,7 +151,7 @@ static void move_next_nonoption_to_index(int argc, char **argv, int to)
     int at = to;
 
     while (at < argc && argv[at][0] == '-' && strcmp(argv[at], "--") != 0) {
-        at += options_need_value(argv[at]) ? 2 : 1;
+        at += option_takes_value(argv[at]) ? 2 : 1;
     }
     if (at < argc && argv[at][0] != '-') {
         char *word = argv[at];
@@ -170,20 +170,20 @@ static int fetch_sole_group_name(const struct command *command, const struct arg
     int code, count;
     size_t i;
 
-    answer = client_call(args, client_new_status_request(NULL), &code);
+    answer = client_request_and_wait(args, client_new_status_request(NULL), &code);
     if (answer == NULL) {
         return code;
     }
     groups = json_object_get(answer, "groups");
-    count = (int)int_at(json_object_get(answer, "controllers"), "groups");
+    count = (int)json_int_at(json_object_get(answer, "controllers"), "groups");
     count = count > 0 ? count : (int)json_array_size(groups);
-    snprintf(name, GROUP_NAME_MAX, "%s", text_at(json_array_get(groups, 0), "name"));
+    snprintf(name, GROUP_NAME_MAX, "%s", json_text_at(json_array_get(groups, 0), "name"));
     json_array_foreach(groups, i, group)
     {
         if (i < 6) {
             snprintf(
                 what + strlen(what), sizeof what - strlen(what), "%s%.63s",
-                i == 0 ? "name the group: " : ", ", i < 5 ? text_at(group, "name") : "…");
+                i == 0 ? "name the group: " : ", ", i < 5 ? json_text_at(group, "name") : "…");
         }
     }
     json_decref(answer);
@@ -248,8 +248,8 @@ static int print_command_list(const char *word)
 {
     struct wrap fold;
 
-    print_usage_and_commands(wrap_open(&fold), word);
-    wrap_close(&fold);
+    print_usage_and_commands(open_word_wrapping_stream(&fold), word);
+    close_word_wrapping_stream(&fold);
     return BATON_DONE;
 }
 
@@ -262,7 +262,7 @@ static int report_unknown_command(const struct args *args, int argc, char **argv
     size_t i;
 
     for (i = 0; i < n_commands; i++) {
-        known = known || command_name_starts_with(&commands[i], argv[1]);
+        known = known || command_name_starts_with_word(&commands[i], argv[1]);
     }
     if (known && argc > 2 && is_help_argument(argv[2])) {
         return print_command_list(argv[1]);
@@ -292,7 +292,7 @@ int main(int argc, char **argv)
 
     init_locale_and_socket_path(&args);
     if (argc > 1 && strcmp(argv[1], "complete") == 0) { /* a hidden command for the shells */
-        return command_complete(&args, argc - 2, argv + 2);
+        return command_print_completions(&args, argc - 2, argv + 2);
     }
     move_next_nonoption_to_index(argc, argv, 1);
     move_next_nonoption_to_index(argc, argv, 2);
@@ -316,7 +316,7 @@ int main(int argc, char **argv)
     if (strcmp(command->name, "policy check") == 0) {
         args.faults = 1; /* by default, simulate one fault at a time */
     }
-    if (!parse_arguments(command, argc - used, argv + used, &args, &code)) {
+    if (!parse_arguments_or_print_help(command, argc - used, argv + used, &args, &code)) {
         /* A usage error of `baton check` must not exit with 2, which means "critical" to Nagios. */
         return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
     }

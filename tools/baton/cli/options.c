@@ -12,7 +12,7 @@
 #define NUMBER(member, word, min, max)                                                             \
     {OPTION_NUMBER, word, offsetof(struct args, member), min, max}
 #define WEEK_S    (7 * 24 * 3600)
-#define FIRST_ROW 256 /* getopt_long's code for the first option; above all characters */
+#define FIRST_ROW 256 /* lowest getopt_long code of a long option; above all characters */
 
 const struct option_row option_rows[] = {
     {"status", "watch", FLAG(watch),
@@ -166,7 +166,7 @@ const struct option_row *options_find(const char *command, const char *name)
     return NULL;
 }
 
-bool options_need_value(const char *word)
+bool option_takes_value(const char *word)
 {
     const struct option_row *found;
 
@@ -183,7 +183,8 @@ bool options_need_value(const char *word)
     return found != NULL && found->value.type != OPTION_FLAG;
 }
 
-static bool parse_number(const struct option_row *row, int64_t *number, char *why, size_t why_size)
+static bool parse_numeric_option(
+    const struct option_row *row, int64_t *number, char *why, size_t why_size)
 {
     char *end, limit[32] = "on";
 
@@ -234,7 +235,7 @@ static bool parse_option(
         *(const char **)member = optarg;
         break;
     case OPTION_NUMBER:
-        return parse_number(row, member, why, why_size);
+        return parse_numeric_option(row, member, why, why_size);
     case OPTION_SETTING:
         return parse_set_option(args, why, why_size);
     }
@@ -250,7 +251,7 @@ bool options_parse(
     for (int i = 0; option_rows[i].name != NULL; i++) {
         const struct option_row *row = &option_rows[i], *own = options_find(command, row->name);
 
-        /* Two commands may share an option name, and only one of them may take a value. */
+        /* Commands may share an option name with different types, so prefer this command's row. */
         if ((own != NULL ? own : options_find(NULL, row->name)) == row) {
             names[n++] = (struct option){
                 row->name, row->value.type == OPTION_FLAG ? no_argument : required_argument, NULL,
@@ -278,7 +279,7 @@ bool options_parse(
     return true;
 }
 
-static bool is_listed_in_help(const struct option_row *row, const char *command)
+static bool is_option_listed_in_help(const struct option_row *row, const char *command)
 {
     return command == NULL ? row->commands == NULL
                            : row->commands != NULL && options_is_valid_for_command(row, command);
@@ -301,7 +302,7 @@ void options_format_usage(const char *command, const char *synopsis, char *text,
         char option[64];
 
         format_option(row, option, sizeof option);
-        if (is_listed_in_help(row, command) && strstr(synopsis, option) == NULL) {
+        if (is_option_listed_in_help(row, command) && strstr(synopsis, option) == NULL) {
             snprintf(text + len, size - len, "%s[%s]", len > 0 ? " " : "", option);
         }
     }
@@ -314,13 +315,15 @@ void options_print_help(FILE *out, const char *command)
     int width = 0;
 
     for (row = option_rows; row->name != NULL; row++) {
-        int len = is_listed_in_help(row, command) ? format_option(row, option, sizeof option) : 0;
+        int len =
+            is_option_listed_in_help(row, command) ? format_option(row, option, sizeof option) : 0;
 
         width = len > width ? len : width;
     }
     for (row = option_rows; row->name != NULL; row++) {
         format_option(row, option, sizeof option);
-        for (const char *line = row->help; is_listed_in_help(row, command) && *line != '\0';) {
+        for (const char *line = row->help;
+             is_option_listed_in_help(row, command) && *line != '\0';) {
             int len = (int)strcspn(line, "\n");
 
             fprintf(out, "  %-*s  %.*s\n", width, line == row->help ? option : "", len, line);

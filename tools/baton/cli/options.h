@@ -32,7 +32,7 @@ bool options_is_valid_for_command(const struct option_row *row, const char *comm
 const struct option_row *options_find(const char *command, const char *name);
 
 /* Returns whether the option `word`, which may be abbreviated, takes the next argument as value. */
-bool options_need_value(const char *word);
+bool option_takes_value(const char *word);
 
 /* Parses argv[1] onwards into `args`, and stops at --help. On failure, returns false with a message
  * in `why`. Reorders argv, and `args` points into it. */

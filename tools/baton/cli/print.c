@@ -72,7 +72,7 @@ const char *format_wall_time(int64_t wall_ms, bool with_ms, char *text, size_t s
 
 const char *format_step_name(const json_t *step, char *text, size_t size)
 {
-    const char *what = text_at(step, "what"), *action = text_at(step, "action");
+    const char *what = json_text_at(step, "what"), *action = json_text_at(step, "action");
 
     if (action[0] == '\0') {
         snprintf(text, size, "%s", what);
@@ -89,18 +89,18 @@ const char *format_step_name(const json_t *step, char *text, size_t size)
 
 void print_step_attempt_and_result(FILE *out, const json_t *step, bool timed)
 {
-    const char *status = text_at(step, "status");
+    const char *status = json_text_at(step, "status");
 
-    if (int_at(step, "attempt") > 1) {
+    if (json_int_at(step, "attempt") > 1) {
         fprintf(
-            out, ", attempt %lld of %lld", (long long)int_at(step, "attempt"),
-            (long long)int_at(step, "attempts"));
+            out, ", attempt %lld of %lld", (long long)json_int_at(step, "attempt"),
+            (long long)json_int_at(step, "attempts"));
     }
     if (timed && json_object_get(step, "took_ms") != NULL) {
-        fprintf(out, ", %s", duration_at(step, "took_ms").text);
+        fprintf(out, ", %s", json_duration_text(step, "took_ms").text);
     }
     if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
-        fprintf(out, ": %s", text_at(step, "detail"));
+        fprintf(out, ": %s", json_text_at(step, "detail"));
     }
 }
 
@@ -168,19 +168,19 @@ const char *get_step_symbol(const char *status)
     return ansi_is_enabled() ? signs[i].fancy : signs[i].plain;
 }
 
-const char *text_at(const json_t *object, const char *key)
+const char *json_text_at(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
     return text == NULL ? "" : text;
 }
 
-int64_t int_at(const json_t *object, const char *key)
+int64_t json_int_at(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
 }
 
-bool bool_at(const json_t *object, const char *key)
+bool json_bool_at(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
 }
@@ -192,7 +192,7 @@ const json_t *find_json_object_by_field(const json_t *array, const char *key, co
 
     json_array_foreach(array, i, object)
     {
-        if (strcmp(text_at(object, key), value) == 0) {
+        if (strcmp(json_text_at(object, key), value) == 0) {
             return object;
         }
     }
@@ -207,10 +207,10 @@ bool is_in_name_list(const char *name, const char *const *names)
     return *names != NULL;
 }
 
-struct duration duration_at(const json_t *object, const char *key)
+struct duration json_duration_text(const json_t *object, const char *key)
 {
     struct duration duration;
 
-    date_format_duration(int_at(object, key), duration.text, sizeof duration.text);
+    date_format_duration(json_int_at(object, key), duration.text, sizeof duration.text);
     return duration;
 }

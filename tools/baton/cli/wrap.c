@@ -126,14 +126,14 @@ void wrap_print_truncated(FILE *out, const char *text, int columns)
         used <= columns ? "" : "…");
 }
 
-FILE *wrap_open(struct wrap *fold)
+FILE *open_word_wrapping_stream(struct wrap *fold)
 {
     *fold = (struct wrap){0};
     fold->memory = stdout_is_tty() ? open_memstream(&fold->text, &fold->size) : NULL;
     return fold->memory != NULL ? fold->memory : stdout;
 }
 
-void wrap_close(struct wrap *fold)
+void close_word_wrapping_stream(struct wrap *fold)
 {
     int rows, columns;
 

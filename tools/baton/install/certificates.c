@@ -93,7 +93,7 @@ static enum baton_err load_or_generate_key(struct issue *issue, struct pair *pai
                      "%s contains no key, or the passphrase is wrong. Replace the file", file);
 }
 
-static enum baton_err report_signing_error(struct issue *issue, const struct pair *pair)
+static enum baton_err set_signing_error(struct issue *issue, const struct pair *pair)
 {
     return baton_fail(
         &issue->error, BATON_IO, "OpenSSL can't create %s",
@@ -109,7 +109,7 @@ static enum baton_err sign_certificate(struct issue *issue, struct pair *pair)
     return certificate_set_serial_and_dates(pair->certificate, days) &&
                    X509_sign(pair->certificate, issue->pair[0].key, NULL) > 0
                ? BATON_OK
-               : report_signing_error(issue, pair);
+               : set_signing_error(issue, pair);
 }
 
 /* Creates and signs a certificate; the CA's if `names` is NULL. A server's name goes into the
@@ -136,7 +136,7 @@ static enum baton_err create_certificate(struct issue *issue, struct pair *pair,
                certificate_add_extension(made, ca, NID_ext_key_usage, "serverAuth,clientAuth") &&
                certificate_add_extension(made, ca, NID_subject_alt_name, names);
     }
-    return good ? sign_certificate(issue, pair) : report_signing_error(issue, pair);
+    return good ? sign_certificate(issue, pair) : set_signing_error(issue, pair);
 }
 
 /* Loads the CA, or creates one if none exists and `may_make` is set. A CA is never replaced,
@@ -176,7 +176,8 @@ static enum baton_err load_or_create_ca(struct issue *issue, bool may_make)
         X509_self_signed(ca->certificate, 1) != 1) {
         return BATON_OK;
     }
-    return sign_certificate(issue, ca); /* The CA would expire before the new certificates. */
+    /* Renew the CA, which would expire before new certificates. */
+    return sign_certificate(issue, ca);
 }
 
 static bool add_alt_name(struct text_buffer *names, const char *name, size_t len)
@@ -187,7 +188,7 @@ static bool add_alt_name(struct text_buffer *names, const char *name, size_t len
 
     snprintf(text, sizeof text, "%.*s", (int)len, name);
     ip = inet_pton(AF_INET, text, &address) == 1 || inet_pton(AF_INET6, text, &address) == 1;
-    text_append(names, "%s%s:%s", names->len > 0 ? "," : "", ip ? "IP" : "DNS", text);
+    text_appendf_truncating(names, "%s%s:%s", names->len > 0 ? "," : "", ip ? "IP" : "DNS", text);
     return names->len < names->size &&
            (ip || (strspn(text, NAME_LETTERS) == len && strspn(text, "0123456789.") < len));
 }
@@ -231,7 +232,7 @@ static enum baton_err issue_server_certificate(struct issue *issue, const char *
 }
 
 /* Renews the file if it is a server certificate signed by this CA; ignores any other file. */
-static enum baton_err renew_certificate_file(struct issue *issue, const char *name)
+static enum baton_err load_and_renew_certificate(struct issue *issue, const char *name)
 {
     const char *ending = strrchr(name, '.');
     char *file = text_format_alloc("%s/%s", issue->directory, name);
@@ -257,7 +258,7 @@ static enum baton_err renew_all_certificates(struct issue *issue)
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < count; i++) {
-        err = err == BATON_OK ? renew_certificate_file(issue, entry[i]->d_name) : err;
+        err = err == BATON_OK ? load_and_renew_certificate(issue, entry[i]->d_name) : err;
         free(entry[i]);
     }
     free(entry);
@@ -271,7 +272,7 @@ static enum baton_err renew_all_certificates(struct issue *issue)
 }
 
 /* Writes the certificate and a new key. Removes the new key if the certificate can't be written. */
-static bool save_key_pair(struct issue *issue, const struct pair *pair)
+static bool save_certificate_and_key(struct issue *issue, const struct pair *pair)
 {
     bool good = (!pair->new_key ||
                  certificate_save_key(format_key_pair_path(issue, pair, "key"), pair->key)) &&
@@ -288,7 +289,7 @@ static bool save_key_pair(struct issue *issue, const struct pair *pair)
     return good;
 }
 
-static enum baton_err save_changed_key_pairs(struct issue *issue, json_t *written)
+static enum baton_err save_changed_certificates(struct issue *issue, json_t *written)
 {
     char date[DATE_SIZE];
 
@@ -297,7 +298,7 @@ static enum baton_err save_changed_key_pairs(struct issue *issue, json_t *writte
         if (!pair->changed) {
             continue;
         }
-        if (!save_key_pair(issue, pair)) {
+        if (!save_certificate_and_key(issue, pair)) {
             return BATON_IO;
         }
         json_array_append_new(
@@ -310,7 +311,7 @@ static enum baton_err save_changed_key_pairs(struct issue *issue, json_t *writte
     return BATON_OK;
 }
 
-static void print_written_files(const struct issue *issue, const json_t *written)
+static void print_certificates_and_next_steps(const struct issue *issue, const json_t *written)
 {
     const json_t *one;
     bool made = false;
@@ -318,10 +319,10 @@ static void print_written_files(const struct issue *issue, const json_t *written
 
     json_array_foreach(written, i, one)
     {
-        made = made || !bool_at(one, "renewed");
+        made = made || !json_bool_at(one, "renewed");
         printf(
-            "%s %s, valid until %.10s\n", bool_at(one, "renewed") ? "renewed" : "made",
-            text_at(one, "file"), text_at(one, "ends"));
+            "%s %s, valid until %.10s\n", json_bool_at(one, "renewed") ? "renewed" : "made",
+            json_text_at(one, "file"), json_text_at(one, "ends"));
     }
     puts(
         made ? "\nCopy to each new server its own two files as node.pem and node.key, and ca.pem.\n"
@@ -333,7 +334,7 @@ static void print_written_files(const struct issue *issue, const json_t *written
     }
 }
 
-static enum baton_err issue_certificates(
+static enum baton_err create_or_renew_certificates(
     struct issue *issue, const struct args *args, json_t *written)
 {
     struct owner_saved saved;
@@ -347,27 +348,27 @@ static enum baton_err issue_certificates(
         err = issue_server_certificate(issue, args->arg[i]);
     }
     err = err == BATON_OK && args->n_args == 0 ? renew_all_certificates(issue) : err;
-    err = err == BATON_OK ? save_changed_key_pairs(issue, written) : err;
+    err = err == BATON_OK ? save_changed_certificates(issue, written) : err;
     owner_end_impersonation(&saved);
     return err;
 }
 
-int command_certificates(const struct args *args)
+int command_issue_certificates(const struct args *args)
 {
     struct issue issue = {.directory = args->out != NULL ? args->out : DIRECTORY_DEFAULT};
     json_t *written = json_array(),
            *result = json_pack("{s:b,s:o}", "ok", 1, "certificates", written);
-    enum baton_err err = issue_certificates(&issue, args, written);
+    enum baton_err err = create_or_renew_certificates(&issue, args, written);
     int code = BATON_DONE;
 
-    if (err == BATON_REFUSED) { /* BATON_REFUSED here means an invalid argument. */
+    if (err == BATON_REFUSED) { /* a command-line argument is invalid */
         code = print_error(args, BATON_USAGE, "usage", "%s", issue.error.text);
     } else if (err != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(err), "%s", issue.error.text);
     } else if (args->json) {
         print_json(result);
     } else {
-        print_written_files(&issue, written);
+        print_certificates_and_next_steps(&issue, written);
     }
     for (int i = 0; i < issue.count; i++) {
         X509_free(issue.pair[i].certificate);

@@ -13,7 +13,7 @@
 
 #define CONNECT_S  5
 #define RELOAD_MS  120000
-#define SERVING_MS 120000 /* The policy may try a start three times, for 30 s each. */
+#define SERVING_MS 120000 /* Time to wait for the service: 3 starts may take 30 s each. */
 #define POLL_MS    250
 
 volatile sig_atomic_t new_interrupted;
@@ -25,7 +25,7 @@ static void on_stop_signal(int signal)
 }
 
 /* Installs handlers without SA_RESTART, so that a signal interrupts a prompt or a child process. */
-static void catch_signals(void)
+static void install_stop_signal_handlers(void)
 {
     struct sigaction action = {.sa_handler = on_stop_signal};
 
@@ -43,7 +43,8 @@ static const char *get_disk_or_floating_ip(
     return server->has_disk ? wizard->device : wizard->floating;
 }
 
-/* Selects the active node: the server with the disk or address, else the first to run the unit. */
+/* Selects the active node: the server with the disk or floating IP, else one running the
+ * service. */
 static bool detect_active_server(struct wizard *wizard)
 {
     struct new_server *server, *runs = NULL;
@@ -76,7 +77,7 @@ static bool detect_active_server(struct wizard *wizard)
     return true;
 }
 
-/* A proxy service must start at boot on every server; any other service must not start at boot. */
+/* A proxy runs on all servers and must start at boot; a service that Baton moves must not. */
 static bool must_change_autostart(const struct wizard *wizard, const struct new_server *server)
 {
     return server->enabled != (wizard->shape == NEW_PROXY);
@@ -216,7 +217,7 @@ static bool confirm_planned_changes(struct wizard *wizard)
 
 /* ---- Preflight checks ---- */
 
-static bool has_failed_share_check(const json_t *checks)
+static bool needs_smartermail_share_setup(const json_t *checks)
 {
     static const char *const of_share[] = {"failover-config", "paths", NULL};
     const json_t *check;
@@ -224,8 +225,8 @@ static bool has_failed_share_check(const json_t *checks)
 
     json_array_foreach(checks, i, check)
     {
-        if (is_in_name_list(text_at(check, "name"), of_share) &&
-            strcmp(text_at(check, "outcome"), "fail") == 0) {
+        if (is_in_name_list(json_text_at(check, "name"), of_share) &&
+            strcmp(json_text_at(check, "outcome"), "fail") == 0) {
             return true;
         }
     }
@@ -233,7 +234,7 @@ static bool has_failed_share_check(const json_t *checks)
 }
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
-static int report_failed_checks(struct wizard *wizard, const json_t *checks)
+static int print_and_count_failed_checks(struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "explored", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
@@ -243,27 +244,28 @@ static int report_failed_checks(struct wizard *wizard, const json_t *checks)
     int failed = 0;
     size_t i;
 
-    wizard->needs_setup = has_failed_share_check(checks);
+    wizard->needs_setup = needs_smartermail_share_setup(checks);
     json_array_foreach(checks, i, check)
     {
-        const char *name = text_at(check, "name"), *node = text_at(check, "node");
-        const char *outcome = text_at(check, "outcome");
+        const char *name = json_text_at(check, "name"), *node = json_text_at(check, "node");
+        const char *outcome = json_text_at(check, "outcome");
         /* Preflight can't see rights that the service's account has through a Windows group. */
         bool warns = is_in_name_list(name, warnings) ||
                      (strcmp(name, "account") == 0 && strcmp(outcome, "fail") != 0);
 
         if (strcmp(outcome, "ok") == 0 || is_in_name_list(name, later) ||
             (wizard->needs_setup && is_in_name_list(name, by_set_up)) ||
-            /* Ignore failed probes of a proxy service, which may not have been started yet. */
+            /* Ignore failed health probes of a proxy, which may not have been started yet. */
             (wizard->shape == NEW_PROXY && strcmp(name, "probes") == 0)) {
             continue;
         }
         failed += !warns;
         fprintf(
             wizard->out, "%s: %s%s%s (check: %s)\n", warns ? "warning" : "FAILED", node,
-            node[0] != '\0' ? ": " : "", text_at(check, "detail"), text_at(check, "title"));
-        if (text_at(check, "advice")[0] != '\0') {
-            fprintf(wizard->out, "  do this: %s\n", text_at(check, "advice"));
+            node[0] != '\0' ? ": " : "", json_text_at(check, "detail"),
+            json_text_at(check, "title"));
+        if (json_text_at(check, "advice")[0] != '\0') {
+            fprintf(wizard->out, "  do this: %s\n", json_text_at(check, "advice"));
         }
     }
     return failed;
@@ -273,7 +275,8 @@ static bool run_preflight(struct wizard *wizard)
 {
     struct context context;
     json_t *result = NULL;
-    bool ok = context_open(&context, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
+    bool ok = context_load_config_and_policies(
+                  &context, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
 
     if (ok) {
         fprintf(wizard->out, "Checking the servers.\n");
@@ -281,9 +284,9 @@ static bool run_preflight(struct wizard *wizard)
         new_interrupted |= context.stopped;
         ok = result != NULL;
     }
-    context_close(&context);
+    context_free_policies_and_io(&context);
     if (ok &&
-        report_failed_checks(
+        print_and_count_failed_checks(
             wizard,
             json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks")) > 0) {
         ok = new_fail(wizard, BATON_REFUSED, "a check failed. Fix it, and run baton new again");
@@ -297,14 +300,15 @@ static bool run_preflight(struct wizard *wizard)
 static bool set_up_login_and_autostart(struct wizard *wizard, struct new_server *server)
 {
     if (!wizard->on_windows) {
-        if (!new_authorize_ssh_key(wizard, server) || !new_test_key_login(wizard, server)) {
+        if (!new_authorize_ssh_key(wizard, server) ||
+            !new_test_root_ssh_key_login(wizard, server)) {
             return false;
         }
         fprintf(wizard->out, "Logging in to %s with Baton's key works.\n", server->name);
     }
     server->boot_changed = must_change_autostart(wizard, server);
     return !server->boot_changed ||
-           new_control_service(wizard, server, server->enabled ? "disable" : "enable");
+           new_run_service_action(wizard, server, server->enabled ? "disable" : "enable");
 }
 
 static bool apply_planned_changes(struct wizard *wizard)
@@ -318,17 +322,17 @@ static bool apply_planned_changes(struct wizard *wizard)
     ok = ok && run_preflight(wizard) && !new_interrupted;
     for (server = wizard->server; ok && server < end; server++) {
         if (must_stop_service(wizard, server)) {
-            ok = new_control_service(wizard, server, "stop");
+            ok = new_run_service_action(wizard, server, "stop");
             server->stopped = true;
         } else if (must_start_service(wizard, server)) {
-            ok = new_control_service(wizard, server, "start");
+            ok = new_run_service_action(wizard, server, "start");
         }
     }
-    return ok && new_install_draft_config(wizard);
+    return ok && new_rename_config_into_place(wizard);
 }
 
 /* Undoes the changes made so far, and prints those that remain. Preserves `wizard->error`. */
-static bool undo_changes(struct wizard *wizard)
+static bool undo_wizard_changes(struct wizard *wizard)
 {
     struct baton_error cause = wizard->error;
     struct new_server *server;
@@ -337,11 +341,11 @@ static bool undo_changes(struct wizard *wizard)
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
         if ((server->key_added && !new_revoke_ssh_key(wizard, server)) ||
             (server->boot_changed &&
-             !new_control_service(wizard, server, server->enabled ? "enable" : "disable"))) {
+             !new_run_service_action(wizard, server, server->enabled ? "enable" : "disable"))) {
             fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
             all = false;
         }
-        if (server->stopped) { /* Restarting the service would run it on two servers. */
+        if (server->stopped) { /* Starting the service again would run it on two servers. */
             fprintf(wizard->out, "%s stays stopped on %s.\n", wizard->unit, server->name);
             all = false;
         }
@@ -353,7 +357,7 @@ static bool undo_changes(struct wizard *wizard)
 
 /* ---- Starting batond ---- */
 
-/* Reloads batond. A refused reload protects the other groups, so no restart is tried after it. */
+/* Reloads batond. If batond refuses, it is not restarted, as that could harm other groups. */
 static bool reload_batond(struct wizard *wizard, const struct args *args)
 {
     struct client *client = client_open(args);
@@ -363,18 +367,18 @@ static bool reload_batond(struct wizard *wizard, const struct args *args)
                                           RELOAD_MS, &gone)
                                     : NULL;
 
-    ok = bool_at(answer, "ok") ||
+    ok = json_bool_at(answer, "ok") ||
          new_fail(
              wizard, BATON_REFUSED,
              "batond did not accept the new group: %s\nCorrect that, then run: baton reload",
-             answer != NULL ? text_at(json_object_get(answer, "error"), "text")
+             answer != NULL ? json_text_at(json_object_get(answer, "error"), "text")
                             : "it does not answer");
     json_decref(answer);
     client_close(client);
     return ok;
 }
 
-static bool start_batond(struct wizard *wizard, const struct args *args)
+static bool start_or_reload_batond(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;
 
@@ -396,8 +400,8 @@ static bool start_batond(struct wizard *wizard, const struct args *args)
                output.last_error, wizard->file);
 }
 
-/* Returns whether the node is Active, has the floating address, and its self-fencing watcher (if
- * any) has a lease. The state Active alone is reported before the other two are true. */
+/* Returns whether the node is Active, has the floating address, and has armed self-fencing (if
+ * configured). A node reports Active before the other two conditions hold. */
 static bool is_node_serving(const json_t *node)
 {
     const json_t *address =
@@ -405,8 +409,8 @@ static bool is_node_serving(const json_t *node)
     const json_t *watcher =
         find_json_object_by_field(json_object_get(node, "probes"), "name", "watcher");
 
-    return strcmp(text_at(node, "state"), "Active") == 0 &&
-           (address == NULL || strcmp(text_at(address, "status"), "ok") == 0) &&
+    return strcmp(json_text_at(node, "state"), "Active") == 0 &&
+           (address == NULL || strcmp(json_text_at(address, "status"), "ok") == 0) &&
            (watcher == NULL || json_number_value(json_object_get(watcher, "value")) > 0);
 }
 
@@ -419,7 +423,7 @@ static bool is_failover_ready(const json_t *status)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (strcmp(text_at(node, "healthy"), "yes") != 0) {
+        if (strcmp(json_text_at(node, "healthy"), "yes") != 0) {
             return false;
         }
         served = served || is_node_serving(node);
@@ -444,12 +448,12 @@ static bool wait_until_failover_ready(struct wizard *wizard, const struct args *
         status = client_request_all_pages(
             client, client_new_status_request(wizard->group), SERVING_MS, &gone);
         ready = is_failover_ready(status);
-        gone = gone || !bool_at(status, "ok");
+        gone = gone || !json_bool_at(status, "ok");
     }
     client_close(client);
     if (ready && args->json) {
         print_json(status);
-    } else if (bool_at(status, "ok")) {
+    } else if (json_bool_at(status, "ok")) {
         fputc('\n', wizard->out);
         status_print(wizard->out, status);
     }
@@ -461,7 +465,7 @@ static bool wait_until_failover_ready(struct wizard *wizard, const struct args *
                         wizard->group);
 }
 
-static bool start_group_and_wait(struct wizard *wizard)
+static bool start_batond_and_await_readiness(struct wizard *wizard)
 {
     struct args args = *wizard->args;
     bool ok;
@@ -470,7 +474,7 @@ static bool start_group_and_wait(struct wizard *wizard)
     if (wizard->existing != NULL && strcmp(args.socket, SOCKET_DEFAULT) == 0) {
         args.socket = wizard->existing->control_socket;
     }
-    ok = start_batond(wizard, &args) && wait_until_failover_ready(wizard, &args);
+    ok = start_or_reload_batond(wizard, &args) && wait_until_failover_ready(wizard, &args);
     if (ok) {
         fprintf(
             wizard->out,
@@ -504,7 +508,7 @@ static int run_wizard(struct wizard *wizard)
         !check_service_port_reachable(wizard)) {
         return report_wizard_failure(wizard, untouched);
     }
-    new_build_file_paths(wizard);
+    new_build_key_and_config_paths(wizard);
     print_planned_changes(wizard);
     if (wizard->args->dry_run) {
         fprintf(wizard->out, "%s\n", untouched);
@@ -518,24 +522,24 @@ static int run_wizard(struct wizard *wizard)
     }
     if (!apply_planned_changes(wizard)) {
         return report_wizard_failure(
-            wizard,
-            undo_changes(wizard) ? "All changes were undone." : "Some changes remain; see above.");
+            wizard, undo_wizard_changes(wizard) ? "All changes were undone."
+                                                : "Some changes remain; see above.");
     }
     if (wizard->needs_setup) {
         new_suggest_init_or_migrate(wizard);
         return BATON_DONE;
     }
-    return start_group_and_wait(wizard)
+    return start_batond_and_await_readiness(wizard)
                ? BATON_DONE
                : report_wizard_failure(wizard, "The configuration and its files were kept.");
 }
 
-static void new_free_wizard(struct wizard *wizard)
+static void log_out_and_free_wizard(struct wizard *wizard)
 {
     int i;
 
     for (i = 0; i < wizard->n_servers; i++) {
-        new_log_out(wizard, &wizard->server[i]);
+        new_close_ssh_connection(wizard, &wizard->server[i]);
         json_decref(wizard->server[i].facts);
         free(wizard->server[i].password);
     }
@@ -556,7 +560,7 @@ static void new_free_wizard(struct wizard *wizard)
     free(wizard->draft);
 }
 
-int command_new_group(const struct args *args)
+int command_run_setup_wizard(const struct args *args)
 {
     struct wizard wizard = {
         .args = args,
@@ -573,8 +577,8 @@ int command_new_group(const struct args *args)
     }
     snprintf(wizard.temp_hosts, sizeof wizard.temp_hosts, "%s/known_hosts", wizard.temp_dir);
     setvbuf(stdout, NULL, _IOLBF, 0);
-    catch_signals();
+    install_stop_signal_handlers();
     code = run_wizard(&wizard);
-    new_free_wizard(&wizard);
+    log_out_and_free_wizard(&wizard);
     return code;
 }

@@ -12,7 +12,7 @@
  *   new_config.c     writes the files on this machine
  *
  * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
- * is installed, undo_changes reverts the earlier steps. */
+ * is installed, undo_wizard_changes reverts the earlier steps. */
 #ifndef BATON_INSTALL_NEW_H
 #define BATON_INSTALL_NEW_H
 
@@ -27,9 +27,9 @@
 #define NEW_OUTPUT_SIZE 65536
 
 enum new_shape {
-    NEW_SHARE = 0, /* A service moves; its data, if any, are in a shared directory. */
+    NEW_SHARE = 0, /* The service moves between servers; its data are on a file share. */
     NEW_DISK,      /* A service moves together with its disk. */
-    NEW_PROXY,     /* Only the address moves; the service runs on all servers. */
+    NEW_PROXY,     /* Only the floating IP moves; the service runs on all servers. */
 };
 
 struct new_server {
@@ -75,7 +75,7 @@ struct wizard {
     bool key_made, known_hosts_made;
 };
 
-/* Set by SIGINT, SIGTERM and SIGHUP. */
+/* Set to 1 when a signal such as SIGINT or SIGTERM interrupts `baton new`. */
 extern volatile sig_atomic_t new_interrupted;
 
 /* Stores an error in `wizard->error` and evaluates to false. All wizard functions fail this way. */
@@ -88,7 +88,7 @@ bool new_can_connect_tcp(const char *address, int port, int timeout_s);
 
 bool new_ask_all_questions(struct wizard *wizard);
 bool new_can_prompt(const struct wizard *wizard);
-/* Asks a question that only "y" or "yes" accepts. Without a terminal, the error names `flag`. */
+/* Asks a yes/no question. Without a terminal, fails with an error that suggests option `flag`. */
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
 /* Prompts for a password without echo. Returns it malloc'd, or NULL at EOF. */
 char *new_prompt_password(struct wizard *wizard, const char *question);
@@ -101,14 +101,14 @@ bool new_set_floating_address(struct wizard *wizard, const char *answer);
 /* ---- new_disk.c ---- */
 
 bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer);
-bool new_set_mount_point(struct wizard *wizard, const char *answer);
+bool new_check_and_set_mount_point(struct wizard *wizard, const char *answer);
 /* Returns the first value of the disk property `kind` that any server has reported, or NULL. */
 const char *new_get_disk_property(const struct wizard *wizard, const char *kind);
 
 /* ---- new_fence.c ---- */
 
 /* Returns the fence that needs no hardware: "arp" if only the address moves, else "self". */
-const char *new_default_fence_method(const struct wizard *wizard);
+const char *new_choose_arp_or_self_fence(const struct wizard *wizard);
 bool new_parse_fence_answer(struct wizard *wizard, const char *answer);
 /* Prints advice on fencing, and describes self-fencing or ARP fencing if the servers support it.
  * Fails if they don't and --fence requests it. */
@@ -127,14 +127,14 @@ bool new_inspect_server(
  * last. */
 const char *new_get_server_property(
     const struct new_server *server, const char *kind, size_t index);
-/* Finds a value that begins with `prefix` and `separator`. Returns the rest of it, or NULL. */
-const char *new_find_property_by_prefix(
+/* Finds a server property value that begins with `prefix` and `separator`; returns its rest. */
+const char *new_find_property_value_with_prefix(
     const struct new_server *server, const char *kind, const char *prefix, char separator);
 bool new_has_server_property(const struct new_server *server, const char *kind, const char *text);
 
 bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server);
 bool new_revoke_ssh_key(struct wizard *wizard, struct new_server *server);
-bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
+bool new_run_service_action(struct wizard *wizard, struct new_server *server, const char *verb);
 
 /* ---- new_ssh.c ---- */
 
@@ -145,19 +145,19 @@ struct new_output {
 
 /* Runs a program and returns whether it exited with 0. Does not set the wizard's error. */
 bool new_run_program(const char *const *argv, const char *input, struct new_output *output);
-/* Returns the file's first line, malloc'd. On failure, returns NULL; the error names `flag`. */
+/* Returns a password file's first line, malloc'd, or NULL with an error naming option `flag`. */
 char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path);
 bool new_load_password_for_askpass(struct wizard *wizard);
 bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
-bool new_log_in(struct wizard *wizard, struct new_server *server);
-void new_log_out(struct wizard *wizard, struct new_server *server);
-/* Runs a function of new_server.sh as root, with $1 and $2. `what` completes "can't …" in
- * errors. */
+bool new_check_ssh_login_and_sudo(struct wizard *wizard, struct new_server *server);
+void new_close_ssh_connection(struct wizard *wizard, struct new_server *server);
+/* Runs a function of new_server.sh as root on the server, with two arguments. On failure, the error
+ * reads "can't WHAT on HOST". */
 bool new_run_script_function_as_root(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
 /* Checks that root can log in with Baton's key, as batond will. */
-bool new_test_key_login(struct wizard *wizard, const struct new_server *server);
+bool new_test_root_ssh_key_login(struct wizard *wizard, const struct new_server *server);
 
 /* ---- new_winrm.c ---- */
 
@@ -173,7 +173,7 @@ void new_print_winrm_xml(
 
 /* ---- new_windows.c ---- */
 
-/* Sets `has_nlb` if the floating address is that of an NLB cluster. */
+/* Sets `has_nlb` if the floating address belongs to a Windows Network Load Balancing cluster. */
 bool new_detect_nlb_cluster(struct wizard *wizard);
 void new_print_nlb_xml(const struct wizard *wizard, FILE *out);
 bool new_is_smartermail(const struct wizard *wizard);
@@ -190,14 +190,14 @@ void new_suggest_init_or_migrate(const struct wizard *wizard);
 
 void new_print_xml_escaped(FILE *out, const char *before, const char *text, const char *after);
 /* Writes a new file that only its owner can read. */
-bool new_write_secret(struct wizard *wizard, const char *path, const char *text);
+bool new_write_owner_only_file(struct wizard *wizard, const char *path, const char *text);
 bool new_load_existing_config(struct wizard *wizard);
-void new_build_file_paths(struct wizard *wizard);
+void new_build_key_and_config_paths(struct wizard *wizard);
 void new_print_group_xml(const struct wizard *wizard, FILE *out);
 /* Writes the ssh key and known hosts, or the passwords, and the draft: the complete new
  * configuration under a temporary name. */
 bool new_write_config_and_credentials(struct wizard *wizard);
-bool new_install_draft_config(struct wizard *wizard);
+bool new_rename_config_into_place(struct wizard *wizard);
 void new_remove_created_files(struct wizard *wizard);
 
 #endif

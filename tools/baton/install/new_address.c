@@ -9,7 +9,7 @@
 
 bool new_server_has_ip(const struct new_server *server, const char *ip)
 {
-    return new_find_property_by_prefix(server, "address", ip, '/') != NULL;
+    return new_find_property_value_with_prefix(server, "address", ip, '/') != NULL;
 }
 
 struct network {
@@ -19,7 +19,7 @@ struct network {
 };
 
 /* Parses "10.9.0.1", "10.9.0.1/24" or "10.9.0.1/24 eth0". */
-static bool parse_network(const char *text, struct network *network)
+static bool parse_ip_prefix_and_interface(const char *text, struct network *network)
 {
     char ip[INET6_ADDRSTRLEN], *end;
     size_t len = strcspn(text, "/");
@@ -62,7 +62,7 @@ static struct network find_subnet_of_floating_ip(
     size_t i;
 
     for (i = 0; (fact = new_get_server_property(server, "address", i)) != NULL; i++) {
-        if (parse_network(fact, &own) && is_in_network(&own, floating) &&
+        if (parse_ip_prefix_and_interface(fact, &own) && is_in_network(&own, floating) &&
             own.prefix > best.prefix && own.prefix < (own.family == AF_INET ? 32 : 128)) {
             best = own;
         }
@@ -115,7 +115,7 @@ bool new_set_floating_address(struct wizard *wizard, const char *answer)
                    wizard, BATON_INVALID,
                    "a proxy needs a floating address, because only the address moves");
     }
-    if (!parse_network(answer, &floating) || floating.interface[0] != '\0') {
+    if (!parse_ip_prefix_and_interface(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
@@ -131,8 +131,8 @@ bool new_set_floating_address(struct wizard *wizard, const char *answer)
     json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
            (new_inspect_server(
-                wizard, wizard->server, "probe the address", "report_address", wizard->floating,
-                wizard->interface) &&
+                wizard, wizard->server, "probe the address", "report_if_ip_in_use",
+                wizard->floating, wizard->interface) &&
             (!new_has_server_property(wizard->server, "answers", "yes") ||
              new_fail(
                  wizard, BATON_REFUSED, "another machine answers at %s. Choose a free address",

@@ -63,7 +63,7 @@ bool new_load_existing_config(struct wizard *wizard)
                wizard->file);
 }
 
-void new_build_file_paths(struct wizard *wizard)
+void new_build_key_and_config_paths(struct wizard *wizard)
 {
     wizard->key = text_format_alloc("%s/%s.ssh-key", wizard->folder, wizard->group);
     wizard->public_key = text_format_alloc("%s.pub", wizard->key);
@@ -125,7 +125,7 @@ static void print_resources_xml(const struct wizard *wizard, FILE *out)
     }
     if (wizard->has_nlb) {
         new_print_nlb_xml(wizard, out);
-        /* Start the address first: the service may bind it. */
+        /* List the IP address first, so that it is up before the service binds to it. */
     } else if (wizard->floating[0] != '\0') {
         fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
         new_print_xml_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
@@ -145,7 +145,7 @@ static void print_resources_xml(const struct wizard *wizard, FILE *out)
 /* Suffixes for the names of the Windows login password and of the file share's password. */
 static const char *const secret_names[] = {"windows", "share"};
 
-static int count_secrets(const struct wizard *wizard)
+static int count_password_files(const struct wizard *wizard)
 {
     return wizard->on_windows + (wizard->share_password != NULL);
 }
@@ -155,7 +155,9 @@ static void print_share_xml(const struct wizard *wizard, FILE *out)
     new_print_xml_escaped(out, "    <share path=\"", wizard->share, "\"");
     if (wizard->on_windows) {
         new_print_xml_escaped(out, " user=\"", wizard->share_user, "\"");
-        fprintf(out, " password=\"%s-%s\"", wizard->group, secret_names[count_secrets(wizard) - 1]);
+        fprintf(
+            out, " password=\"%s-%s\"", wizard->group,
+            secret_names[count_password_files(wizard) - 1]);
     }
     fprintf(out, "/>\n");
 }
@@ -182,7 +184,7 @@ void new_print_group_xml(const struct wizard *wizard, FILE *out)
 {
     int i;
 
-    for (i = 0; i < count_secrets(wizard); i++) {
+    for (i = 0; i < count_password_files(wizard); i++) {
         fprintf(
             out, "  <secret name=\"%s-%s\" file=\"%s-%s.secret\"/>\n", wizard->group,
             secret_names[i], wizard->group, secret_names[i]);
@@ -193,7 +195,7 @@ void new_print_group_xml(const struct wizard *wizard, FILE *out)
         print_share_xml(wizard, out);
     }
     if (wizard->has_fence) {
-        fprintf(out, "    <fence kind=\"%s\"/>\n", new_default_fence_method(wizard));
+        fprintf(out, "    <fence kind=\"%s\"/>\n", new_choose_arp_or_self_fence(wizard));
     }
     if (new_uses_nlb_policy(wizard)) {
         new_print_smartermail_policy_xml(wizard, out);
@@ -234,7 +236,7 @@ static bool write_text_file(struct wizard *wizard, const char *path, const char 
            new_fail(wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));
 }
 
-bool new_write_secret(struct wizard *wizard, const char *path, const char *text)
+bool new_write_owner_only_file(struct wizard *wizard, const char *path, const char *text)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool ok = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && fsync(fd) == 0;
@@ -253,8 +255,8 @@ bool new_write_secret(struct wizard *wizard, const char *path, const char *text)
     return ok;
 }
 
-/* Writes the draft configuration. The group is inserted as text to keep all other bytes intact. */
-static bool write_draft_config(struct wizard *wizard)
+/* Writes the new configuration to a temporary file: the old text, plus the new <group>. */
+static bool write_new_config_to_temp_file(struct wizard *wizard)
 {
     char *old = wizard->existing != NULL ? read_text_file(wizard, wizard->file)
                                          : strdup("<baton>\n  <log to=\"journald\"/>\n</baton>\n");
@@ -335,16 +337,16 @@ static bool write_passwords_and_config(struct wizard *wizard)
     const char *passwords[] = {wizard->password, wizard->share_password};
     bool ok = true;
 
-    for (int i = 0; ok && i < count_secrets(wizard); i++) {
+    for (int i = 0; ok && i < count_password_files(wizard); i++) {
         char *path =
             text_format_alloc("%s/%s-%s.secret", wizard->folder, wizard->group, secret_names[i]);
 
-        ok = new_write_secret(wizard, path, passwords[i]);
+        ok = new_write_owner_only_file(wizard, path, passwords[i]);
         wizard->password_file[i] = ok ? strdup(path) : NULL;
         free(path);
     }
-    ok = ok && write_draft_config(wizard);
-    for (int i = 0; ok && i < count_secrets(wizard); i++) {
+    ok = ok && write_new_config_to_temp_file(wizard);
+    for (int i = 0; ok && i < count_password_files(wizard); i++) {
         ok = chown_to_batond(wizard, wizard->password_file[i]);
     }
     return ok;
@@ -357,8 +359,8 @@ static bool write_ssh_files_and_config(struct wizard *wizard)
 
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
     ok = hosts != NULL && generate_ssh_key(wizard) &&
-         write_text_file(wizard, wizard->known_hosts, hosts) && write_draft_config(wizard) &&
-         chown_to_batond(wizard, wizard->key);
+         write_text_file(wizard, wizard->known_hosts, hosts) &&
+         write_new_config_to_temp_file(wizard) && chown_to_batond(wizard, wizard->key);
     free(hosts);
     return ok;
 }
@@ -371,7 +373,7 @@ bool new_write_config_and_credentials(struct wizard *wizard)
 }
 
 /* Renames the draft to the configuration file. If that is a symlink, replaces its target. */
-bool new_install_draft_config(struct wizard *wizard)
+bool new_rename_config_into_place(struct wizard *wizard)
 {
     char path[PATH_MAX];
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static bool set_absolute_path(
+static bool copy_and_check_absolute_path(
     struct wizard *wizard, const char *answer, char *path, const char *example)
 {
     text_copy(path, NEW_WORD_SIZE, answer);
@@ -52,7 +52,7 @@ bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
     static const char *const kinds[] = {"identity", "drbd",   "volume-group", "system-id",
                                         "fstype",   "target", "in-use",       "serial"};
 
-    if (!set_absolute_path(wizard, answer, wizard->device, "/dev/sdb")) {
+    if (!copy_and_check_absolute_path(wizard, answer, wizard->device, "/dev/sdb")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
@@ -62,7 +62,7 @@ bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
             json_object_del(server->facts, kinds[j]);
         }
         if (!new_inspect_server(
-                wizard, server, "inspect the disk", "report_disk", wizard->device, "") ||
+                wizard, server, "inspect the disk", "print_disk_facts", wizard->device, "") ||
             !check_same_disk_on_server(wizard, server)) {
             return false;
         }
@@ -85,9 +85,9 @@ bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
 }
 
 /* Validates the mount point. Refuses if Baton would mount the disk over data that is in use. */
-bool new_set_mount_point(struct wizard *wizard, const char *answer)
+bool new_check_and_set_mount_point(struct wizard *wizard, const char *answer)
 {
-    if (!set_absolute_path(wizard, answer, wizard->directory, "/srv/data")) {
+    if (!copy_and_check_absolute_path(wizard, answer, wizard->directory, "/srv/data")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {

@@ -26,7 +26,7 @@ static bool find_self_fencing_obstacle(struct wizard *wizard, char *obstacle, si
         const char *refusal, *file_server;
 
         ok = new_inspect_server(
-            wizard, server, "check self-fencing", "report_fencing", wizard->share, script);
+            wizard, server, "check self-fencing", "test_self_fencing", wizard->share, script);
         refusal = new_get_server_property(server, "obstacle", 0);
         file_server = new_get_server_property(server, "file-server", 0);
         if (refusal != NULL) {
@@ -57,14 +57,14 @@ static void recommend_hypervisor_fence(const struct wizard *wizard)
     }
 }
 
-const char *new_default_fence_method(const struct wizard *wizard)
+const char *new_choose_arp_or_self_fence(const struct wizard *wizard)
 {
     return wizard->shape == NEW_PROXY ? "arp" : "self";
 }
 
 bool new_parse_fence_answer(struct wizard *wizard, const char *answer)
 {
-    wizard->has_fence = strcmp(answer, new_default_fence_method(wizard)) == 0 ||
+    wizard->has_fence = strcmp(answer, new_choose_arp_or_self_fence(wizard)) == 0 ||
                         strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
     return wizard->has_fence || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
            strcasecmp(answer, "no") == 0 ||
@@ -72,7 +72,7 @@ bool new_parse_fence_answer(struct wizard *wizard, const char *answer)
                wizard, BATON_INVALID,
                "%s is not a valid answer: give %s (or y) or " NEW_NONE " (or n). Other fences "
                "are added to the configuration: see baton-fencing(7)",
-               answer, new_default_fence_method(wizard));
+               answer, new_choose_arp_or_self_fence(wizard));
 }
 
 bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered)

@@ -21,7 +21,7 @@ bool new_can_prompt(const struct wizard *wizard)
 }
 
 /* Waits for input. Signals are unblocked only inside ppoll, so that none is missed. */
-static bool wait_for_line(void)
+static bool wait_for_stdin_or_signal(void)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     sigset_t all, before;
@@ -39,7 +39,7 @@ static bool read_answer(struct wizard *wizard, char *line, size_t size)
     ssize_t got;
 
     fflush(wizard->out);
-    got = wait_for_line() ? read(STDIN_FILENO, line, size - 1) : -1;
+    got = wait_for_stdin_or_signal() ? read(STDIN_FILENO, line, size - 1) : -1;
     if (got <= 0) {
         fputc('\n', wizard->out);
         return new_fail(wizard, BATON_REFUSED, "the input ended before the question was answered");
@@ -141,7 +141,7 @@ static bool is_valid_name(const char *text, const char *allowed, size_t size)
 
 /* ---- Questions about the servers ---- */
 
-static bool add_server(struct wizard *wizard, const char *host)
+static bool resolve_and_add_server(struct wizard *wizard, const char *host)
 {
     struct new_server *server = &wizard->server[wizard->n_servers];
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
@@ -169,12 +169,12 @@ static bool add_server(struct wizard *wizard, const char *host)
     return true;
 }
 
-static bool set_servers(struct wizard *wizard, const char *answer)
+static bool parse_server_list(struct wizard *wizard, const char *answer)
 {
     char *list = strdup(answer), *rest, *host = strtok_r(list, ", ", &rest);
 
     wizard->n_servers = 0;
-    while (host != NULL && add_server(wizard, host)) {
+    while (host != NULL && resolve_and_add_server(wizard, host)) {
         host = strtok_r(NULL, ", ", &rest);
     }
     free(list);
@@ -222,8 +222,8 @@ static bool log_in_and_inspect_server(struct wizard *wizard, struct new_server *
     }
     server->facts = json_object();
     if ((!wizard->on_windows &&
-         !(new_verify_host_key(wizard, server) && new_log_in(wizard, server))) ||
-        !new_inspect_server(wizard, server, "list the services", "report_server", "", "")) {
+         !(new_verify_host_key(wizard, server) && new_check_ssh_login_and_sudo(wizard, server))) ||
+        !new_inspect_server(wizard, server, "list the services", "print_server_facts", "", "")) {
         return false;
     }
     name = new_get_server_property(server, "name", 0);
@@ -255,7 +255,7 @@ static bool prompt_servers_and_log_in(struct wizard *wizard)
         wizard->args->servers,
         NULL,
         NULL,
-        set_servers};
+        parse_server_list};
     struct question login = {
         "Log in as whom (root, or a user with sudo)?",
         "--user",
@@ -305,7 +305,7 @@ static bool set_share_disk_or_proxy_mode(struct wizard *wizard, const char *answ
            new_fail(wizard, BATON_INVALID, "--share needs --shape share");
 }
 
-/* Asks whether the service uses a share, a disk, or is a proxy, unless an option implies it. */
+/* Asks if the service has its data on a share or a disk, or is a proxy, unless an option says. */
 static bool prompt_share_disk_or_proxy(struct wizard *wizard)
 {
     const struct args *args = wizard->args;
@@ -382,8 +382,8 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
         struct new_server *server = &wizard->server[i];
 
         if (!new_inspect_server(
-                wizard, server, "inspect the unit", "report_unit", i == 0 ? answer : wizard->unit,
-                "")) {
+                wizard, server, "inspect the unit", "print_unit_state",
+                i == 0 ? answer : wizard->unit, "")) {
             return false;
         }
         if (!new_has_server_property(server, "LoadState", "loaded") ||
@@ -416,9 +416,9 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
     return true;
 }
 
-/* Prints the values of the server property `kind` that at least `least` servers have. Returns the
- * first, or NULL. */
-static const char *print_suggested_answers(
+/* Prints, as suggested answers, the values of the server property `kind` that at least `least`
+ * servers have. Returns the first value, or NULL. */
+static const char *print_choices_found_on_servers(
     struct wizard *wizard, const char *kind, int least, const char *title)
 {
     json_t *counts = json_object();
@@ -465,18 +465,18 @@ static const char *find_service_port(const struct wizard *wizard, const char *ki
     const char *port = NULL;
 
     for (int i = 0; port == NULL && i < wizard->n_servers; i++) {
-        port = new_find_property_by_prefix(&wizard->server[i], kind, wizard->unit, ' ');
+        port = new_find_property_value_with_prefix(&wizard->server[i], kind, wizard->unit, ' ');
     }
     return port;
 }
 
-static bool prompt_service(struct wizard *wizard)
+static bool prompt_service_name(struct wizard *wizard)
 {
     struct question unit = {
         "Which service?", "--unit", wizard->args->unit, .set = inspect_and_set_service};
 
     if (unit.given == NULL) {
-        unit.suggestion = print_suggested_answers(wizard, "unit", 1, "Services found");
+        unit.suggestion = print_choices_found_on_servers(wizard, "unit", 1, "Services found");
         unit.fallback = new_get_server_property(wizard->server, "smartermail", 0);
     }
     if (!get_answer_from_option_or_prompt(wizard, &unit)) {
@@ -502,7 +502,7 @@ static bool prompt_probe_port(struct wizard *wizard)
 
 /* ---- Storage, address, fence and group name ---- */
 
-static bool set_share_path(struct wizard *wizard, const char *answer)
+static bool inspect_and_set_share_path(struct wizard *wizard, const char *answer)
 {
     int i;
 
@@ -518,7 +518,7 @@ static bool set_share_path(struct wizard *wizard, const char *answer)
     for (i = 0; i < wizard->n_servers; i++) {
         json_object_del(wizard->server[i].facts, "mounted");
         if (!new_inspect_server(
-                wizard, &wizard->server[i], "use the shared directory", "report_share", answer,
+                wizard, &wizard->server[i], "use the shared directory", "report_if_mounted", answer,
                 "")) {
             return false;
         }
@@ -530,7 +530,7 @@ static bool set_share_path(struct wizard *wizard, const char *answer)
 }
 
 /* Checks only the UNC path's syntax. Preflight tests the share later, with the share's login. */
-static bool set_windows_share(struct wizard *wizard, const char *answer)
+static bool validate_and_set_unc_path(struct wizard *wizard, const char *answer)
 {
     const char *name = strncmp(answer, "\\\\", 2) == 0 ? strchr(answer + 2, '\\') : NULL;
 
@@ -569,7 +569,7 @@ static bool prompt_windows_share(struct wizard *wizard)
 {
     struct question share = {
         "Which share holds the service's data?", "--share", wizard->args->share,
-        .set = set_windows_share};
+        .set = validate_and_set_unc_path};
     struct question user = {
         "Which account may write to that share?",
         "--share-user",
@@ -578,8 +578,8 @@ static bool prompt_windows_share(struct wizard *wizard)
         wizard->user,
         set_share_user_and_password};
 
-    share.suggestion =
-        print_suggested_answers(wizard, "share", 1, "Share in SmarterMail's failover settings");
+    share.suggestion = print_choices_found_on_servers(
+        wizard, "share", 1, "Share in SmarterMail's failover settings");
     if (share.suggestion == NULL && !new_uses_nlb_policy(wizard)) {
         share.suggestion = NEW_NONE;
     }
@@ -596,27 +596,27 @@ static bool prompt_share_path(struct wizard *wizard)
         wizard->args->share,
         NULL,
         NEW_NONE,
-        set_share_path};
+        inspect_and_set_share_path};
 
     if (share.given == NULL) {
-        share.suggestion =
-            print_suggested_answers(wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion = print_choices_found_on_servers(
+            wizard, "mount", wizard->n_servers, "Mounted on all servers");
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
     return get_answer_from_option_or_prompt(wizard, &share);
 }
 
-static bool prompt_disk(struct wizard *wizard)
+static bool prompt_device_and_mount_point(struct wizard *wizard)
 {
     struct question device = {
         "Which device holds the service's data?", "--device", wizard->args->device,
         .set = new_inspect_and_set_disk};
     struct question directory = {
         "On which directory is the device mounted?", "--directory", wizard->args->directory,
-        .set = new_set_mount_point};
+        .set = new_check_and_set_mount_point};
 
     if (device.given == NULL) {
-        device.suggestion = print_suggested_answers(
+        device.suggestion = print_choices_found_on_servers(
             wizard, "disk", wizard->n_servers, "Disks that all servers see");
     }
     if (!get_answer_from_option_or_prompt(wizard, &device)) {
@@ -627,7 +627,7 @@ static bool prompt_disk(struct wizard *wizard)
 }
 
 /* Asks whether to enable self-fencing or ARP fencing. The default is no, even with --yes. */
-static bool prompt_fence_method(struct wizard *wizard)
+static bool prompt_whether_to_enable_fencing(struct wizard *wizard)
 {
     struct question fence = {
         wizard->shape == NEW_PROXY ? "Turn the ARP fence on (y or n)?"
@@ -666,7 +666,7 @@ static bool prompt_floating_address(struct wizard *wizard)
         "Which floating address shall clients use (a free one, or none)?", "--address",
         wizard->args->address, .set = new_set_floating_address};
     const char *cluster =
-        print_suggested_answers(wizard, "cluster", 1, "NLB clusters and their interfaces");
+        print_choices_found_on_servers(wizard, "cluster", 1, "NLB clusters and their interfaces");
     char ip[INET6_ADDRSTRLEN];
 
     if (cluster != NULL) {
@@ -676,16 +676,16 @@ static bool prompt_floating_address(struct wizard *wizard)
         address.fallback =
             new_get_server_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
     } else if (address.given == NULL) {
-        print_suggested_answers(wizard, "address", 1, "Addresses of the servers");
-        address.suggestion = print_suggested_answers(
+        print_choices_found_on_servers(wizard, "address", 1, "Addresses of the servers");
+        address.suggestion = print_choices_found_on_servers(
             wizard, "secondary", 1,
             "Secondary IP addresses, which may already serve as floating addresses");
     }
     return get_answer_from_option_or_prompt(wizard, &address);
 }
 
-/* Asks for address, port and storage. On Windows the address comes first, because SmarterMail on an
- * NLB cluster address needs no port. */
+/* Asks for floating address, probe port and storage. On Windows the address comes first, because
+ * the port is not needed for SmarterMail with Network Load Balancing. */
 static bool prompt_address_port_and_storage(struct wizard *wizard)
 {
     if (wizard->on_windows) {
@@ -695,7 +695,7 @@ static bool prompt_address_port_and_storage(struct wizard *wizard)
     }
     return prompt_probe_port(wizard) && prompt_floating_address(wizard) &&
            (wizard->shape != NEW_SHARE || prompt_share_path(wizard)) &&
-           (wizard->shape != NEW_DISK || prompt_disk(wizard));
+           (wizard->shape != NEW_DISK || prompt_device_and_mount_point(wizard));
 }
 
 bool new_ask_all_questions(struct wizard *wizard)
@@ -705,11 +705,12 @@ bool new_ask_all_questions(struct wizard *wizard)
         "Name of the group?", "GROUP", args_group_name(wizard->args), name, name, set_group_name};
 
     if (!prompt_servers_and_log_in(wizard) || !prompt_share_disk_or_proxy(wizard) ||
-        !prompt_service(wizard) || !prompt_address_port_and_storage(wizard)) {
+        !prompt_service_name(wizard) || !prompt_address_port_and_storage(wizard)) {
         return false;
     }
     if (!new_is_smartermail(wizard)) {
         snprintf(name, sizeof name, "%.*s", (int)strspn(wizard->unit, ALNUM "-_"), wizard->unit);
     }
-    return prompt_fence_method(wizard) && get_answer_from_option_or_prompt(wizard, &group);
+    return prompt_whether_to_enable_fencing(wizard) &&
+           get_answer_from_option_or_prompt(wizard, &group);
 }

@@ -48,7 +48,7 @@ const char *new_get_server_property(const struct new_server *server, const char 
     return json_string_value(json_array_get(json_object_get(server->facts, kind), index));
 }
 
-const char *new_find_property_by_prefix(
+const char *new_find_property_value_with_prefix(
     const struct new_server *server, const char *kind, const char *prefix, char separator)
 {
     size_t i, len = strlen(prefix);
@@ -64,7 +64,7 @@ const char *new_find_property_by_prefix(
 
 bool new_has_server_property(const struct new_server *server, const char *kind, const char *text)
 {
-    return new_find_property_by_prefix(server, kind, text, '\0') != NULL;
+    return new_find_property_value_with_prefix(server, kind, text, '\0') != NULL;
 }
 
 /* Adds or removes Baton's line in root's authorized_keys. The "restrict" option disables terminals
@@ -95,8 +95,8 @@ bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
 
-    server->key_added = wizard->key_made; /* An interrupted command may still have added the key. */
-    if (!edit_authorized_keys(wizard, server, "add_key", &output)) {
+    server->key_added = wizard->key_made; /* Even an interrupted ssh may have added the key. */
+    if (!edit_authorized_keys(wizard, server, "add_authorized_key", &output)) {
         return false;
     }
     server->key_added = strstr(output.out, "added\n") != NULL;
@@ -107,10 +107,10 @@ bool new_revoke_ssh_key(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
 
-    return edit_authorized_keys(wizard, server, "remove_key", &output);
+    return edit_authorized_keys(wizard, server, "remove_authorized_key", &output);
 }
 
-bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
+bool new_run_service_action(struct wizard *wizard, struct new_server *server, const char *verb)
 {
     struct new_output output;
     char what[2 * NEW_WORD_SIZE];

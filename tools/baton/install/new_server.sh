@@ -4,7 +4,7 @@
 export LC_ALL=C
 
 # Prints "unit UNIT" for each listening unit, and "listens UNIT PORT" if other machines can reach the port.
-report_listeners() {
+list_listening_units() {
     ss -Hltnp | while read -r _ _ _ endpoint _ users; do
         pid=${users#*pid=}
         unit=$(grep -so '[^/]*\.service' "/proc/${pid%%,*}/cgroup" | tail -n 1)
@@ -17,7 +17,7 @@ report_listeners() {
 list_drbd_resources() { [ ! -e /proc/drbd ] || drbdadm sh-resources; }
 
 # Prints "disk DEVICE" for DRBD devices, logical volumes with a system ID, and file systems that are not in /etc/fstab.
-report_disks() {
+list_candidate_disks() {
     for resource in $(list_drbd_resources); do drbdadm sh-dev "$resource"; done | sed 's/^/disk /'
     lvs --foreign --noheadings -o lv_path -S 'vg_systemid!=""' | sed 's/^ */disk /; s/ *$//'
     lsblk -rno UUID,FSTYPE,TYPE | while read -r uuid type kind; do
@@ -28,11 +28,11 @@ report_disks() {
 }
 
 # Reports the host name, mounts, disks, addresses and units to suggest: listening, then well-known, then local units.
-report_server() {
+print_server_facts() {
     command -v systemctl >/dev/null || { echo 'the server has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
-    report_listeners
+    list_listening_units
     for known in redis-server:6379 mariadb:3306 mysql:3306 nginx:80 apache2:80 haproxy:80 slapd:389; do
         unit=${known%:*}.service
         [ "$(systemctl show --value -p LoadState "$unit")" = loaded ] &&
@@ -44,7 +44,7 @@ report_server() {
     done
     find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf 'unit %f\n'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
-    report_disks 2>/dev/null
+    list_candidate_disks 2>/dev/null
     ip -o address show scope global | while read -r _ link _ address rest; do
         echo "address $address $link"
         case $rest in *secondary*) echo "secondary $address" ;; esac
@@ -52,14 +52,14 @@ report_server() {
 }
 
 # Reports a unit's state, and "hollow yes" if it only pulls in other units, as Debian's postgresql.service does.
-report_unit() {
+print_unit_state() {
     systemctl show -p Id,LoadState,ActiveState,UnitFileState -- "$1" | sed 's/=/ /'
     systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true ' &&
         echo 'hollow yes' || echo 'hollow no'
 }
 
-# report_address ADDRESS INTERFACE: reports whether another machine has the address. Falls back to ping without ARP.
-report_address() {
+# report_if_ip_in_use ADDRESS INTERFACE: reports whether another machine has the address, by ARP or else ping.
+report_if_ip_in_use() {
     manage_address unique "$1" "$2"
     case $? in
     0) ;;
@@ -68,14 +68,14 @@ report_address() {
     esac
 }
 
-report_share() {
+report_if_mounted() {
     [ -d "$1" ] || { echo "$1 is not a directory" >&2; exit 1; }
     ! mountpoint -q "$1" || echo 'mounted yes'
 }
 
 # Reports facts about a disk. Its identity is equal on all servers if they share the disk, or have clones without a
 # serial number. A DRBD secondary can read only its backing device.
-report_disk() {
+print_disk_facts() {
     readable=$1
     for resource in $(list_drbd_resources); do
         [ "$(drbdadm sh-dev "$resource")" = "$(readlink -f "$1")" ] || continue
@@ -97,8 +97,8 @@ report_disk() {
     findmnt -rn -o TARGET --source "$1" | sed 's/.*/target &\nin-use yes/'
 }
 
-# report_fencing SHARE SCRIPT: runs the script that arms the watcher, without a grant, so that it changes nothing.
-report_fencing() {
+# test_self_fencing SHARE SCRIPT: dry-runs the script that enables self-fencing, and prints any obstacle.
+test_self_fencing() {
     if answer=$(sh -c "$2" sh '' '' '' '' '' '' "$1" 2>&1 </dev/null); then
         echo "file-server $answer"
     else
@@ -107,7 +107,7 @@ report_fencing() {
 }
 
 # Appends a key to root's authorized_keys, after adding a final newline if the file lacks one.
-add_key() {
+add_authorized_key() {
     set -e
     umask 077
     cd ~root
@@ -121,7 +121,7 @@ add_key() {
 }
 
 # Removes a key from root's authorized_keys by way of a temporary file, so that a full disk can't destroy other keys.
-remove_key() {
+remove_authorized_key() {
     keys=$(readlink -f ~root/.ssh/authorized_keys)
     cp -a "$keys" "$keys.baton" || exit 1
     grep -vxF "$1" "$keys" >"$keys.baton"

@@ -82,7 +82,7 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
     return status == 0;
 }
 
-static int ssh_port(const struct wizard *wizard)
+static int get_ssh_port_or_default(const struct wizard *wizard)
 {
     return wizard->args->ssh_port != 0 ? (int)wizard->args->ssh_port : 22;
 }
@@ -103,13 +103,13 @@ static bool scan_host_key(
     struct new_output listed;
     char port[16];
 
-    snprintf(port, sizeof port, "%d", ssh_port(wizard));
+    snprintf(port, sizeof port, "%d", get_ssh_port_or_default(wizard));
     if (!new_run_program(
             (const char *[]){"ssh-keyscan", "-t", type, "-p", port, server->address, NULL}, NULL,
             line)) {
         return false;
     }
-    line->out[strcspn(line->out, "\n")] = '\0'; /* Trust only the key that is displayed. */
+    line->out[strcspn(line->out, "\n")] = '\0'; /* Keep only the first host key. */
     return new_run_program(
                (const char *[]){"ssh-keygen", "-l", "-f", "-", NULL}, line->out, &listed) &&
            sscanf(listed.out, "%*s %127s", fingerprint) == 1;
@@ -164,7 +164,7 @@ bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
         wizard, BATON_IO,
         "no ssh server answers at %s port %d. Check the address, and start sshd there or name its "
         "port with --ssh-port. On a Windows server run: Enable-PSRemoting -Force",
-        server->address, ssh_port(wizard));
+        server->address, get_ssh_port_or_default(wizard));
 }
 
 char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path)
@@ -239,7 +239,10 @@ static bool run_ssh(
     char *known_hosts = strdup(wizard->temp_hosts);
     struct config_node node = {
         .ssh = {
-            .user = user, .port = ssh_port(wizard), .identity = key, .known_hosts = known_hosts}};
+            .user = user,
+            .port = get_ssh_port_or_default(wizard),
+            .identity = key,
+            .known_hosts = known_hosts}};
     bool ok;
 
     /* ssh uses the first ConnectTimeout given; keep it short, because the user is waiting. */
@@ -340,7 +343,7 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
         server->host, wizard->user, output.last_error, wizard->user);
 }
 
-bool new_log_in(struct wizard *wizard, struct new_server *server)
+bool new_check_ssh_login_and_sudo(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
     bool root = strcmp(wizard->user, "root") == 0;
@@ -356,7 +359,7 @@ bool new_log_in(struct wizard *wizard, struct new_server *server)
     return root || check_sudo_access(wizard, server);
 }
 
-void new_log_out(struct wizard *wizard, struct new_server *server)
+void new_close_ssh_connection(struct wizard *wizard, struct new_server *server)
 {
     struct ssh_args words = {0};
     struct new_output output;
@@ -394,7 +397,7 @@ bool new_run_script_function_as_root(
            new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->last_error);
 }
 
-bool new_test_key_login(struct wizard *wizard, const struct new_server *server)
+bool new_test_root_ssh_key_login(struct wizard *wizard, const struct new_server *server)
 {
     struct ssh_args words = {0};
     struct new_output output;

@@ -9,7 +9,7 @@
 /* Returns the interface of the server's NLB cluster with this address, or NULL if there is none. */
 static const char *find_nlb_interface(const struct new_server *server, const char *ip)
 {
-    const char *rest = new_find_property_by_prefix(server, "cluster", ip, '/');
+    const char *rest = new_find_property_value_with_prefix(server, "cluster", ip, '/');
 
     return rest != NULL && strchr(rest, ' ') != NULL ? strchr(rest, ' ') + 1 : NULL;
 }
@@ -44,7 +44,7 @@ bool new_detect_nlb_cluster(struct wizard *wizard)
 }
 
 /* Prints an <address> for each address of the NLB cluster, the clients' address first. */
-static void print_nlb_addresses(const struct wizard *wizard, FILE *out)
+static void print_nlb_addresses_as_xml(const struct wizard *wizard, FILE *out)
 {
     const char *interface = find_nlb_interface(wizard->server, wizard->floating), *fact;
     size_t i, len = strlen(wizard->floating);
@@ -63,7 +63,7 @@ static void print_nlb_addresses(const struct wizard *wizard, FILE *out)
 
 void new_print_nlb_xml(const struct wizard *wizard, FILE *out)
 {
-    print_nlb_addresses(wizard, out);
+    print_nlb_addresses_as_xml(wizard, out);
     if (new_uses_nlb_policy(wizard)) {
         return;
     }

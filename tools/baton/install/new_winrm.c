@@ -39,7 +39,7 @@ void new_print_winrm_xml(
 }
 
 /* Writes a temporary configuration with only this server, named as the administrator typed it. */
-static bool write_temp_config(
+static bool write_one_server_winrm_config(
     struct wizard *wizard, const struct new_server *server, const char *path)
 {
     char *text = NULL;
@@ -55,7 +55,7 @@ static bool write_temp_config(
     new_print_winrm_xml(wizard, server, "login", out);
     fprintf(out, "</node></group></baton>\n");
     fclose(out);
-    ok = new_write_secret(wizard, path, text);
+    ok = new_write_owner_only_file(wizard, path, text);
     free(text);
     return ok;
 }
@@ -65,7 +65,7 @@ struct answer {
     bool is_done, is_ok;
 };
 
-static void on_script_done(void *arg, uint64_t request, const struct world_result *result)
+static void store_powershell_result(void *arg, uint64_t request, const struct world_result *result)
 {
     struct answer *answer = arg;
     char *to = answer->output->out;
@@ -95,7 +95,7 @@ static bool run_powershell_and_wait(
     request.u.exec.env = env;
     request.u.exec.n_env = n_env;
     request.u.exec.output_max = sizeof output->out - 1;
-    id = world_start_io_request(context->world, &request, on_script_done, &answer);
+    id = world_start_io_request(context->world, &request, store_powershell_result, &answer);
     while (!answer.is_done && !context->stopped) {
         context_run_loop_once(context);
     }
@@ -136,12 +136,12 @@ bool new_run_powershell(
     bool ok;
 
     output->last_error[0] = '\0';
-    ok = new_write_secret(wizard, password, wizard->password) &&
-         write_temp_config(wizard, server, config) &&
-         context_open_without_policies(&context, config, &wizard->error) == BATON_OK &&
+    ok = new_write_owner_only_file(wizard, password, wizard->password) &&
+         write_one_server_winrm_config(wizard, server, config) &&
+         context_load_config_and_init_io(&context, config, &wizard->error) == BATON_OK &&
          (run_powershell_and_wait(&context, env, 3, output) ||
           set_winrm_error(wizard, server, what, output->last_error));
-    context_close(&context);
+    context_free_policies_and_io(&context);
     unlink(config);
     unlink(password);
     free(config);

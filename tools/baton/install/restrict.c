@@ -20,8 +20,8 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define VARIED_ANSWERS 6   /* a dry run tries all ok/fail combinations of this many results */
-#define ANSWERS_MAX    100 /* maximum number of responses in one dry run */
+#define VARIED_ANSWERS 6   /* number of fake I/O results whose ok/fail combinations are tried */
+#define ANSWERS_MAX    100 /* maximum number of fake I/O results per policy function call */
 #define DRY_RUN_MS     3600000
 
 struct dry_request {
@@ -40,7 +40,7 @@ struct recorder {
     const char *output; /* the stdout that every command returns in a dry run */
 };
 
-static struct recorder *get_request_recorder(struct world *world)
+static struct recorder *get_recorder_from_world(struct world *world)
 {
     return (struct recorder *)((char *)world - offsetof(struct recorder, context.front));
 }
@@ -59,18 +59,18 @@ static void add_request_to_allowlist(struct recorder *recorder, const struct wor
     free(entry);
 }
 
-static uint64_t allowlist_and_start_request(
+static uint64_t add_to_ssh_allowlist_and_run_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    add_request_to_allowlist(get_request_recorder(world), request);
+    add_request_to_allowlist(get_recorder_from_world(world), request);
     return world_start_io_request(
-        get_request_recorder(world)->context.front.behind, request, done, arg);
+        get_recorder_from_world(world)->context.front.behind, request, done, arg);
 }
 
-static uint64_t queue_dry_run_request(
+static uint64_t queue_request_for_fake_result(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct recorder *recorder = get_request_recorder(world);
+    struct recorder *recorder = get_recorder_from_world(world);
     struct dry_request *dry = malloc(sizeof *dry), **at = &recorder->pending;
     int64_t sleep_ms = request->kind == WORLD_SLEEP ? request->timeout_ms : -1;
 
@@ -85,7 +85,7 @@ static uint64_t queue_dry_run_request(
 
 static void cancel_dry_run_request(struct world *world, uint64_t id)
 {
-    struct recorder *recorder = get_request_recorder(world);
+    struct recorder *recorder = get_recorder_from_world(world);
     struct dry_request *dry;
 
     LL_SEARCH_SCALAR(recorder->pending, dry, id, id);
@@ -95,7 +95,7 @@ static void cancel_dry_run_request(struct world *world, uint64_t id)
     }
 }
 
-static void on_dry_run_done(void *task, const struct policy_result *result)
+static void clear_task_pointer_when_done(void *task, const struct policy_result *result)
 {
     (void)result;
     *(struct policy_task **)task = NULL;
@@ -103,7 +103,7 @@ static void on_dry_run_done(void *task, const struct policy_result *result)
 
 /* Completes a policy function's pending I/O requests with fake results. Each set bit of `failures`
  * makes one request fail with the exit code for "not running". */
-static void feed_fake_results(
+static void complete_requests_with_fake_results(
     struct recorder *recorder, struct policy_task **task, unsigned failures)
 {
     for (int i = 0; *task != NULL && recorder->pending != NULL && i < ANSWERS_MAX; i++) {
@@ -135,14 +135,15 @@ static void dry_run_policy_function(
 
     for (unsigned failures = 0; failures < 1U << VARIED_ANSWERS; failures++) {
         task = policy_start_task(
-            policy, entry, index, node, deadline_ms, on_dry_run_done, &task, &error);
-        feed_fake_results(recorder, &task, failures);
+            policy, entry, index, node, deadline_ms, clear_task_pointer_when_done, &task, &error);
+        complete_requests_with_fake_results(recorder, &task, failures);
     }
 }
 
-static void allowlist_policy_actions(struct recorder *recorder, struct policy *policy, int node)
+static void add_policy_actions_to_allowlist(
+    struct recorder *recorder, struct policy *policy, int node)
 {
-    const struct group_rules *rules = &policy_table(policy)->rules;
+    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
 
     for (int i = 0; i < rules->n_resources; i++) {
         dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
@@ -155,21 +156,22 @@ static void allowlist_policy_actions(struct recorder *recorder, struct policy *p
         dry_run_policy_function(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
     for (int i = 0; i < rules->n_remediations; i++) {
-        if (!policy_table(policy)->rules.remediation[i].restarts) {
+        if (!policy_get_parsed_definition(policy)->rules.remediation[i].restarts) {
             dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output =
-                "1 stopped: dry run"; /* Fake a stop, so that a restart goes on to its start. */
+                "1 stopped: dry run"; /* So that a restart also reaches its start command. */
             dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output = "";
         }
     }
 }
 
-/* Adds to the allowlist the commands that find which process listens on a stopped resource's port.
- * In the status output, the ports follow the resources that have a status command. */
-static void allowlist_port_owner_lookups(struct recorder *recorder, struct policy *policy, int node)
+/* Adds to the allowlist the commands that find which process listens on the port of a stopped
+ * service. Triggers them with fake status output: service stopped, port open. */
+static void add_port_lookups_to_allowlist(
+    struct recorder *recorder, struct policy *policy, int node)
 {
-    int count = policy_table(policy)->rules.n_resources;
+    int count = policy_get_parsed_definition(policy)->rules.n_resources;
     char output[2 * GROUP_RESOURCES_MAX * sizeof "999 stopped: dry run"];
 
     recorder->output = output;
@@ -179,21 +181,22 @@ static void allowlist_port_owner_lookups(struct recorder *recorder, struct polic
         struct policy_task *task;
 
         for (int i = 1; i <= port_item; i++) {
-            text_append(&answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
+            text_appendf_truncating(
+                &answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
         }
         task = policy_start_task(
             policy, POLICY_STATUS, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
-            on_dry_run_done, &task, &error);
-        feed_fake_results(recorder, &task, 0);
+            clear_task_pointer_when_done, &task, &error);
+        complete_requests_with_fake_results(recorder, &task, 0);
     }
     recorder->output = "";
 }
 
-static void allowlist_node_requests(
+static void add_node_requests_to_allowlist(
     struct recorder *recorder, struct context_group *group, int node)
 {
     struct policy *policy = group->policy;
-    const struct policy_table *table = policy_table(policy);
+    const struct policy_table *table = policy_get_parsed_definition(policy);
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .group = group->config->name};
     int count;
 
@@ -205,14 +208,14 @@ static void allowlist_node_requests(
     }
     dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
     dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 1);
-    allowlist_port_owner_lookups(recorder, policy, node);
+    add_port_lookups_to_allowlist(recorder, policy, node);
     for (policy_readiness_checks(policy, &count); count > 0; count--) {
         dry_run_policy_function(recorder, policy, node, POLICY_CHECK, count - 1);
     }
     for (policy_cluster_columns(policy, &count); count > 0; count--) {
         dry_run_policy_function(recorder, policy, node, POLICY_COLUMN, count - 1);
     }
-    allowlist_policy_actions(recorder, policy, node);
+    add_policy_actions_to_allowlist(recorder, policy, node);
     /* A remediation's requests depend on which probes have failed, so fail each probe in turn. */
     for (int i = 0; i < table->rules.n_probes; i++) {
         struct group_health *health = &group->state->node[node].health[i], before = *health;
@@ -224,15 +227,16 @@ static void allowlist_node_requests(
             add_request_to_allowlist(recorder, &request);
         }
         *health = (struct group_health){.status = GROUP_FAIL, .last = GROUP_FAIL, .run = 1};
-        allowlist_policy_actions(recorder, policy, node);
+        add_policy_actions_to_allowlist(recorder, policy, node);
         *health = before;
     }
 }
 
-/* Records the commands stored in the journal: resources that an earlier configuration or version
- * started are checked, repaired and stopped with those commands. The fake outputs make each command
- * succeed, so that the next one is sent. */
-static void allowlist_commands_from_journal(struct recorder *recorder, struct context_group *group)
+/* Adds to the allowlist the commands saved in the journal: resources that were started under an
+ * earlier configuration are still checked and stopped with those. Fake outputs make each command
+ * succeed, so that the policy sends the next one. */
+static void add_saved_resource_commands_to_allowlist(
+    struct recorder *recorder, struct context_group *group)
 {
     struct context *context = &recorder->context;
     char *file = text_format_alloc("%s/" JOURNAL_FILE, context->state);
@@ -255,7 +259,7 @@ static void allowlist_commands_from_journal(struct recorder *recorder, struct co
         dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
         dry_run_policy_function(recorder, policy, node, POLICY_SYNC, 0);
         record.changed = false; /* else a resource's start would wait for a journal write */
-        for (int i = 0; i < policy_table(policy)->rules.n_resources; i++) {
+        for (int i = 0; i < policy_get_parsed_definition(policy)->rules.n_resources; i++) {
             recorder->output = "1 running: dry run";
             dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
             recorder->output = "1 stopped: dry run";
@@ -318,7 +322,7 @@ static int save_ssh_allowlist_script(const struct args *args, json_t *allowed)
     return code;
 }
 
-int command_restrict(const struct args *args)
+int command_write_ssh_allowlist(const struct args *args)
 {
     struct recorder recorder = {.allowed = json_object(), .output = ""};
     struct context *context = &recorder.context;
@@ -326,26 +330,26 @@ int command_restrict(const struct args *args)
     json_t *preflight = NULL;
     int code = BATON_NO;
 
-    if (context_open(context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
-        BATON_OK) {
+    if (context_load_config_and_policies(
+            context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        context->front.ops.start = allowlist_and_start_request;
+        context->front.ops.start = add_to_ssh_allowlist_and_run_request;
         preflight = preflight_run(args, context);
     }
     if (preflight != NULL) {
-        context->front.ops.start = queue_dry_run_request;
+        context->front.ops.start = queue_request_for_fake_result;
         context->front.ops.cancel = cancel_dry_run_request;
         for (int i = 0; i < context->n_groups; i++) {
             for (int node = 0; node < context->group[i].config->n_nodes; node++) {
-                allowlist_node_requests(&recorder, &context->group[i], node);
+                add_node_requests_to_allowlist(&recorder, &context->group[i], node);
             }
-            allowlist_commands_from_journal(&recorder, &context->group[i]);
+            add_saved_resource_commands_to_allowlist(&recorder, &context->group[i]);
         }
         code = save_ssh_allowlist_script(args, recorder.allowed);
     }
     json_decref(preflight);
     json_decref(recorder.allowed);
-    context_close(context);
+    context_free_policies_and_io(context);
     return code;
 }

@@ -55,7 +55,7 @@ static void query_node_for_table_cell(
 }
 
 /* Queries the nodes for each cell of the server table, ordered by group, node and column. */
-static void query_nodes_for_table(struct cluster *cluster)
+static void start_queries_for_server_table(struct cluster *cluster)
 {
     const struct context *context = &cluster->context;
     size_t room = 1;
@@ -79,23 +79,21 @@ static void query_nodes_for_table(struct cluster *cluster)
 }
 
 /* Returns the node's state from batond's status, or without a status its configured role. */
-static json_t *build_role_json(const json_t *node, int index)
+static json_t *node_state_or_configured_role_to_json(const json_t *node, int index)
 {
     if (node == NULL) {
         return json_string(index == 0 ? "primary" : "standby");
     }
-    if (bool_at(node, "owns_group")) {
-        return json_sprintf("%s, owns the group", text_at(node, "state"));
+    if (json_bool_at(node, "owns_group")) {
+        return json_sprintf("%s, owns the group", json_text_at(node, "state"));
     }
-    return json_string(text_at(node, "state"));
+    return json_string(json_text_at(node, "state"));
 }
 
 static json_t *build_server_json(
     const struct cluster *cluster, const struct context_group *group, const json_t *status,
     int index, int *next)
 {
-    static const char *const outcomes[] = {
-        [GROUP_UNKNOWN] = "unknown", [GROUP_OK] = "ok", [GROUP_FAIL] = "fail"};
     const struct config_node *node = &group->config->node[index];
     int column, count;
     const struct policy_check *checks = policy_cluster_columns(group->policy, &count);
@@ -109,12 +107,12 @@ static json_t *build_server_json(
             json_pack(
                 "{s:s,s:s,s:o,s:s}", "name", checks[column].name, "title", checks[column].title,
                 "value", text_to_json_string(cell->text != NULL ? cell->text : ""), "outcome",
-                outcomes[cell->outcome]));
+                group_outcome_name(cell->outcome)));
     }
     return json_pack(
         "{s:s,s:s,s:i,s:o,s:o}", "name", node->name, "address", node->address, "priority",
         node->priority, "role",
-        build_role_json(
+        node_state_or_configured_role_to_json(
             find_json_object_by_field(json_object_get(status, "nodes"), "name", node->name), index),
         "columns", columns);
 }
@@ -150,12 +148,13 @@ static void add_server_row(struct libscols_table *table, const json_t *server)
     struct libscols_line *line = scols_table_new_line(table, NULL);
     char priority[32];
     const char *fixed[] = {
-        text_at(server, "name"), text_at(server, "address"), priority, text_at(server, "role")};
+        json_text_at(server, "name"), json_text_at(server, "address"), priority,
+        json_text_at(server, "role")};
     const json_t *columns = json_object_get(server, "columns");
 
-    snprintf(priority, sizeof priority, "%lld", (long long)int_at(server, "priority"));
+    snprintf(priority, sizeof priority, "%lld", (long long)json_int_at(server, "priority"));
     for (size_t i = 0; i < 4 + json_array_size(columns); i++) {
-        const char *text = i < 4 ? fixed[i] : text_at(json_array_get(columns, i - 4), "value");
+        const char *text = i < 4 ? fixed[i] : json_text_at(json_array_get(columns, i - 4), "value");
 
         status_set_table_cell(line, i, text, ansi_colour_for_status(text));
     }
@@ -174,7 +173,7 @@ static void print_group_server_table(const json_t *group)
     }
     json_array_foreach(json_object_get(json_array_get(servers, 0), "columns"), i, column)
     {
-        scols_table_new_column(table, text_at(column, "title"), 0.1, SCOLS_FL_TRUNC);
+        scols_table_new_column(table, json_text_at(column, "title"), 0.1, SCOLS_FL_TRUNC);
     }
     scols_table_set_column_separator(table, "  ");
     scols_table_enable_colors(table, ansi_is_enabled());
@@ -182,11 +181,11 @@ static void print_group_server_table(const json_t *group)
     {
         add_server_row(table, server);
     }
-    printf("%s%s%s", ansi_bold(), text_at(group, "group"), ansi_reset());
+    printf("%s%s%s", ansi_bold(), json_text_at(group, "group"), ansi_reset());
     for (i = 0; i < json_array_size(addresses); i++) {
         printf("  %s", json_string_value(json_array_get(addresses, i)));
     }
-    if (!bool_at(group, "batond")) {
+    if (!json_bool_at(group, "batond")) {
         printf("  (no status from batond: the roles are taken from the configuration)");
     }
     putchar('\n');
@@ -224,15 +223,15 @@ static void cluster_fini(struct cluster *cluster)
     }
     free(cluster->cell);
     json_decref(cluster->status);
-    context_close(&cluster->context);
+    context_free_policies_and_io(&cluster->context);
 }
 
-int command_cluster(const struct args *args)
+int command_print_server_table(const struct args *args)
 {
     struct cluster cluster = {0};
     struct baton_error error = {0};
-    enum baton_err err =
-        context_open(&cluster.context, args->config, args_group_name(args), &error);
+    enum baton_err err = context_load_config_and_policies(
+        &cluster.context, args->config, args_group_name(args), &error);
     int code = BATON_DONE;
 
     if (err != BATON_OK) {
@@ -240,8 +239,8 @@ int command_cluster(const struct args *args)
         cluster_fini(&cluster);
         return code;
     }
-    query_nodes_for_table(&cluster);
-    cluster.status = context_fetch_status(args, cluster.context.config, NULL);
+    start_queries_for_server_table(&cluster);
+    cluster.status = context_fetch_batond_status(args, cluster.context.config, NULL);
     while (cluster.done < cluster.n_cells && !cluster.context.stopped) {
         context_run_loop_once(&cluster.context);
     }

@@ -5,7 +5,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-static const char *format_local_time(const char *utc, char *text, size_t size)
+static const char *convert_utc_text_to_local_time(const char *utc, char *text, size_t size)
 {
     int64_t wall_ms;
 
@@ -17,14 +17,16 @@ static void print_last_drill(FILE *out, const json_t *last)
 {
     fprintf(
         out, "  last drill %s%s%s, %s ago: ",
-        ansi_colour_for_status(bool_at(last, "ok") ? "ok" : "fail"),
-        bool_at(last, "ok") ? "done" : "FAILED", ansi_reset(), duration_at(last, "for_ms").text);
+        ansi_colour_for_status(json_bool_at(last, "ok") ? "ok" : "fail"),
+        json_bool_at(last, "ok") ? "done" : "FAILED", ansi_reset(),
+        json_duration_text(last, "for_ms").text);
     if (json_is_integer(json_object_get(last, "failover_ms"))) {
         fprintf(
             out, "outage of %lld ms in the failover, %lld ms in the failback\n",
-            (long long)int_at(last, "failover_ms"), (long long)int_at(last, "failback_ms"));
+            (long long)json_int_at(last, "failover_ms"),
+            (long long)json_int_at(last, "failback_ms"));
     } else {
-        fprintf(out, "%s\n", text_at(last, "text"));
+        fprintf(out, "%s\n", json_text_at(last, "text"));
     }
 }
 
@@ -44,7 +46,7 @@ void status_print_drill(FILE *out, const json_t *group)
     size_t i;
 
     for (i = 0; i < sizeof phases / sizeof phases[0]; i++) {
-        if (strcmp(text_at(drill, "phase"), phases[i].name) == 0) {
+        if (strcmp(json_text_at(drill, "phase"), phases[i].name) == 0) {
             fprintf(
                 out, "  %sdrill%s  under way: %s\n", ansi_colour_for_status("running"),
                 ansi_reset(), phases[i].words);
@@ -54,8 +56,8 @@ void status_print_drill(FILE *out, const json_t *group)
     if (json_is_object(planned)) {
         fprintf(
             out, "  drill planned for %s, in %s, %s\n",
-            format_local_time(text_at(planned, "at"), at, sizeof at),
-            duration_at(planned, "in_ms").text, text_at(planned, "why"));
+            convert_utc_text_to_local_time(json_text_at(planned, "at"), at, sizeof at),
+            json_duration_text(planned, "in_ms").text, json_text_at(planned, "why"));
     }
     if (json_is_object(json_object_get(drill, "last"))) {
         print_last_drill(out, json_object_get(drill, "last"));
@@ -73,7 +75,7 @@ static void print_drill_schedule(const struct args *args, const json_t *answer)
     print_response_warning(args, answer);
 }
 
-static void print_drill_begun(const struct args *args, const json_t *answer)
+static void print_drill_started_message(const struct args *args, const json_t *answer)
 {
     (void)answer;
     printf(
@@ -103,27 +105,27 @@ static int prompt_before_fencing_node(const struct args *args, const char *node)
 /* Warns that the drill resets the active node, and asks for confirmation. Adds the node's name to
  * `request`, so that batond resets no other node if the service moves meanwhile. Returns the exit
  * code. */
-static int confirm_fence_drill(const struct args *args, json_t *request)
+static int ask_user_to_confirm_fence_drill(const struct args *args, json_t *request)
 {
     json_t *preview = build_operator_command_request(args, "drill"), *answer;
     int code;
 
     json_object_set_new(preview, "fence", json_true());
     json_object_set_new(preview, "dry_run", json_true());
-    answer = client_call(args, preview, &code);
+    answer = client_request_and_wait(args, preview, &code);
     if (answer == NULL) {
         return code;
     }
-    fprintf(stderr, "WARNING: %s\n", text_at(answer, "text"));
-    code =
-        args->yes ? BATON_DONE : prompt_before_fencing_node(args, text_at(answer, "active_node"));
+    fprintf(stderr, "WARNING: %s\n", json_text_at(answer, "text"));
+    code = args->yes ? BATON_DONE
+                     : prompt_before_fencing_node(args, json_text_at(answer, "active_node"));
     json_object_set_new(request, "fence", json_true());
     json_object_set(request, "node", json_object_get(answer, "active_node"));
     json_decref(answer);
     return code;
 }
 
-int command_drill(const struct args *args)
+int command_failover_drill(const struct args *args)
 {
     json_t *request;
     struct baton_error error;
@@ -146,7 +148,7 @@ int command_drill(const struct args *args)
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);
     }
     request = build_operator_command_request(args, "drill");
-    code = args->test_fence ? confirm_fence_drill(args, request) : BATON_DONE;
+    code = args->test_fence ? ask_user_to_confirm_fence_drill(args, request) : BATON_DONE;
     if (code != BATON_DONE) {
         json_decref(request);
         return code;
@@ -158,11 +160,11 @@ int command_drill(const struct args *args)
     if (args->at != NULL) {
         /* The time is sent in UTC, because batond may use another time zone. */
         json_object_set_new(request, "at", json_string(date_format(at_ms, false, at)));
-        return client_call_and_print(args, request, print_drill_schedule);
+        return client_request_and_print(args, request, print_drill_schedule);
     }
     if (args->cancel) {
         json_object_set_new(request, "cancel", json_true());
-        return client_call_and_print(args, request, print_drill_schedule);
+        return client_request_and_print(args, request, print_drill_schedule);
     }
-    return client_call_and_print(args, request, print_drill_begun);
+    return client_request_and_print(args, request, print_drill_started_message);
 }

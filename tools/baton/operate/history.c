@@ -21,57 +21,58 @@ static void append_nonempty_text(char *text, size_t size, const char *before, co
 }
 
 /* Formats all fields of a history row except its time, group, kind and node. */
-static void format_row_details(const json_t *row, char *text, size_t size)
+static void format_history_row_details(const json_t *row, char *text, size_t size)
 {
-    bool grant = strcmp(text_at(row, "kind"), "grant") == 0;
+    bool grant = strcmp(json_text_at(row, "kind"), "grant") == 0;
     char step[96];
 
     text[0] = '\0';
-    if (text_at(row, "from")[0] != '\0') {
-        append_nonempty_text(text, size, " ", text_at(row, "from"));
-        append_nonempty_text(text, size, " -> ", text_at(row, "to"));
+    if (json_text_at(row, "from")[0] != '\0') {
+        append_nonempty_text(text, size, " ", json_text_at(row, "from"));
+        append_nonempty_text(text, size, " -> ", json_text_at(row, "to"));
     }
-    append_nonempty_text(text, size, " ", text_at(row, "step"));
-    /* Omit the `name` column of "grant" and "note" history rows: it holds only an internal ID. */
-    if (!grant && strcmp(text_at(row, "kind"), "note") != 0) {
-        append_nonempty_text(text, size, " ", text_at(row, "name"));
+    append_nonempty_text(text, size, " ", json_text_at(row, "step"));
+    /* In history rows of kind "grant" or "note", `name` is only an internal ID, so omit it. */
+    if (!grant && strcmp(json_text_at(row, "kind"), "note") != 0) {
+        append_nonempty_text(text, size, " ", json_text_at(row, "name"));
     }
-    append_nonempty_text(text, size, " ", text_at(row, "probe"));
-    if (int_at(row, "attempt") > 1) {
-        snprintf(step, sizeof step, "(attempt %lld)", (long long)int_at(row, "attempt"));
+    append_nonempty_text(text, size, " ", json_text_at(row, "probe"));
+    if (json_int_at(row, "attempt") > 1) {
+        snprintf(step, sizeof step, "(attempt %lld)", (long long)json_int_at(row, "attempt"));
         append_nonempty_text(text, size, " ", step);
     }
-    append_nonempty_text(text, size, " ", text_at(row, "outcome"));
+    append_nonempty_text(text, size, " ", json_text_at(row, "outcome"));
     if (grant) {
-        snprintf(step, sizeof step, "gets epoch %lld", (long long)int_at(row, "epoch"));
+        snprintf(step, sizeof step, "gets epoch %lld", (long long)json_int_at(row, "epoch"));
         append_nonempty_text(text, size, " ", step);
     }
-    append_nonempty_text(text, size, ": ", text_at(row, "text"));
+    append_nonempty_text(text, size, ": ", json_text_at(row, "text"));
 }
 
 /* Formats the row's time, which the journal stores in UTC, in the local time zone. */
 static const char *format_row_time(const json_t *row, char *text, size_t size)
 {
-    return int_at(row, "wall_ms") != 0 ? format_wall_time(int_at(row, "wall_ms"), true, text, size)
-                                       : text_at(row, "time");
+    return json_int_at(row, "wall_ms") != 0
+               ? format_wall_time(json_int_at(row, "wall_ms"), true, text, size)
+               : json_text_at(row, "time");
 }
 
 const char *history_format_line(const json_t *row, char *text, size_t size)
 {
-    const char *kind = text_at(row, "kind");
+    const char *kind = json_text_at(row, "kind");
     char words[1024], when[64];
 
     if (strncmp(kind, "move-", 5) == 0) {
         snprintf(
-            words, sizeof words, "%s %s: %s", text_at(row, "move_kind"),
-            strcmp(kind, "move-begin") == 0 ? "begins" : text_at(row, "outcome"),
-            text_at(row, "text"));
+            words, sizeof words, "%s %s: %s", json_text_at(row, "move_kind"),
+            strcmp(kind, "move-begin") == 0 ? "begins" : json_text_at(row, "outcome"),
+            json_text_at(row, "text"));
     } else {
-        format_row_details(row, words, sizeof words);
+        format_history_row_details(row, words, sizeof words);
     }
     snprintf(
         text, size, "%.8s  %s%s%s", format_row_time(row, when, sizeof when) + sizeof "2026-11-24",
-        text_at(row, "node"), text_at(row, "node")[0] != '\0' ? "  " : "", words);
+        json_text_at(row, "node"), json_text_at(row, "node")[0] != '\0' ? "  " : "", words);
     return text;
 }
 
@@ -83,15 +84,15 @@ static void print_row_for_narrow_terminal(const json_t *row)
 
     format_row_time(row, when, sizeof when);
     fprintf(
-        wrap_open(&fold), "%s%.5s%s %s\n", ansi_dim(), when + 5, ansi_reset(),
+        open_word_wrapping_stream(&fold), "%s%.5s%s %s\n", ansi_dim(), when + 5, ansi_reset(),
         history_format_line(row, line, sizeof line));
-    wrap_close(&fold);
+    close_word_wrapping_stream(&fold);
 }
 
-static void print_row(const json_t *row)
+static void print_history_row(const json_t *row)
 {
     char words[1024], when[64];
-    const char *outcome = text_at(row, "outcome");
+    const char *outcome = json_text_at(row, "outcome");
     int rows, columns;
 
     get_terminal_size(&rows, &columns);
@@ -99,10 +100,11 @@ static void print_row(const json_t *row)
         print_row_for_narrow_terminal(row);
         return;
     }
-    format_row_details(row, words, sizeof words);
+    format_history_row_details(row, words, sizeof words);
     printf(
         "%s%s%s  %-12s %-11s %-14s %s%s%s\n", ansi_dim(), format_row_time(row, when, sizeof when),
-        ansi_reset(), text_at(row, "group"), text_at(row, "kind"), text_at(row, "node"),
+        ansi_reset(), json_text_at(row, "group"), json_text_at(row, "kind"),
+        json_text_at(row, "node"),
         strcmp(outcome, "fail") == 0 ? ansi_colour_for_status("fail") : "", words, ansi_reset());
 }
 
@@ -140,7 +142,7 @@ static void csv_print_row(const json_t *row)
         if (json_is_integer(value)) {
             printf("%lld", (long long)json_integer_value(value));
         } else {
-            csv_print_field(row == NULL ? csv_columns[i] : text_at(row, csv_columns[i]));
+            csv_print_field(row == NULL ? csv_columns[i] : json_text_at(row, csv_columns[i]));
         }
     }
     fputs("\r\n", stdout);
@@ -151,22 +153,22 @@ static bool is_csv_requested(const struct args *args)
     return args->format != NULL && strcmp(args->format, "csv") == 0;
 }
 
-static int64_t print_rows(const struct args *args, const json_t *rows, int64_t last)
+static int64_t print_history_rows(const struct args *args, const json_t *rows, int64_t last)
 {
     const json_t *row;
     size_t i;
 
     json_array_foreach(rows, i, row)
     {
-        if (int_at(row, "id") > last) {
-            last = int_at(row, "id");
+        if (json_int_at(row, "id") > last) {
+            last = json_int_at(row, "id");
         }
         if (args->json && args->follow) {
             print_json_line(row);
         } else if (is_csv_requested(args) && !args->json) {
             csv_print_row(row);
         } else if (!args->json) {
-            print_row(row);
+            print_history_row(row);
         }
     }
     if (args->json && !args->follow) {
@@ -177,14 +179,14 @@ static int64_t print_rows(const struct args *args, const json_t *rows, int64_t l
 }
 
 /* Returns --limit, or by default the maximum if a time range is given, else LIMIT_DEFAULT. */
-static int get_row_limit(const struct args *args)
+static int get_history_row_limit(const struct args *args)
 {
     return args->limit != 0                             ? (int)args->limit
            : args->since != NULL || args->until != NULL ? LIMIT_MAX
                                                         : LIMIT_DEFAULT;
 }
 
-/* Reports that no history row matched. A filter may use a former name, so it is not validated. */
+/* Reports that no history row matched. A node or probe in the filter may have been renamed. */
 static void print_no_matching_rows_notice(const struct args *args)
 {
     const char *what = args->node != NULL ? args->node : args->probe;
@@ -206,12 +208,12 @@ static int64_t print_initial_history_rows(const struct args *args, const json_t 
     if (json_array_size(rows) == 0 && !args->json) {
         print_no_matching_rows_notice(args);
     }
-    if (args->limit == 0 && json_array_size(rows) >= (size_t)get_row_limit(args)) {
+    if (args->limit == 0 && json_array_size(rows) >= (size_t)get_history_row_limit(args)) {
         fprintf(
             stderr, "showing only the newest %d rows; for more: --limit N, at most %d\n",
-            get_row_limit(args), LIMIT_MAX);
+            get_history_row_limit(args), LIMIT_MAX);
     }
-    return print_rows(args, rows, 0);
+    return print_history_rows(args, rows, 0);
 }
 
 /* The time range of the query, in wall-clock milliseconds; 0 means no bound. */
@@ -219,7 +221,7 @@ struct span {
     int64_t since_ms, until_ms;
 };
 
-static int print_from_journal_file(const struct args *args, const struct span *span)
+static int print_history_from_journal_file(const struct args *args, const struct span *span)
 {
     struct journal_query query = {
         .group = args_group_name(args),
@@ -229,7 +231,7 @@ static int print_from_journal_file(const struct args *args, const struct span *s
         .search = args->search,
         .since_ms = span->since_ms,
         .until_ms = span->until_ms,
-        .limit = get_row_limit(args),
+        .limit = get_history_row_limit(args),
         .observations = args->observations,
     };
     struct baton_error error = {0};
@@ -243,11 +245,11 @@ static int print_from_journal_file(const struct args *args, const struct span *s
     return BATON_DONE;
 }
 
-static void set_optional_string(json_t *request, const char *key, const char *text)
+static void set_json_string_unless_null(json_t *request, const char *key, const char *text)
 {
     json_t *value = text != NULL ? json_string(text) : NULL;
 
-    if (text != NULL) { /* invalid UTF-8 matches no row, so send U+FFFD */
+    if (text != NULL) { /* send U+FFFD in place of a filter that is invalid UTF-8 */
         json_object_set_new(request, key, value != NULL ? value : json_string("\xEF\xBF\xBD"));
     }
 }
@@ -256,16 +258,16 @@ static void set_optional_string(json_t *request, const char *key, const char *te
 static json_t *build_history_request(
     const struct args *args, const struct span *span, int64_t after)
 {
-    json_int_t limit = get_row_limit(args);
+    json_int_t limit = get_history_row_limit(args);
     json_t *request = client_new_request("GET /v1/history", NULL);
 
     json_object_set_new(request, "limit", json_integer(after != 0 ? LIMIT_MAX : limit));
     json_object_set_new(request, "observations", json_boolean(args->observations));
-    set_optional_string(request, "group", args_group_name(args));
-    set_optional_string(request, "node", args->node);
-    set_optional_string(request, "kind", args->kind);
-    set_optional_string(request, "search", args->search);
-    set_optional_string(request, "probe", args->probe);
+    set_json_string_unless_null(request, "group", args_group_name(args));
+    set_json_string_unless_null(request, "node", args->node);
+    set_json_string_unless_null(request, "kind", args->kind);
+    set_json_string_unless_null(request, "search", args->search);
+    set_json_string_unless_null(request, "probe", args->probe);
     if (span->since_ms != 0) {
         json_object_set_new(request, "since", json_integer(span->since_ms));
     }
@@ -279,7 +281,7 @@ static json_t *build_history_request(
 }
 
 /* Polls batond and prints new rows, until stdout is closed or batond disconnects. */
-static int follow_history(const struct args *args, int64_t last)
+static int follow_history(const struct args *args, const struct span *span, int64_t last)
 {
     struct client *client = client_open(args);
     bool gone = false;
@@ -290,13 +292,14 @@ static int follow_history(const struct args *args, int64_t last)
     }
     while (ferror(stdout) == 0) {
         json_t *answer = client_request_all_pages(
-            client, build_history_request(args, &(struct span){0}, last), CLIENT_NO_TIMEOUT, &gone);
+            client, build_history_request(args, last == 0 ? span : &(struct span){0}, last),
+            CLIENT_NO_TIMEOUT, &gone);
 
         if (answer == NULL) {
             code = client_report_closed(args, client, "; the service keeps running");
             break;
         }
-        last = print_rows(args, json_object_get(answer, "rows"), last);
+        last = print_history_rows(args, json_object_get(answer, "rows"), last);
         json_decref(answer);
         poll(NULL, 0, FOLLOW_MS);
     }
@@ -317,7 +320,7 @@ static bool parse_time_option(
     return false;
 }
 
-int command_history(const struct args *args)
+int command_print_history(const struct args *args)
 {
     struct span span = {0};
     int64_t last;
@@ -343,13 +346,13 @@ int command_history(const struct args *args)
             args, BATON_USAGE, "usage", "--follow and --until exclude each other: leave one out");
     }
     if (args->journal != NULL) {
-        return print_from_journal_file(args, &span);
+        return print_history_from_journal_file(args, &span);
     }
-    answer = client_call(args, build_history_request(args, &span, 0), &code);
+    answer = client_request_and_wait(args, build_history_request(args, &span, 0), &code);
     if (answer == NULL) {
         return code;
     }
     last = print_initial_history_rows(args, json_object_get(answer, "rows"));
     json_decref(answer);
-    return args->follow ? follow_history(args, last) : BATON_DONE;
+    return args->follow ? follow_history(args, &span, last) : BATON_DONE;
 }

@@ -10,24 +10,24 @@ void status_print_maintenance(FILE *out, const json_t *group, bool advises)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (text_at(node, "maintenance")[0] == '\0') {
+        if (json_text_at(node, "maintenance")[0] == '\0') {
             continue;
         }
         fprintf(
             out, "  %sMAINTENANCE%s  %s for %s", ansi_colour_for_status("paused"), ansi_reset(),
-            text_at(node, "name"), duration_at(node, "maintenance_for_ms").text);
-        if (datetime_parse_rfc3339(text_at(node, "maintenance_until"), &until_ms)) {
+            json_text_at(node, "name"), json_duration_text(node, "maintenance_for_ms").text);
+        if (datetime_parse_rfc3339(json_text_at(node, "maintenance_until"), &until_ms)) {
             fprintf(
-                out, ", ends in %s at %s", duration_at(node, "maintenance_left_ms").text,
+                out, ", ends in %s at %s", json_duration_text(node, "maintenance_left_ms").text,
                 format_wall_time(until_ms, false, at, sizeof at));
         }
-        fprintf(out, " (%s)\n", text_at(node, "maintenance"));
+        fprintf(out, " (%s)\n", json_text_at(node, "maintenance"));
         if (advises && !json_is_string(json_object_get(node, "maintenance_until"))) {
             fprintf(
                 out, "    %sto do: baton maintenance %s %s --end, when the work is done\n",
-                bool_at(node, "maintenance_forgotten") ? "Was the maintenance forgotten?\n    "
-                                                       : "",
-                text_at(group, "name"), text_at(node, "name"));
+                json_bool_at(node, "maintenance_forgotten") ? "Was the maintenance forgotten?\n    "
+                                                            : "",
+                json_text_at(group, "name"), json_text_at(node, "name"));
         }
     }
 }
@@ -46,7 +46,7 @@ static void print_maintenance_started(const struct args *args, int64_t until_ms)
     printf("baton maintenance %s %s --end\n", args->arg[0], args->arg[1]);
 }
 
-int command_maintenance(const struct args *args)
+int command_set_node_maintenance(const struct args *args)
 {
     struct baton_error error;
     int64_t until_ms = 0;

@@ -23,16 +23,16 @@ static void format_connect_error(const struct args *args, int reason, char *why,
     }
 }
 
-/* Returns the monitoring status of a pooled controller that manages no group: OK, unless no other
- * controller runs or its etcd lease can't be renewed. */
-static enum verdict_level get_idle_controller_verdict(const json_t *pool, char *why, size_t size)
+/* Returns the monitoring status of a controller that shares groups with others through etcd, but
+ * now manages none: OK, unless it runs alone or can't renew its etcd lease. */
+static enum verdict_level rate_health_of_idle_controller(const json_t *pool, char *why, size_t size)
 {
-    const char *error = text_at(pool, "error");
+    const char *error = json_text_at(pool, "error");
     bool alone = json_array_size(json_object_get(pool, "running")) < 2;
 
     snprintf(
-        why, size, "%s manages none of %lld groups%s%s", text_at(pool, "self"),
-        (long long)int_at(pool, "groups"),
+        why, size, "%s manages none of %lld groups%s%s", json_text_at(pool, "self"),
+        (long long)json_int_at(pool, "groups"),
         error[0] != '\0' ? ", and can't renew its etcd lease: " : "",
         error[0] != '\0' ? error
         : alone          ? " yet"
@@ -41,7 +41,7 @@ static enum verdict_level get_idle_controller_verdict(const json_t *pool, char *
 }
 
 /* Fetches the groups' status. On failure, returns NULL with a one-line message in `why`. */
-static json_t *fetch_status(const struct args *args, char *why, size_t size)
+static json_t *fetch_status_from_batond(const struct args *args, char *why, size_t size)
 {
     json_t *answer;
     struct args plain = *args;
@@ -59,8 +59,8 @@ static json_t *fetch_status(const struct args *args, char *why, size_t size)
     client_close(client);
     if (answer == NULL) {
         snprintf(why, size, "batond does not answer. To do: journalctl -u batond");
-    } else if (!bool_at(answer, "ok")) {
-        snprintf(why, size, "%s", text_at(json_object_get(answer, "error"), "text"));
+    } else if (!json_bool_at(answer, "ok")) {
+        snprintf(why, size, "%s", json_text_at(json_object_get(answer, "error"), "text"));
         json_decref(answer);
         answer = NULL;
     }
@@ -69,17 +69,17 @@ static json_t *fetch_status(const struct args *args, char *why, size_t size)
 
 /* Formats the monitoring status of all groups. Warns if the controllers' configurations differ,
  * because a group may then have no controller even though all groups here are healthy. */
-static char *format_overall_verdict(
+static char *format_group_health_for_nagios_or_prtg(
     const json_t *answer, enum verdict_format format, enum verdict_level *level, char *why,
     size_t size)
 {
     const json_t *groups = json_object_get(answer, "groups");
     const json_t *pool = json_object_get(answer, "controllers");
-    const char *other = text_at(pool, "other");
+    const char *other = json_text_at(pool, "other");
     char *text;
 
     if (pool != NULL && json_array_size(groups) == 0) {
-        *level = get_idle_controller_verdict(pool, why, size);
+        *level = rate_health_of_idle_controller(pool, why, size);
         return verdict_format_error(*level, why, format);
     }
     text = verdict_format_monitoring_output(groups, format, level);
@@ -96,7 +96,7 @@ static char *format_overall_verdict(
     return verdict_format_error(*level, why, format);
 }
 
-int command_check(const struct args *args)
+int command_nagios_check(const struct args *args)
 {
     enum verdict_format format = args->json ? VERDICT_JSON : VERDICT_NAGIOS;
     enum verdict_level level = VERDICT_UNKNOWN;
@@ -109,13 +109,13 @@ int command_check(const struct args *args)
             args->format);
         return VERDICT_UNKNOWN;
     }
-    answer = fetch_status(args, why, sizeof why);
+    answer = fetch_status_from_batond(args, why, sizeof why);
     if (answer == NULL) {
         text = verdict_format_error(level, why, format);
     } else if (args->n_args > 0) {
         text = verdict_format_monitoring_output(json_object_get(answer, "groups"), format, &level);
     } else {
-        text = format_overall_verdict(answer, format, &level, why, sizeof why);
+        text = format_group_health_for_nagios_or_prtg(answer, format, &level, why, sizeof why);
     }
     fputs(text, stdout);
     free(text);
@@ -155,15 +155,15 @@ int command_version(const struct args *args)
 static void print_metrics(const struct args *args, const json_t *answer)
 {
     (void)args;
-    fputs(text_at(answer, "text"), stdout);
+    fputs(json_text_at(answer, "text"), stdout);
 }
 
 int command_metrics(const struct args *args)
 {
-    return client_call_and_print(args, client_new_request("GET /metrics", NULL), print_metrics);
+    return client_request_and_print(args, client_new_request("GET /metrics", NULL), print_metrics);
 }
 
-int command_alert(const struct args *args)
+int command_report_external_alarm(const struct args *args)
 {
     json_t *request = client_new_request("POST /v1/groups/{group}/alerts", args->arg[0]);
     const json_t *alert;
@@ -179,17 +179,17 @@ int command_alert(const struct args *args)
     if (args->reason != NULL) {
         json_object_set_new(request, "reason", text_to_json_string(args->reason));
     }
-    answer = client_call(args, request, &code);
+    answer = client_request_and_wait(args, request, &code);
     if (answer == NULL) {
         return code;
     }
     alert = json_array_get(json_object_get(answer, "alerts"), 0);
-    refused = strcmp(text_at(alert, "result"), "refused") == 0 ||
-              strcmp(text_at(alert, "status"), "neither") == 0;
+    refused = strcmp(json_text_at(alert, "result"), "refused") == 0 ||
+              strcmp(json_text_at(alert, "status"), "neither") == 0;
     if (args->json) {
         print_json(answer);
     } else {
-        printf("%s: %s%s\n", args->arg[0], refused ? "refused: " : "", text_at(alert, "text"));
+        printf("%s: %s%s\n", args->arg[0], refused ? "refused: " : "", json_text_at(alert, "text"));
     }
     json_decref(answer);
     return refused ? BATON_NO : BATON_DONE;
@@ -206,9 +206,9 @@ void status_print_last_alert(FILE *out, const json_t *group)
     }
     fprintf(
         out, "  %salarm%s  %s ago: %s; %s", ansi_colour_for_status(firing > 0 ? "fail" : "ok"),
-        ansi_reset(), duration_at(last, "for_ms").text, text_at(last, "text"),
-        text_at(last, "result"));
-    if (text_at(alerts, "wanted")[0] != '\0') {
+        ansi_reset(), json_duration_text(last, "for_ms").text, json_text_at(last, "text"),
+        json_text_at(last, "result"));
+    if (json_text_at(alerts, "wanted")[0] != '\0') {
         fprintf(out, "; the policy has not acted on it yet, see below");
     }
     fputc('\n', out);

@@ -27,9 +27,9 @@ json_t *build_operator_command_request(const struct args *args, const char *verb
 }
 
 /* Prints one step of a move, without a total, because steps are added while the move runs. */
-static void print_step(const json_t *step)
+static void print_move_step(const json_t *step)
 {
-    const char *status = text_at(step, "status");
+    const char *status = json_text_at(step, "status");
     bool running = strcmp(status, "running") == 0;
     char words[192];
 
@@ -37,8 +37,8 @@ static void print_step(const json_t *step)
     printf("%s", ansi_is_enabled() ? "\r\033[K" : "");
     printf(
         "  %s%s%s %lld. %s on %s", ansi_colour_for_status(status), get_step_symbol(status),
-        ansi_reset(), (long long)int_at(step, "step") + 1,
-        format_step_name(step, words, sizeof words), text_at(step, "node"));
+        ansi_reset(), (long long)json_int_at(step, "step") + 1,
+        format_step_name(step, words, sizeof words), json_text_at(step, "node"));
     print_step_attempt_and_result(stdout, step, !running);
     if (!running || !ansi_is_enabled()) {
         putchar('\n');
@@ -47,49 +47,50 @@ static void print_step(const json_t *step)
 
 static void print_move_event(const json_t *line)
 {
-    const char *event = text_at(line, "event");
-    const char *target = text_at(line, "target");
+    const char *event = json_text_at(line, "event");
+    const char *target = json_text_at(line, "target");
 
     if (strcmp(event, "move") == 0) {
-        printf("%s of %s", text_at(line, "kind"), text_at(line, "group"));
-        if (text_at(line, "from")[0] != '\0') {
-            printf(" from %s", text_at(line, "from"));
+        printf("%s of %s", json_text_at(line, "kind"), json_text_at(line, "group"));
+        if (json_text_at(line, "from")[0] != '\0') {
+            printf(" from %s", json_text_at(line, "from"));
         }
         printf(" to %s\n", target[0] != '\0' ? target : "nobody");
     } else if (strcmp(event, "forwarded") == 0) {
-        peers_print_forwarding_notice(line, text_at(line, "group"));
+        peers_print_forwarding_notice(line, json_text_at(line, "group"));
         printf("\n");
     } else if (strcmp(event, "answer") == 0) {
-        printf("  answer: %s\n", text_at(line, "text"));
+        printf("  answer: %s\n", json_text_at(line, "text"));
     } else if (strcmp(event, "waiting") == 0) {
-        printf("%s: %s\n", text_at(line, "group"), text_at(line, "text"));
+        printf("%s: %s\n", json_text_at(line, "group"), json_text_at(line, "text"));
     } else if (strcmp(event, "step") == 0) {
-        print_step(line);
-    } else if (strcmp(text_at(line, "notice"), "transition") != 0) {
+        print_move_step(line);
+    } else if (strcmp(json_text_at(line, "notice"), "transition") != 0) {
         printf(
-            "%s  %s: %s\n", ansi_is_enabled() ? "\r\033[K" : "", text_at(line, "notice"),
-            text_at(line, "text"));
+            "%s  %s: %s\n", ansi_is_enabled() ? "\r\033[K" : "", json_text_at(line, "notice"),
+            json_text_at(line, "text"));
     }
     fflush(stdout);
 }
 
 static int print_move_result(const struct args *args, const json_t *line)
 {
-    if (!bool_at(line, "ok")) {
+    if (!json_bool_at(line, "ok")) {
         return client_report_error(args, line);
     }
     if (args->json) {
         print_json_line(line);
     } else if (json_object_get(line, "drill") != NULL) {
-        printf("%s\n", text_at(line, "text"));
+        printf("%s\n", json_text_at(line, "text"));
     } else if (json_object_get(line, "took_ms") != NULL) {
         printf(
             "%s owns %s%s%s now, epoch %lld, after %s\n",
-            text_at(line, "active_node")[0] != '\0' ? text_at(line, "active_node") : "nobody",
-            ansi_bold(), args->arg[0], ansi_reset(), (long long)int_at(line, "epoch"),
-            duration_at(line, "took_ms").text);
+            json_text_at(line, "active_node")[0] != '\0' ? json_text_at(line, "active_node")
+                                                         : "nobody",
+            ansi_bold(), args->arg[0], ansi_reset(), (long long)json_int_at(line, "epoch"),
+            json_duration_text(line, "took_ms").text);
     } else if (json_object_get(line, "text") != NULL) {
-        printf("%s: %s\n", args->arg[0], text_at(line, "text"));
+        printf("%s: %s\n", args->arg[0], json_text_at(line, "text"));
     }
     print_response_warning(args, line);
     return BATON_DONE;
@@ -146,23 +147,23 @@ int send_command_and_show_progress(const struct args *args, json_t *request)
     return code;
 }
 
-static void print_move_begun(const struct args *args, const json_t *answer)
+static void print_move_started_message(const struct args *args, const json_t *answer)
 {
-    if (bool_at(answer, "forwarded")) {
+    if (json_bool_at(answer, "forwarded")) {
         peers_print_forwarding_notice(answer, args->arg[0]);
     } else {
-        printf("the %s of %s has begun", text_at(answer, "kind"), args->arg[0]);
+        printf("the %s of %s has begun", json_text_at(answer, "kind"), args->arg[0]);
     }
     printf("; follow it with: baton status %s --watch\n", args->arg[0]);
 }
 
-static int request_move(const struct args *args, json_t *request)
+static int send_failover_or_failback(const struct args *args, json_t *request)
 {
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
         return send_command_and_show_progress(args, request);
     }
-    return client_call_and_print(args, request, print_move_begun);
+    return client_request_and_print(args, request, print_move_started_message);
 }
 
 int command_failover(const struct args *args)
@@ -181,18 +182,18 @@ int command_failover(const struct args *args)
     if (args->force) {
         json_object_set_new(request, "force", json_true());
     }
-    return request_move(args, request);
+    return send_failover_or_failback(args, request);
 }
 
 int command_failback(const struct args *args)
 {
-    return request_move(args, build_operator_command_request(args, "failback"));
+    return send_failover_or_failback(args, build_operator_command_request(args, "failback"));
 }
 
 int send_command_and_print_result(const struct args *args, json_t *request, const char *done)
 {
     int code;
-    json_t *answer = client_call(args, request, &code);
+    json_t *answer = client_request_and_wait(args, request, &code);
 
     if (answer == NULL) {
         return code;
@@ -202,7 +203,7 @@ int send_command_and_print_result(const struct args *args, json_t *request, cons
     } else {
         printf(
             "%s: %s\n", args->arg[0],
-            bool_at(answer, "forwarded") ? text_at(answer, "text") : done);
+            json_bool_at(answer, "forwarded") ? json_text_at(answer, "text") : done);
     }
     print_response_warning(args, answer);
     json_decref(answer);
@@ -244,7 +245,7 @@ int command_confirm_stopped(const struct args *args)
     return code == BATON_DONE && !args->json ? status_fetch_and_print_summary(args) : code;
 }
 
-int command_announce(const struct args *args)
+int command_announce_floating_ip(const struct args *args)
 {
     return send_command_and_print_result(
         args, build_operator_command_request(args, "announce"),
@@ -254,7 +255,7 @@ int command_announce(const struct args *args)
 int command_reload(const struct args *args)
 {
     int code;
-    json_t *answer = client_call_with_timeout(
+    json_t *answer = client_request_with_timeout(
                args, build_operator_command_request(args, "reload"), RELOAD_MS, &code),
            *warning;
     size_t i;

@@ -6,61 +6,61 @@
 
 static void print_which_peer_controls_group(FILE *out, const json_t *peers)
 {
-    fprintf(out, "  this is %s; ", text_at(peers, "self"));
-    if (int_at(peers, "stale_ms") > 0) {
+    fprintf(out, "  this is %s; ", json_text_at(peers, "self"));
+    if (json_int_at(peers, "stale_ms") > 0) {
         fprintf(
             out, "%sno update from the other nodes for %s%s\n", ansi_colour_for_status("fail"),
-            duration_at(peers, "stale_ms").text, ansi_reset());
-    } else if (text_at(json_object_get(peers, "failsafe"), "active_node")[0] != '\0') {
+            json_duration_text(peers, "stale_ms").text, ansi_reset());
+    } else if (json_text_at(json_object_get(peers, "failsafe"), "active_node")[0] != '\0') {
         fputs("this node won't take over while the active node asks to serve without etcd\n", out);
-    } else if (bool_at(peers, "unknown_owner")) {
+    } else if (json_bool_at(peers, "unknown_owner")) {
         fprintf(
             out,
             "%setcd names an active node that is not configured here%s, so no node takes over\n",
             ansi_colour_for_status("fail"), ansi_reset());
-    } else if (!bool_at(peers, "has_snapshot")) {
+    } else if (!json_bool_at(peers, "has_snapshot")) {
         fprintf(
             out, "%setcd has not answered yet%s\n", ansi_colour_for_status("unknown"),
             ansi_reset());
-    } else if (text_at(peers, "owner")[0] == '\0') {
+    } else if (json_text_at(peers, "owner")[0] == '\0') {
         fputs("no node owns the group: each batond decides whether its node takes over\n", out);
-    } else if (strcmp(text_at(peers, "owner"), text_at(peers, "self")) == 0) {
+    } else if (strcmp(json_text_at(peers, "owner"), json_text_at(peers, "self")) == 0) {
         fputs("the local batond controls the group\n", out);
     } else {
-        fprintf(out, "batond on %s controls the group\n", text_at(peers, "owner"));
+        fprintf(out, "batond on %s controls the group\n", json_text_at(peers, "owner"));
     }
 }
 
 static void print_group_lease(FILE *out, const json_t *peers)
 {
     const json_t *lease = json_object_get(peers, "lease");
-    bool mine = bool_at(peers, "mine");
+    bool mine = json_bool_at(peers, "is_owner");
 
     fputs("    lease     ", out);
     if (mine && json_is_integer(json_object_get(lease, "valid_for_ms"))) {
-        fprintf(out, "valid for another %s; ", duration_at(lease, "valid_for_ms").text);
+        fprintf(out, "valid for another %s; ", json_duration_text(lease, "valid_for_ms").text);
     } else if (mine) {
         fprintf(out, "%smay have expired%s; ", ansi_colour_for_status("fail"), ansi_reset());
     }
     if (json_is_integer(json_object_get(lease, "renewed_ago_ms"))) {
-        fprintf(out, "renewed %s ago", duration_at(lease, "renewed_ago_ms").text);
+        fprintf(out, "renewed %s ago", json_duration_text(lease, "renewed_ago_ms").text);
     } else {
         fputs("not renewed yet", out);
     }
-    if (text_at(lease, "store")[0] != '\0') {
-        fprintf(out, " at %s", text_at(lease, "store"));
+    if (json_text_at(lease, "store")[0] != '\0') {
+        fprintf(out, " at %s", json_text_at(lease, "store"));
     }
     fprintf(
-        out, ", %lld renewals, %lld failed\n", (long long)int_at(lease, "renewals"),
-        (long long)int_at(lease, "failures"));
-    if (text_at(lease, "error")[0] != '\0') {
+        out, ", %lld renewals, %lld failed\n", (long long)json_int_at(lease, "renewals"),
+        (long long)json_int_at(lease, "failures"));
+    if (json_text_at(lease, "error")[0] != '\0') {
         fprintf(
-            out, "              %s%s%s\n", ansi_colour_for_status("fail"), text_at(lease, "error"),
-            ansi_reset());
-    } else if (text_at(lease, "refusal")[0] != '\0') {
+            out, "              %s%s%s\n", ansi_colour_for_status("fail"),
+            json_text_at(lease, "error"), ansi_reset());
+    } else if (json_text_at(lease, "refusal")[0] != '\0') {
         fprintf(
             out, "              %setcd rejects writes%s: %s\n", ansi_colour_for_status("fail"),
-            ansi_reset(), text_at(lease, "refusal"));
+            ansi_reset(), json_text_at(lease, "refusal"));
     }
 }
 
@@ -68,14 +68,14 @@ static void print_guardian_process_status(FILE *out, const json_t *peers)
 {
     const json_t *guardian = json_object_get(peers, "guardian");
 
-    if (text_at(guardian, "error")[0] != '\0') {
+    if (json_text_at(guardian, "error")[0] != '\0') {
         fprintf(
             out, "    guardian  %snone%s: %s\n", ansi_colour_for_status("fail"), ansi_reset(),
-            text_at(guardian, "error"));
-    } else if (bool_at(guardian, "armed")) {
+            json_text_at(guardian, "error"));
+    } else if (json_bool_at(guardian, "armed")) {
         fprintf(
             out, "    guardian  armed, stops the service in %s unless batond renews the deadline\n",
-            duration_at(guardian, "stops_in_ms").text);
+            json_duration_text(guardian, "stops_in_ms").text);
     }
 }
 
@@ -83,18 +83,18 @@ static void print_etcd_outage_status(FILE *out, const json_t *peers)
 {
     const json_t *failsafe = json_object_get(peers, "failsafe");
 
-    if (bool_at(failsafe, "serves")) {
+    if (json_bool_at(failsafe, "serves")) {
         fprintf(
             out, "    failsafe  %setcd is unreachable%s; all other nodes consented %s ago\n",
             ansi_colour_for_status("unknown"), ansi_reset(),
-            duration_at(failsafe, "consent_age_ms").text);
-    } else if (bool_at(failsafe, "requesting")) {
+            json_duration_text(failsafe, "consent_age_ms").text);
+    } else if (json_bool_at(failsafe, "requesting")) {
         fprintf(
             out, "    failsafe  %setcd is unreachable%s; asking the other nodes for consent\n",
             ansi_colour_for_status("unknown"), ansi_reset());
     }
-    if (text_at(failsafe, "error")[0] != '\0') {
-        fprintf(out, "              %s\n", text_at(failsafe, "error"));
+    if (json_text_at(failsafe, "error")[0] != '\0') {
+        fprintf(out, "              %s\n", json_text_at(failsafe, "error"));
     }
 }
 
@@ -112,23 +112,23 @@ void peers_print_status(FILE *out, const json_t *group)
     if (json_is_integer(json_object_get(peers, "consent_given_for_ms"))) {
         fprintf(
             out, "    consent   this node has promised not to take over for %s\n",
-            duration_at(peers, "consent_given_for_ms").text);
+            json_duration_text(peers, "consent_given_for_ms").text);
     }
 }
 
 const char *peers_format_liveness(const json_t *node, char *text, size_t size)
 {
-    const char *blocked = text_at(node, "blocked");
+    const char *blocked = json_text_at(node, "blocked");
 
     snprintf(
-        text, size, "%s%s%s%s", bool_at(node, "alive") ? "alive" : "silent",
+        text, size, "%s%s%s%s", json_bool_at(node, "alive") ? "alive" : "silent",
         blocked[0] != '\0' ? ", blocked (" : "", blocked, blocked[0] != '\0' ? ")" : "");
     return text;
 }
 
 void peers_print_forwarding_notice(const json_t *answer, const char *group)
 {
-    const char *owner = text_at(answer, "owner");
+    const char *owner = json_text_at(answer, "owner");
 
     if (owner[0] != '\0') {
         printf("the move of %s was forwarded to batond on %s", group, owner);

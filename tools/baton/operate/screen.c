@@ -23,20 +23,20 @@ static void on_quit_signal(int number)
     must_quit = 1;
 }
 
-static void on_suspend_signal(int number)
+static void set_suspend_flag_on_signal(int number)
 {
     (void)number;
     must_suspend = 1;
 }
 
 /* Does nothing: SIGWINCH only has to interrupt poll, since each redraw queries the size. */
-static void on_resize_signal(int number)
+static void interrupt_poll_on_terminal_resize(int number)
 {
     (void)number;
 }
 
 /* Writes `text` to stdout, after any buffered output. */
-static void screen_write(const char *text, size_t len)
+static void flush_and_write_stdout(const char *text, size_t len)
 {
     fflush(stdout);
     save_write_all(STDOUT_FILENO, text, len);
@@ -50,7 +50,7 @@ static void enter_alternate_screen(void)
         raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
         tcsetattr(STDIN_FILENO, TCSANOW, &raw);
     }
-    screen_write(ENTER, sizeof ENTER - 1);
+    flush_and_write_stdout(ENTER, sizeof ENTER - 1);
 }
 
 void screen_enter_fullscreen(void)
@@ -62,9 +62,9 @@ void screen_enter_fullscreen(void)
     for (i = 0; i < sizeof ends / sizeof ends[0]; i++) {
         sigaction(ends[i], &action, NULL);
     }
-    action.sa_handler = on_suspend_signal;
+    action.sa_handler = set_suspend_flag_on_signal;
     sigaction(SIGTSTP, &action, NULL);
-    action.sa_handler = on_resize_signal;
+    action.sa_handler = interrupt_poll_on_terminal_resize;
     sigaction(SIGWINCH, &action, NULL);
     has_tty = tcgetattr(STDIN_FILENO, &saved_termios) == 0;
     enter_alternate_screen();
@@ -72,7 +72,7 @@ void screen_enter_fullscreen(void)
 
 void screen_leave_fullscreen(void)
 {
-    screen_write(LEAVE, sizeof LEAVE - 1);
+    flush_and_write_stdout(LEAVE, sizeof LEAVE - 1);
     if (has_tty) {
         tcsetattr(STDIN_FILENO, TCSANOW, &saved_termios);
     }
@@ -129,7 +129,7 @@ enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms)
 }
 
 /* Writes the whole frame at once, so that a partial frame is never visible. */
-int screen_draw(const char *text, int top, const char *foot)
+int screen_draw_scrolled_text(const char *text, int top, const char *foot)
 {
     int rows, columns, lines = 0, row;
     char *frame = NULL;
@@ -161,7 +161,7 @@ int screen_draw(const char *text, int top, const char *foot)
                                : "",
         ansi_reset());
     fclose(out);
-    screen_write(frame, size);
+    flush_and_write_stdout(frame, size);
     free(frame);
     return top;
 }

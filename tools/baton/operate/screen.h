@@ -25,6 +25,6 @@ enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms);
 
 /* Draws `text` from line `top` on, with `foot` in the last row. The lines must fit the width.
  * Returns `top`, clamped so that the view does not scroll past the last full page. */
-int screen_draw(const char *text, int top, const char *foot);
+int screen_draw_scrolled_text(const char *text, int top, const char *foot);
 
 #endif

@@ -39,16 +39,16 @@ static const char *summarize_probes(const json_t *node, char *text, size_t size)
     text[0] = '\0';
     json_array_foreach(probes, i, probe)
     {
-        const char *status = text_at(probe, "status");
+        const char *status = json_text_at(probe, "status");
 
-        if (bool_at(probe, "resting")) {
+        if (json_bool_at(probe, "resting")) {
             resting++;
         } else if (strcmp(status, "ok") == 0) {
             ok++;
         } else if (used < size) {
             used += (size_t)snprintf(
-                text + used, size - used, "%s%s %s", used > 0 ? ", " : "", text_at(probe, "name"),
-                status);
+                text + used, size - used, "%s%s %s", used > 0 ? ", " : "",
+                json_text_at(probe, "name"), status);
         }
     }
     if (used == 0) {
@@ -60,22 +60,24 @@ static const char *summarize_probes(const json_t *node, char *text, size_t size)
 static void add_node_row(struct libscols_table *table, const json_t *node)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
-    const char *state = text_at(node, "state");
+    const char *state = json_text_at(node, "state");
     char name[128], probes[512], own[96];
 
     snprintf(
-        name, sizeof name, "%s %s", bool_at(node, "owns_group") ? "*" : " ", text_at(node, "name"));
-    status_set_table_cell(line, NODE, name, bool_at(node, "owns_group") ? ansi_bold() : "");
+        name, sizeof name, "%s %s", json_bool_at(node, "owns_group") ? "*" : " ",
+        json_text_at(node, "name"));
+    status_set_table_cell(line, NODE, name, json_bool_at(node, "owns_group") ? ansi_bold() : "");
     status_set_table_cell(line, STATE, state, ansi_colour_for_status(state));
-    status_set_table_cell(line, SINCE, duration_at(node, "for_ms").text, "");
+    status_set_table_cell(line, SINCE, json_duration_text(node, "for_ms").text, "");
     status_set_table_cell(
-        line, HEALTHY, text_at(node, "healthy"), ansi_colour_for_status(text_at(node, "healthy")));
-    status_set_table_cell(line, STATUS, text_at(node, "status"), "");
+        line, HEALTHY, json_text_at(node, "healthy"),
+        ansi_colour_for_status(json_text_at(node, "healthy")));
+    status_set_table_cell(line, STATUS, json_text_at(node, "status"), "");
     status_set_table_cell(
         line, PEER, peers_format_liveness(node, own, sizeof own),
-        bool_at(node, "alive") ? "" : ansi_colour_for_status("fail"));
+        json_bool_at(node, "alive") ? "" : ansi_colour_for_status("fail"));
     status_set_table_cell(line, PROBES, summarize_probes(node, probes, sizeof probes), "");
-    status_set_table_cell(line, REASON, text_at(node, "health_why"), "");
+    status_set_table_cell(line, REASON, json_text_at(node, "health_why"), "");
 }
 
 /* Prints the node table with the reason below each unhealthy node, to keep the table narrow. */
@@ -92,8 +94,8 @@ static void print_node_table_with_reasons(
         const json_t *node = i == 0 ? NULL : json_array_get(nodes, i - 1);
 
         fprintf(out, "%s\n", line);
-        if (node != NULL && strcmp(text_at(node, "healthy"), "yes") != 0) {
-            fprintf(out, "      %s\n", text_at(node, "health_why"));
+        if (node != NULL && strcmp(json_text_at(node, "healthy"), "yes") != 0) {
+            fprintf(out, "      %s\n", json_text_at(node, "health_why"));
         }
         i++;
     }
@@ -109,16 +111,16 @@ static void print_failed_status_checks(FILE *out, const json_t *nodes)
 
     json_array_foreach(nodes, i, node)
     {
-        if (strcmp(text_at(node, "status"), "unknown") == 0 &&
-            text_at(node, "status_why")[0] != '\0') {
+        if (strcmp(json_text_at(node, "status"), "unknown") == 0 &&
+            json_text_at(node, "status_why")[0] != '\0') {
             fprintf(
-                out, "  the status check of %s failed: %s\n", text_at(node, "name"),
-                text_at(node, "status_why"));
+                out, "  the status check of %s failed: %s\n", json_text_at(node, "name"),
+                json_text_at(node, "status_why"));
         }
     }
 }
 
-static void print_nodes(FILE *out, const json_t *group)
+static void print_node_status_table(FILE *out, const json_t *group)
 {
     static const char *const heads[COLUMNS] = {"  NODE", "STATE", "FOR",    "HEALTHY",
                                                "STATUS", "PEER",  "PROBES", "WHY"};
@@ -141,7 +143,7 @@ static void print_nodes(FILE *out, const json_t *group)
         add_node_row(table, node);
     }
     if (stdout_is_tty()) {
-        /* don't fit the table to the terminal */
+        /* keep libsmartcols from truncating columns to the terminal's width */
         scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER);
         print_node_table_with_reasons(out, table, nodes);
     } else {
@@ -155,25 +157,25 @@ static void print_nodes(FILE *out, const json_t *group)
 
 static bool is_running_or_stopped(const json_t *resource)
 {
-    const char *state = text_at(resource, "state");
+    const char *state = json_text_at(resource, "state");
 
     return strcmp(state, "running") == 0 || strcmp(state, "stopped") == 0;
 }
 
-/* Sets a cell to "running" or "starting for 45 s"; to "was running" if the node is silent. */
-static void set_resource_cell(
+/* Sets a resource's table cell, e.g. to "running", or "was running" if its node is unreachable. */
+static void set_resource_state_table_cell(
     struct libscols_line *line, size_t column, const json_t *node, const json_t *resource)
 {
-    const char *state = text_at(resource, "state");
+    const char *state = json_text_at(resource, "state");
     bool known = strcmp(state, "unknown") != 0;
-    bool old =
-        known && strcmp(text_at(node, "status"), "unknown") == 0 && !bool_at(node, "answers");
+    bool old = known && strcmp(json_text_at(node, "status"), "unknown") == 0 &&
+               !json_bool_at(node, "answers");
     bool timed = known && !old && !is_running_or_stopped(resource);
     char text[128];
 
     snprintf(
         text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
-        timed ? duration_at(resource, "for_ms").text : "");
+        timed ? json_duration_text(resource, "for_ms").text : "");
     status_set_table_cell(
         line, column, text,
         timed ? ansi_colour_for_status(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
@@ -183,31 +185,31 @@ static void set_resource_cell(
 static void print_resource_errors(FILE *out, const json_t *node)
 {
     const json_t *failure = json_object_get(node, "start_failure"), *resource;
-    const char *name = text_at(node, "name");
+    const char *name = json_text_at(node, "name");
     size_t i;
 
     json_array_foreach(json_object_get(node, "resources"), i, resource)
     {
-        if (!is_running_or_stopped(resource) && text_at(resource, "detail")[0] != '\0') {
+        if (!is_running_or_stopped(resource) && json_text_at(resource, "detail")[0] != '\0') {
             fprintf(
-                out, "  %s on %s: %s\n", text_at(resource, "name"), name,
-                text_at(resource, "detail"));
+                out, "  %s on %s: %s\n", json_text_at(resource, "name"), name,
+                json_text_at(resource, "detail"));
         }
     }
     if (json_is_object(failure)) {
         fprintf(
-            out, "  \"%s\" failed on %s %s ago: %s\n", text_at(failure, "step"), name,
-            duration_at(failure, "age_ms").text, text_at(failure, "error"));
+            out, "  \"%s\" failed on %s %s ago: %s\n", json_text_at(failure, "step"), name,
+            json_duration_text(failure, "age_ms").text, json_text_at(failure, "error"));
     }
-    if (text_at(node, "stop_error")[0] != '\0') {
-        fprintf(out, "  the last stop failed: %s\n", text_at(node, "stop_error"));
+    if (json_text_at(node, "stop_error")[0] != '\0') {
+        fprintf(out, "  the last stop failed: %s\n", json_text_at(node, "stop_error"));
     }
-    if (text_at(node, "listener")[0] != '\0') {
-        fprintf(out, "  unexpected listener on %s: %s\n", name, text_at(node, "listener"));
+    if (json_text_at(node, "listener")[0] != '\0') {
+        fprintf(out, "  unexpected listener on %s: %s\n", name, json_text_at(node, "listener"));
     }
 }
 
-static bool are_addresses_in_same_state(const json_t *nodes, size_t first, size_t second)
+static bool are_two_addresses_in_same_state(const json_t *nodes, size_t first, size_t second)
 {
     const json_t *node;
     size_t i;
@@ -217,9 +219,9 @@ static bool are_addresses_in_same_state(const json_t *nodes, size_t first, size_
         const json_t *a = json_array_get(json_object_get(node, "resources"), first);
         const json_t *b = json_array_get(json_object_get(node, "resources"), second);
 
-        if (strcmp(text_at(a, "kind"), "address") != 0 ||
-            strcmp(text_at(b, "kind"), "address") != 0 ||
-            strcmp(text_at(a, "state"), text_at(b, "state")) != 0) {
+        if (strcmp(json_text_at(a, "kind"), "address") != 0 ||
+            strcmp(json_text_at(b, "kind"), "address") != 0 ||
+            strcmp(json_text_at(a, "state"), json_text_at(b, "state")) != 0) {
             return false;
         }
     }
@@ -227,7 +229,7 @@ static bool are_addresses_in_same_state(const json_t *nodes, size_t first, size_
 }
 
 /* Prints a table of resources by nodes. Five or more addresses in the same state share a row. */
-static void print_resources(FILE *out, const json_t *nodes)
+static void print_resource_state_table(FILE *out, const json_t *nodes)
 {
     const json_t *first = json_object_get(json_array_get(nodes, 0), "resources"), *node, *resource;
     struct libscols_table *table = scols_new_table();
@@ -236,7 +238,7 @@ static void print_resources(FILE *out, const json_t *nodes)
     scols_table_new_column(table, "  RESOURCE", 0, 0);
     json_array_foreach(nodes, i, node)
     {
-        scols_table_new_column(table, text_at(node, "name"), 0, 0);
+        scols_table_new_column(table, json_text_at(node, "name"), 0, 0);
     }
     json_array_foreach(first, row, resource)
     {
@@ -244,18 +246,18 @@ static void print_resources(FILE *out, const json_t *nodes)
         char name[128], more[32] = "";
         size_t alike = 0;
 
-        while (are_addresses_in_same_state(nodes, row, row + alike + 1)) {
+        while (are_two_addresses_in_same_state(nodes, row, row + alike + 1)) {
             alike++;
         }
         if (alike >= 4) {
             snprintf(more, sizeof more, " and %zu more", alike);
             row += alike;
         }
-        snprintf(name, sizeof name, "  %s%s", text_at(resource, "name"), more);
+        snprintf(name, sizeof name, "  %s%s", json_text_at(resource, "name"), more);
         status_set_table_cell(line, 0, name, "");
         json_array_foreach(nodes, i, node)
         {
-            set_resource_cell(
+            set_resource_state_table_cell(
                 line, i + 1, node, json_array_get(json_object_get(node, "resources"), row));
         }
     }
@@ -273,16 +275,17 @@ static void print_resources(FILE *out, const json_t *nodes)
     }
 }
 
-static void print_awaited_step(FILE *out, const json_t *wait)
+static void print_what_group_waits_for(FILE *out, const json_t *wait)
 {
     if (!json_is_object(wait)) {
         return;
     }
     fprintf(
         out, "  %swaiting%s  %s on %s, for %s", ansi_colour_for_status("running"), ansi_reset(),
-        text_at(wait, "what"), text_at(wait, "node"), duration_at(wait, "for_ms").text);
+        json_text_at(wait, "what"), json_text_at(wait, "node"),
+        json_duration_text(wait, "for_ms").text);
     if (json_object_get(wait, "due_in_ms") != NULL) {
-        fprintf(out, "; timeout in %s", duration_at(wait, "due_in_ms").text);
+        fprintf(out, "; timeout in %s", json_duration_text(wait, "due_in_ms").text);
     }
     fputc('\n', out);
 }
@@ -297,18 +300,18 @@ static void print_group_summary_line(FILE *out, const json_t *group, struct verd
     verdict_evaluate_group_status(group, verdict);
     fprintf(
         out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_colour_for_status(colours[verdict->level]),
-        text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
+        json_text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
         verdict->level == VERDICT_OK || verdict->busy ? " Nothing to do." : "");
     if (verdict->advice[0] != '\0') {
         fprintf(out, "%s\n", verdict->advice);
     }
 }
 
-static void print_shadow_mode(FILE *out, const json_t *group)
+static void print_what_shadow_mode_would_do(FILE *out, const json_t *group)
 {
     const json_t *would = json_object_get(group, "would");
 
-    if (!bool_at(group, "shadow")) {
+    if (!json_bool_at(group, "shadow")) {
         return;
     }
     fprintf(out, "  %sSHADOW%s  takes no action", ansi_colour_for_status("paused"), ansi_reset());
@@ -316,9 +319,12 @@ static void print_shadow_mode(FILE *out, const json_t *group)
         fputs("; batond would not have moved the service so far\n", out);
         return;
     }
-    fprintf(out, "; %s ago it %s\n", duration_at(would, "for_ms").text, text_at(would, "text"));
-    if (text_at(would, "ended")[0] != '\0') {
-        fprintf(out, "    the simulated move ended at: %s\n", text_at(would, "ended"));
+    fprintf(
+        out, "; %s ago it %s\n", json_duration_text(would, "for_ms").text,
+        json_text_at(would, "text"));
+    if (json_text_at(would, "ended")[0] != '\0') {
+        fprintf(
+            out, "    the first step that shadow mode skipped: %s\n", json_text_at(would, "ended"));
     }
 }
 
@@ -327,17 +333,17 @@ static void print_move_restrictions(FILE *out, const json_t *group, const struct
 {
     const json_t *blocked = json_object_get(group, "blocked");
 
-    print_shadow_mode(out, group);
-    if (bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
+    print_what_shadow_mode_would_do(out, group);
+    if (json_bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
         fprintf(
             out, "  %sPAUSED%s  %s\n    to do: baton resume %s, when the work is done\n",
-            ansi_colour_for_status("paused"), ansi_reset(), text_at(group, "paused_why"),
-            text_at(group, "name"));
+            ansi_colour_for_status("paused"), ansi_reset(), json_text_at(group, "paused_why"),
+            json_text_at(group, "name"));
     }
     if (json_is_object(blocked)) {
         fprintf(
             out, "  %sBLOCKED%s (%s) for %s\n", ansi_colour_for_status("blocked"), ansi_reset(),
-            text_at(blocked, "name"), duration_at(blocked, "for_ms").text);
+            json_text_at(blocked, "name"), json_duration_text(blocked, "for_ms").text);
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
     peers_print_status(out, group);
@@ -353,14 +359,14 @@ static void print_move_steps(FILE *out, const json_t *steps)
 
     json_array_foreach(steps, i, step)
     {
-        const char *status = text_at(step, "status");
+        const char *status = json_text_at(step, "status");
         bool waits = strcmp(status, "pending") == 0;
 
         fprintf(
             out, "    %s%s%s %s%s%s on %s", ansi_colour_for_status(status),
             waits ? " " : get_step_symbol(status), ansi_reset(), waits ? ansi_dim() : "",
             format_step_name(step, words, sizeof words), waits ? ansi_reset() : "",
-            text_at(step, "node"));
+            json_text_at(step, "node"));
         print_step_attempt_and_result(out, step, true);
         fputc('\n', out);
     }
@@ -377,24 +383,24 @@ static void print_current_move(FILE *out, const json_t *move)
     }
     fprintf(
         out, "  %snow%s  %s", ansi_colour_for_status("running"), ansi_reset(),
-        text_at(move, "kind"));
-    if (text_at(move, "from")[0] != '\0') {
-        fprintf(out, " from %s", text_at(move, "from"));
+        json_text_at(move, "kind"));
+    if (json_text_at(move, "from")[0] != '\0') {
+        fprintf(out, " from %s", json_text_at(move, "from"));
     }
-    if (text_at(move, "target")[0] != '\0') {
+    if (json_text_at(move, "target")[0] != '\0') {
         fprintf(
-            out, " %s %s", strcmp(text_at(move, "kind"), "evict") == 0 ? "on" : "to",
-            text_at(move, "target"));
+            out, " %s %s", strcmp(json_text_at(move, "kind"), "evict") == 0 ? "on" : "to",
+            json_text_at(move, "target"));
     }
-    fprintf(out, " for %s", duration_at(move, "for_ms").text);
+    fprintf(out, " for %s", json_duration_text(move, "for_ms").text);
     if (step != NULL && !stdout_is_tty()) {
         fprintf(
             out, ", step %lld: %s on %s, %s (attempt %lld of %lld)",
             (long long)json_array_size(steps), format_step_name(step, words, sizeof words),
-            text_at(step, "node"), text_at(step, "status"), (long long)int_at(step, "attempt"),
-            (long long)int_at(step, "attempts"));
+            json_text_at(step, "node"), json_text_at(step, "status"),
+            (long long)json_int_at(step, "attempt"), (long long)json_int_at(step, "attempts"));
     }
-    fprintf(out, "\n    why: %s\n", text_at(move, "why"));
+    fprintf(out, "\n    why: %s\n", json_text_at(move, "why"));
     if (stdout_is_tty()) {
         print_move_steps(out, steps);
     }
@@ -408,14 +414,14 @@ static void print_why_service_does_not_move(FILE *out, const json_t *group, cons
     json_array_foreach(json_object_get(group, "why"), i, why)
     {
         fprintf(
-            out, "%s%s %s %s: %s", indent, text_at(why, "node"), ansi_is_enabled() ? "→" : "->",
-            text_at(why, "to"), text_at(why, "reason"));
+            out, "%s%s %s %s: %s", indent, json_text_at(why, "node"),
+            ansi_is_enabled() ? "→" : "->", json_text_at(why, "to"), json_text_at(why, "reason"));
         if (json_object_get(why, "again_in_ms") != NULL) {
-            fprintf(out, " (checked again in %s)", duration_at(why, "again_in_ms").text);
+            fprintf(out, " (checked again in %s)", json_duration_text(why, "again_in_ms").text);
         }
-        if (text_at(why, "illegal")[0] != '\0' &&
+        if (json_text_at(why, "illegal")[0] != '\0' &&
             !json_is_object(json_object_get(group, "blocked"))) {
-            fprintf(out, "; not allowed now: %s", text_at(why, "illegal"));
+            fprintf(out, "; not allowed now: %s", json_text_at(why, "illegal"));
         }
         fputc('\n', out);
     }
@@ -430,15 +436,15 @@ static void print_failover_readiness(FILE *out, const json_t *group, bool names_
 
     json_array_foreach(json_object_get(readiness, "checks"), i, check)
     {
-        const char *outcome = text_at(check, "outcome");
+        const char *outcome = json_text_at(check, "outcome");
         bool is_asked = json_is_string(json_object_get(check, "since"));
 
         count++;
         asked += is_asked;
         ok += strcmp(outcome, "ok") == 0;
         if (is_asked && strcmp(outcome, "ok") != 0 &&
-            (first == NULL ||
-             (strcmp(text_at(first, "outcome"), "fail") != 0 && strcmp(outcome, "fail") == 0))) {
+            (first == NULL || (strcmp(json_text_at(first, "outcome"), "fail") != 0 &&
+                               strcmp(outcome, "fail") == 0))) {
             first = check;
         }
     }
@@ -447,24 +453,25 @@ static void print_failover_readiness(FILE *out, const json_t *group, bool names_
     }
     fprintf(
         out, "  %s%s%s  %d of %d checks passed",
-        ansi_colour_for_status(first == NULL ? "ok" : text_at(first, "outcome")),
-        first == NULL                                    ? asked == count ? "ready" : "ready so far"
-        : strcmp(text_at(first, "outcome"), "fail") == 0 ? "NOT READY"
-                                                         : "failover readiness unknown",
+        ansi_colour_for_status(first == NULL ? "ok" : json_text_at(first, "outcome")),
+        first == NULL ? asked == count ? "ready" : "ready so far"
+        : strcmp(json_text_at(first, "outcome"), "fail") == 0 ? "NOT READY"
+                                                              : "failover readiness unknown",
         ansi_reset(), ok, count);
     if (asked < count) {
         fprintf(out, ", %d not run yet", count - asked);
     }
     if (first != NULL && names_first) {
         fprintf(
-            out, "; %s%s%s: %s, for %s. See baton preflight %s", text_at(first, "node"),
-            text_at(first, "node")[0] != '\0' ? ": " : "", text_at(first, "title"),
-            text_at(first, "detail"), duration_at(first, "for_ms").text, text_at(group, "name"));
+            out, "; %s%s%s: %s, for %s. See baton preflight %s", json_text_at(first, "node"),
+            json_text_at(first, "node")[0] != '\0' ? ": " : "", json_text_at(first, "title"),
+            json_text_at(first, "detail"), json_duration_text(first, "for_ms").text,
+            json_text_at(group, "name"));
     }
     fputc('\n', out);
 }
 
-static void print_group(FILE *out, const json_t *group)
+static void print_group_status(FILE *out, const json_t *group)
 {
     const json_t *move = json_object_get(group, "move");
     const json_t *moves = json_object_get(group, "moves");
@@ -472,10 +479,10 @@ static void print_group(FILE *out, const json_t *group)
 
     print_group_summary_line(out, group, &verdict);
     print_move_restrictions(out, group, &verdict);
-    print_nodes(out, group);
-    print_resources(out, json_object_get(group, "nodes"));
+    print_node_status_table(out, group);
+    print_resource_state_table(out, json_object_get(group, "nodes"));
     print_current_move(out, move);
-    print_awaited_step(out, json_object_get(group, "waiting"));
+    print_what_group_waits_for(out, json_object_get(group, "waiting"));
     status_print_last_alert(out, group);
     /* If failovers are blocked, the group's summary line has already given the reason. */
     if (!json_is_object(move) && json_array_size(json_object_get(group, "why")) > 0 &&
@@ -486,14 +493,15 @@ static void print_group(FILE *out, const json_t *group)
     print_failover_readiness(
         out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
     status_print_drill(out, group);
-    fprintf(out, "  epoch %lld", (long long)int_at(group, "epoch"));
-    if (int_at(moves, "count") > 0) {
+    fprintf(out, "  epoch %lld", (long long)json_int_at(group, "epoch"));
+    if (json_int_at(moves, "count") > 0) {
         fprintf(
-            out, "; %lld unplanned move%s within a day%s%s", (long long)int_at(moves, "count"),
-            int_at(moves, "count") == 1 ? "" : "s",
-            int_at(moves, "damped_ms") > 0 ? ": no automatic move away from a working node for "
-                                           : "",
-            int_at(moves, "damped_ms") > 0 ? duration_at(moves, "damped_ms").text : "");
+            out, "; %lld unplanned move%s within a day%s%s", (long long)json_int_at(moves, "count"),
+            json_int_at(moves, "count") == 1 ? "" : "s",
+            json_int_at(moves, "damped_ms") > 0
+                ? ": no automatic move away from a working node for "
+                : "",
+            json_int_at(moves, "damped_ms") > 0 ? json_duration_text(moves, "damped_ms").text : "");
     }
     fputc('\n', out);
 }
@@ -502,13 +510,13 @@ static void print_group(FILE *out, const json_t *group)
 static void print_controller_pool_summary(FILE *out, const json_t *pool)
 {
     const json_t *running = json_object_get(pool, "running"), *name;
-    const char *self = text_at(pool, "self");
+    const char *self = json_text_at(pool, "self");
     const char *before = "; the other groups are managed by ";
     size_t i;
 
     fprintf(
-        out, "%s manages %lld of %lld groups", self, (long long)int_at(pool, "here"),
-        (long long)int_at(pool, "groups"));
+        out, "%s manages %lld of %lld groups", self, (long long)json_int_at(pool, "here"),
+        (long long)json_int_at(pool, "groups"));
     json_array_foreach(running, i, name)
     {
         if (strcmp(json_string_value(name), self) != 0) {
@@ -516,14 +524,14 @@ static void print_controller_pool_summary(FILE *out, const json_t *pool)
             before = ", ";
         }
     }
-    if (text_at(pool, "other")[0] != '\0') {
+    if (json_text_at(pool, "other")[0] != '\0') {
         fprintf(
             out,
             "; %s has different groups or nodes in its configuration: some may have no controller",
-            text_at(pool, "other"));
+            json_text_at(pool, "other"));
     }
-    if (text_at(pool, "error")[0] != '\0') {
-        fprintf(out, "; it can't renew its etcd lease: %s", text_at(pool, "error"));
+    if (json_text_at(pool, "error")[0] != '\0') {
+        fprintf(out, "; it can't renew its etcd lease: %s", json_text_at(pool, "error"));
     }
     fputc('\n', out);
 }
@@ -539,7 +547,7 @@ void status_print(FILE *out, const json_t *status)
         if (i > 0) {
             fputc('\n', out);
         }
-        print_group(out, group);
+        print_group_status(out, group);
     }
     if (pool != NULL) {
         fputs(json_array_size(groups) > 0 ? "\n" : "", out);
@@ -554,16 +562,16 @@ static void print_wrapped_status(const struct args *args, const json_t *answer)
     struct wrap fold;
 
     (void)args;
-    status_print(wrap_open(&fold), answer);
-    wrap_close(&fold);
+    status_print(open_word_wrapping_stream(&fold), answer);
+    close_word_wrapping_stream(&fold);
 }
 
 int command_status(const struct args *args)
 {
     if (args->watch) {
-        return status_watch(args);
+        return watch_status_continuously(args);
     }
-    return client_call_and_print(
+    return client_request_and_print(
         args, client_new_status_request(args_group_name(args)), print_wrapped_status);
 }
 
@@ -571,8 +579,8 @@ int status_fetch_and_print_summary(const struct args *args)
 {
     struct verdict verdict;
     int code;
-    json_t *answer =
-        client_call(args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
+    json_t *answer = client_request_and_wait(
+        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
 
     if (answer != NULL) {
         print_group_summary_line(stdout, json_object_get(answer, "group"), &verdict);
@@ -581,32 +589,32 @@ int status_fetch_and_print_summary(const struct args *args)
     return code;
 }
 
-static void print_why_command_output(const struct args *args, const json_t *answer)
+static void print_failover_blockers(const struct args *args, const json_t *answer)
 {
     const json_t *group = json_object_get(answer, "group");
     struct verdict verdict;
     struct wrap fold;
-    FILE *out = wrap_open(&fold);
+    FILE *out = open_word_wrapping_stream(&fold);
 
     (void)args;
     print_group_summary_line(out, group, &verdict);
     print_move_restrictions(out, group, &verdict);
     print_current_move(out, json_object_get(group, "move"));
-    print_awaited_step(out, json_object_get(group, "waiting"));
+    print_what_group_waits_for(out, json_object_get(group, "waiting"));
     status_print_last_alert(out, group);
     if (json_is_object(json_object_get(group, "decision"))) {
-        fprintf(out, "  now  %s\n", text_at(json_object_get(group, "decision"), "why"));
+        fprintf(out, "  now  %s\n", json_text_at(json_object_get(group, "decision"), "why"));
     }
     if (json_array_size(json_object_get(group, "why")) == 0) {
         fprintf(out, "  the policy has not been evaluated yet; try again in a moment\n");
     }
     print_why_service_does_not_move(out, group, "  ");
     status_print_drill(out, group);
-    wrap_close(&fold);
+    close_word_wrapping_stream(&fold);
 }
 
-int command_why(const struct args *args)
+int command_explain_no_failover(const struct args *args)
 {
-    return client_call_and_print(
-        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), print_why_command_output);
+    return client_request_and_print(
+        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), print_failover_blockers);
 }

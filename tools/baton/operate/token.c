@@ -27,7 +27,7 @@ static json_t *build_api_token_request(const char *route, const struct args *arg
 
 static void print_new_token(const struct args *args, const json_t *answer)
 {
-    printf("%s\n", text_at(answer, "token"));
+    printf("%s\n", json_text_at(answer, "token"));
     if (isatty(STDERR_FILENO)) {
         fprintf(
             stderr, "Store this token: it is not shown again. It gives %s %s access.\n",
@@ -54,7 +54,7 @@ int command_api_token_add(const struct args *args)
     if (args->expires != NULL) {
         json_object_set_new(request, "expires_ms", json_integer((json_int_t)expires_ms));
     }
-    return client_call_and_print(args, request, print_new_token);
+    return client_request_and_print(args, request, print_new_token);
 }
 
 static void print_token_revoked(const struct args *args, const json_t *answer)
@@ -65,20 +65,20 @@ static void print_token_revoked(const struct args *args, const json_t *answer)
 
 int command_api_token_remove(const struct args *args)
 {
-    return client_call_and_print(
+    return client_request_and_print(
         args, build_api_token_request("POST /v1/tokens/remove", args), print_token_revoked);
 }
 
 static void print_api_address(const json_t *api)
 {
-    const char *address = text_at(api, "address"), *file = text_at(api, "certificate");
-    const char *sum = text_at(api, "fingerprint");
+    const char *address = json_text_at(api, "address"), *file = json_text_at(api, "certificate");
+    const char *sum = json_text_at(api, "fingerprint");
     char host[256] = "localhost";
 
-    if (!bool_at(api, "listens")) {
+    if (!json_bool_at(api, "listens")) {
         printf(
-            "No API and no web page: %s.\n", text_at(api, "error")[0] != '\0'
-                                                 ? text_at(api, "error")
+            "No API and no web page: %s.\n", json_text_at(api, "error")[0] != '\0'
+                                                 ? json_text_at(api, "error")
                                                  : "<api enabled=\"no\"> in the configuration");
         return;
     }
@@ -89,7 +89,7 @@ static void print_api_address(const json_t *api)
     }
     printf(
         "Web page and API: https://%s%s%s:%lld\n", strchr(address, ':') != NULL ? "[" : "", address,
-        strchr(address, ':') != NULL ? "]" : "", (long long)int_at(api, "port"));
+        strchr(address, ':') != NULL ? "]" : "", (long long)json_int_at(api, "port"));
     printf("Certificate: %s%s%s\n", file, sum[0] != '\0' ? "\n  SHA-256 " : "", sum);
 }
 
@@ -110,7 +110,7 @@ static void print_api_tokens(const json_t *tokens)
         struct libscols_line *line = scols_table_new_line(table, NULL);
 
         for (j = 0; j < 4; j++) {
-            const char *text = text_at(token, keys[j]);
+            const char *text = json_text_at(token, keys[j]);
             char day[11];
 
             snprintf(day, sizeof day, "%s", text);
@@ -137,6 +137,6 @@ static void print_token_list(const struct args *args, const json_t *answer)
 
 int command_api_token_list(const struct args *args)
 {
-    return client_call_and_print(
+    return client_request_and_print(
         args, client_new_request("GET /v1/tokens", NULL), print_token_list);
 }

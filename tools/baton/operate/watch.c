@@ -41,7 +41,7 @@ static int subscribe_to_events(const struct args *args, struct client *client)
     answer = client_receive(client, 10000, &gone);
     if (answer == NULL) {
         code = client_report_no_response(args, client, gone);
-    } else if (!bool_at(answer, "ok")) {
+    } else if (!json_bool_at(answer, "ok")) {
         code = client_report_error(args, answer);
     }
     json_decref(answer);
@@ -50,16 +50,17 @@ static int subscribe_to_events(const struct args *args, struct client *client)
 
 static void print_event(const struct args *args, const json_t *line)
 {
-    const char *word = text_at(line, "notice");
+    const char *word = json_text_at(line, "notice");
 
     if (args->json) {
         print_json_line(line);
         return;
     }
     printf(
-        "%s %s %s%s%s: %s\n", text_at(line, "time"), text_at(line, "group"),
-        word[0] != '\0' ? word : text_at(line, "event"),
-        text_at(line, "node")[0] != '\0' ? " " : "", text_at(line, "node"), text_at(line, "text"));
+        "%s %s %s%s%s: %s\n", json_text_at(line, "time"), json_text_at(line, "group"),
+        word[0] != '\0' ? word : json_text_at(line, "event"),
+        json_text_at(line, "node")[0] != '\0' ? " " : "", json_text_at(line, "node"),
+        json_text_at(line, "text"));
     fflush(stdout);
 }
 
@@ -80,7 +81,7 @@ static int print_events_until_closed(const struct args *args, struct client *cli
     return BATON_DONE;
 }
 
-static void request_status(struct watch *watch)
+static void send_status_request(struct watch *watch)
 {
     client_send(watch->client, client_new_request("GET /v1/groups", args_group_name(watch->args)));
 }
@@ -90,12 +91,13 @@ static void store_history_or_status_response(struct watch *watch, json_t *answer
 {
     watch->pending = json_object_get(answer, "rows") != NULL;
     snprintf(
-        watch->error, sizeof watch->error, "%s", text_at(json_object_get(answer, "error"), "text"));
+        watch->error, sizeof watch->error, "%s",
+        json_text_at(json_object_get(answer, "error"), "text"));
     if (watch->pending) {
         json_decref(watch->rows);
         watch->rows = answer;
-        request_status(watch);
-    } else if (bool_at(answer, "ok")) {
+        send_status_request(watch);
+    } else if (json_bool_at(answer, "ok")) {
         json_decref(watch->status);
         watch->status = answer;
         watch->answered_ms = client_now_ms();
@@ -104,7 +106,7 @@ static void store_history_or_status_response(struct watch *watch, json_t *answer
     }
 }
 
-static void watch_disconnect(struct watch *watch)
+static void close_batond_connections(struct watch *watch)
 {
     client_close(watch->events);
     client_close(watch->client);
@@ -114,7 +116,7 @@ static void watch_disconnect(struct watch *watch)
 }
 
 /* Connects to batond unless already connected. Returns false if batond is not running. */
-static bool watch_connect(struct watch *watch)
+static bool ensure_connected_to_batond(struct watch *watch)
 {
     if (watch->client != NULL || !client_can_connect(watch->args->socket)) {
         return watch->client != NULL;
@@ -135,9 +137,9 @@ static void request_update_if_due(struct watch *watch, int64_t now_ms)
         return;
     }
     watch->requested_ms = now_ms;
-    watch->ended = !watch_connect(watch);
+    watch->ended = !ensure_connected_to_batond(watch);
     if (watch->ended) {
-        watch_disconnect(watch);
+        close_batond_connections(watch);
         watch->changed = false;
         return;
     }
@@ -147,7 +149,7 @@ static void request_update_if_due(struct watch *watch, int64_t now_ms)
         json_object_set_new(request, "limit", json_integer(ROWS));
         client_send(watch->client, request);
     } else {
-        request_status(watch);
+        send_status_request(watch);
     }
     watch->pending = true;
     watch->changed = watch->rows_stale = false;
@@ -169,7 +171,7 @@ static bool read_responses_and_events(struct watch *watch)
         json_decref(line);
     }
     if (gone) {
-        watch_disconnect(watch);
+        close_batond_connections(watch);
     }
     return received || gone;
 }
@@ -200,11 +202,11 @@ static void print_connection_warning(FILE *out, const struct watch *watch, int64
     }
 }
 
-/* Returns false for history rows that would be redundant on screen: move steps, ownership
- * grants. */
+/* Returns false for history rows that the watch screen omits: single steps of a failover, and
+ * changes of the group's owner. */
 static bool is_history_row_shown(const json_t *row)
 {
-    const char *kind = text_at(row, "kind");
+    const char *kind = json_text_at(row, "kind");
 
     return strncmp(kind, "step", 4) != 0 && strcmp(kind, "grant") != 0;
 }
@@ -229,7 +231,7 @@ static void print_recent_history(FILE *out, const json_t *rows, int room, int co
     }
 }
 
-static void print_key_help(FILE *out, const struct args *args)
+static void print_keyboard_help(FILE *out, const struct args *args)
 {
     const char *group = args->n_args > 0 ? args->arg[0] : "GROUP";
 
@@ -262,7 +264,7 @@ static void watch_draw_status_screen(struct watch *watch)
 
     get_terminal_size(&rows, &columns);
     if (watch->help) {
-        print_key_help(out, watch->args);
+        print_keyboard_help(out, watch->args);
     } else {
         print_connection_warning(out, watch, client_now_ms());
         status_print(out, watch->status);
@@ -282,12 +284,12 @@ static void watch_draw_status_screen(struct watch *watch)
     if (localtime_r(&now, &local) != NULL) {
         strftime(foot, sizeof foot, "%H:%M:%S  q: quit  ?: help", &local);
     }
-    watch->top = screen_draw(folded, watch->top, foot);
+    watch->top = screen_draw_scrolled_text(folded, watch->top, foot);
     free(text);
     free(folded);
 }
 
-static bool handle_key(struct watch *watch, enum screen_key key)
+static bool handle_scroll_help_or_quit_key(struct watch *watch, enum screen_key key)
 {
     int rows, columns;
 
@@ -325,7 +327,7 @@ static void run_status_screen_loop(struct watch *watch)
     enum screen_key key = SCREEN_NONE;
 
     screen_enter_fullscreen();
-    while (handle_key(watch, key)) {
+    while (handle_scroll_help_or_quit_key(watch, key)) {
         request_update_if_due(watch, client_now_ms());
         if (watch->status != NULL || watch->client == NULL) {
             watch_draw_status_screen(watch);
@@ -342,7 +344,7 @@ static void run_status_screen_loop(struct watch *watch)
     json_decref(watch->rows);
 }
 
-int status_watch(const struct args *args)
+int watch_status_continuously(const struct args *args)
 {
     struct watch watch = {.args = args, .events = client_open(args), .rows_stale = true};
     int code;
@@ -357,6 +359,6 @@ int status_watch(const struct args *args)
     } else if (code == BATON_DONE) {
         code = print_events_until_closed(args, watch.events);
     }
-    watch_disconnect(&watch);
+    close_batond_connections(&watch);
     return code;
 }

@@ -14,13 +14,13 @@
 
 static volatile sig_atomic_t stop;
 
-static void on_signal(int number)
+static void set_stop_flag_on_signal(int number)
 {
     (void)number;
     stop = 1;
 }
 
-static void print_explore_progress(void *arg, const struct explore_progress *progress)
+static void print_fault_search_progress(void *arg, const struct explore_progress *progress)
 {
     char left[64] = "", level[64];
 
@@ -48,7 +48,7 @@ static void print_explore_progress(void *arg, const struct explore_progress *pro
 
 /* Prints the policy failure that the fault search found. If the scenario file could not be written,
  * `out` is NULL and the scenario is printed too, because finding it may have taken days. */
-static void print_failure(
+static void print_found_policy_failure(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_failure *failure = &result->failure;
@@ -100,7 +100,7 @@ static void print_no_failure_found(const struct args *args, const struct explore
     }
 }
 
-static void print_statistics(const struct explore_result *result)
+static void print_fault_search_statistics(const struct explore_result *result)
 {
     const struct explore_progress *done = &result->done;
     char age[64];
@@ -116,7 +116,7 @@ static void print_statistics(const struct explore_result *result)
         date_format_duration(result->bound_ms, age, sizeof age));
 }
 
-static void print_explore_result(
+static void print_fault_search_result(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_progress *done = &result->done;
@@ -147,12 +147,12 @@ static void print_explore_result(
         return;
     }
     if (result->failed) {
-        print_failure(args, result, out);
+        print_found_policy_failure(args, result, out);
     } else {
         print_no_failure_found(args, result);
     }
     if (args->verbose) {
-        print_statistics(result);
+        print_fault_search_statistics(result);
     }
 }
 
@@ -187,7 +187,8 @@ static void save_fault_search_result(
         return;
     }
     simulation_fill_run_setup(stage, &run);
-    if (run.load(run.load_arg, loader_stub_io_interface(), NULL, &stage->site, &policy, &error) ==
+    if (run.load(
+            run.load_arg, loader_get_noop_io_interface(), NULL, &stage->site, &policy, &error) ==
         BATON_OK) {
         explored.digest = hash_policy_and_config(policy, &stage->site);
         if (result->failed) {
@@ -195,7 +196,7 @@ static void save_fault_search_result(
                 explored.text, sizeof explored.text, "%s: %.200s",
                 explore_failure_name(result->failure.kind), result->failure.text);
         }
-        last_exploration_write(state, stage->site.group, &explored, &error);
+        last_exploration_save_result(state, stage->site.group, &explored, &error);
     }
     policy_free(policy);
     if (error.text[0] != '\0') {
@@ -216,7 +217,7 @@ static int save_scenario_and_print_result(
         fprintf(stderr, "baton: %s: can't be written: %s\n", out, strerror(errno));
         out = NULL;
     }
-    print_explore_result(args, result, out);
+    print_fault_search_result(args, result, out);
     if (args->verbose) {
         fflush(stdout);
         print_simulation_speed(result);
@@ -227,9 +228,9 @@ static int save_scenario_and_print_result(
     return result->failed ? BATON_NO : BATON_DONE;
 }
 
-int command_explore(const struct args *args)
+int command_search_policy_faults(const struct args *args)
 {
-    struct sigaction action = {.sa_handler = on_signal};
+    struct sigaction action = {.sa_handler = set_stop_flag_on_signal};
     struct explore_setup setup = {
         .faults = (int)args->faults,
         .depth = (int)args->depth,
@@ -251,7 +252,7 @@ int command_explore(const struct args *args)
     simulate_warn_of_config_problems(stage);
     simulation_fill_run_setup(stage, &setup.run);
     if (isatty(STDERR_FILENO)) {
-        setup.progress = print_explore_progress;
+        setup.progress = print_fault_search_progress;
     }
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);

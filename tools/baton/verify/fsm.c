@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static char *print_to_string(size_t (*print)(char *, size_t))
+static char *call_formatter_into_new_string(size_t (*print)(char *, size_t))
 {
     size_t size = print(NULL, 0) + 1;
     char *text = malloc(size);
@@ -46,7 +46,7 @@ static int render_svg_with_graphviz(const struct args *args, const char *graph)
             args, BATON_NO, "not-found",
             "svg is drawn by Graphviz, and `dot` can't be run (%s): %s install graphviz, or use "
             "--format dot and draw it elsewhere",
-            strerror(failed), spawn_detect_package_manager());
+            strerror(failed), spawn_get_distro_package_manager_name());
     }
     written = save_write_all(pipe_fd[1], graph, strlen(graph));
     close(pipe_fd[1]);
@@ -56,15 +56,14 @@ static int render_svg_with_graphviz(const struct args *args, const char *graph)
     return BATON_DONE;
 }
 
-int command_fsm(const struct args *args)
+int command_print_state_machine(const struct args *args)
 {
     const char *format = args->format == NULL ? "text" : args->format;
     int code = BATON_DONE;
     char *text;
 
     if (args->json) {
-        print_json_and_free(
-            args->decisions ? control_json_decision_table() : control_json_state_machine());
+        print_json_and_free(args->decisions ? decision_table_to_json() : fsm_transitions_to_json());
         return BATON_DONE;
     }
     if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
@@ -76,7 +75,7 @@ int command_fsm(const struct args *args)
             args, BATON_USAGE, "usage",
             "--decisions prints a table, not a graph: use text or --json");
     }
-    text = print_to_string(
+    text = call_formatter_into_new_string(
         args->decisions               ? decision_print_text
         : strcmp(format, "text") == 0 ? fsm_print_text
                                       : fsm_print_dot);

@@ -43,7 +43,7 @@ static json_t *hook_event_to_json(
     int i;
 
     snprintf(path, sizeof path, "%s/%s.d", directory, event);
-    hooks_folder_read(path, &folder);
+    hooks_scan_directory(path, &folder);
     refused = folder.refused[0] != '\0' ? folder.refused : NULL;
     if (folder.error != 0 && folder.error != ENOENT) {
         refused = strerror(folder.error);
@@ -60,7 +60,7 @@ static json_t *hook_event_to_json(
 }
 
 /* Adds the hook directories of custom events, which a policy defines. */
-static void list_custom_event_directories(const char *directory, json_t *events, bool *ok)
+static void add_custom_hook_events_to_json(const char *directory, json_t *events, bool *ok)
 {
     struct dirent **entry = NULL;
     int i, n = scandir(directory, &entry, NULL, alphasort);
@@ -83,7 +83,7 @@ static void list_custom_event_directories(const char *directory, json_t *events,
     free(entry);
 }
 
-static void add_table_row(
+static void add_hook_table_row(
     struct libscols_table *table, const char *event, const char *when, const char *hook)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
@@ -96,13 +96,13 @@ static void add_table_row(
 /* Returns true if the hook is enabled, or has a problem that prevents it from running. */
 static bool is_hook_enabled_or_broken(const json_t *hook)
 {
-    return strcmp(text_at(hook, "state"), "off") != 0 || text_at(hook, "why")[0] != '\0';
+    return strcmp(json_text_at(hook, "state"), "off") != 0 || json_text_at(hook, "why")[0] != '\0';
 }
 
 /* Adds the table rows of an event: one for each hook that is shown. */
-static void add_event_rows(struct libscols_table *table, const json_t *event)
+static void add_table_rows_for_hook_event(struct libscols_table *table, const json_t *event)
 {
-    const char *name = text_at(event, "event"), *when = text_at(event, "when");
+    const char *name = json_text_at(event, "event"), *when = json_text_at(event, "when");
     const json_t *hook;
     char text[512];
     size_t i;
@@ -110,21 +110,21 @@ static void add_event_rows(struct libscols_table *table, const json_t *event)
 
     json_array_foreach(json_object_get(event, "hooks"), i, hook)
     {
-        const char *why = text_at(hook, "why");
+        const char *why = json_text_at(hook, "why");
 
         if (is_hook_enabled_or_broken(hook)) {
             snprintf(
-                text, sizeof text, "%s%s%s", text_at(hook, "name"), why[0] != '\0' ? ": " : "",
+                text, sizeof text, "%s%s%s", json_text_at(hook, "name"), why[0] != '\0' ? ": " : "",
                 why);
-            add_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+            add_hook_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
             lines++;
         }
     }
-    if (text_at(event, "refused")[0] != '\0') {
-        snprintf(text, sizeof text, "hook directory: %s", text_at(event, "refused"));
-        add_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+    if (json_text_at(event, "refused")[0] != '\0') {
+        snprintf(text, sizeof text, "hook directory: %s", json_text_at(event, "refused"));
+        add_hook_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
     } else if (lines == 0) {
-        add_table_row(table, name, when, "-");
+        add_hook_table_row(table, name, when, "-");
     }
 }
 
@@ -140,24 +140,24 @@ static void print_hooks_table(const json_t *result)
     scols_table_set_column_separator(table, "  ");
     json_array_foreach(json_object_get(result, "events"), i, event)
     {
-        add_event_rows(table, event);
+        add_table_rows_for_hook_event(table, event);
     }
     scols_print_table(table);
     scols_unref_table(table);
 }
 
-static void print_hook_event(FILE *out, const json_t *event)
+static void print_event_and_its_hooks(FILE *out, const json_t *event)
 {
-    const char *refused = text_at(event, "refused");
+    const char *refused = json_text_at(event, "refused");
     const json_t *hook;
     size_t i;
 
     fprintf(
-        out, "%s%-12s%s  %s\n", ansi_bold(), text_at(event, "event"), ansi_reset(),
-        text_at(event, "when"));
+        out, "%s%-12s%s  %s\n", ansi_bold(), json_text_at(event, "event"), ansi_reset(),
+        json_text_at(event, "when"));
     json_array_foreach(json_object_get(event, "hooks"), i, hook)
     {
-        const char *state = text_at(hook, "state"), *why = text_at(hook, "why");
+        const char *state = json_text_at(hook, "state"), *why = json_text_at(hook, "why");
 
         if (is_hook_enabled_or_broken(hook)) {
             fprintf(
@@ -166,7 +166,7 @@ static void print_hook_event(FILE *out, const json_t *event)
                     strcmp(state, "on") == 0    ? "ok"
                     : strcmp(state, "off") == 0 ? "unknown"
                                                 : "fail"),
-                text_at(hook, "name"), ansi_reset(), why[0] != '\0' ? ": " : "", why);
+                json_text_at(hook, "name"), ansi_reset(), why[0] != '\0' ? ": " : "", why);
         }
     }
     if (refused[0] != '\0') {
@@ -180,24 +180,24 @@ static void print_hooks(const json_t *result)
 {
     const json_t *event;
     struct wrap fold;
-    FILE *out = wrap_open(&fold);
+    FILE *out = open_word_wrapping_stream(&fold);
     size_t i;
 
     if (stdout_is_tty()) {
         json_array_foreach(json_object_get(result, "events"), i, event)
         {
-            print_hook_event(out, event);
+            print_event_and_its_hooks(out, event);
         }
     } else {
         print_hooks_table(result);
     }
     fprintf(
         out, "\nHooks are in %s/EVENT.d and run as %s. Try them: baton hooks test EVENT\n",
-        text_at(result, "directory"), text_at(result, "user"));
-    wrap_close(&fold);
+        json_text_at(result, "directory"), json_text_at(result, "user"));
+    close_word_wrapping_stream(&fold);
 }
 
-int command_hooks(const struct args *args)
+int command_list_hooks(const struct args *args)
 {
     struct baton_error error = {0};
     struct config *config = NULL;
@@ -218,7 +218,7 @@ int command_hooks(const struct args *args)
             events, hook_event_to_json(
                         config->hooks_directory, event->name, event->when, event->role, &ok));
     }
-    list_custom_event_directories(config->hooks_directory, events, &ok);
+    add_custom_hook_events_to_json(config->hooks_directory, events, &ok);
     hooks_look_up_user_account(NULL, true, &user, NULL);
     result = json_pack(
         "{s:b,s:s,s:s,s:o}", "ok", ok, "directory", config->hooks_directory, "user",

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define POLICY_HOOK_MS 30000 /* timeout of a policy's `hook "EVENT"` */
+#define POLICY_HOOK_MS 30000 /* timeout of a hook that a Lua policy runs */
 #define LINES_MAX      20    /* lines shown of a hook's stdout, and of its stderr */
 
 struct sample { /* sample values for the hook's variables */
@@ -31,7 +31,7 @@ struct test {
 };
 
 /* Chooses sample values for a hook's variables. Uses the real active node if batond reports one, so
- * that a hook that follows the active node finds nothing to change. */
+ * that testing a hook that points traffic at the active node changes nothing. */
 static enum baton_err fill_sample_hook_values(struct test *test, struct baton_error *error)
 {
     const struct context_group *group = &test->context.group[0];
@@ -44,8 +44,8 @@ static enum baton_err fill_sample_hook_values(struct test *test, struct baton_er
     sample->event = test->args->arg[0];
     sample->group = group->config->name;
     site_format_floating_ips(&group->site, sample->floating_all);
-    sample->owner = text_at(status, "active_node");
-    sample->blocked = text_at(json_object_get(status, "blocked"), "name");
+    sample->owner = json_text_at(status, "active_node");
+    sample->blocked = json_text_at(json_object_get(status, "blocked"), "name");
     if (sample->owner[0] == '\0') {
         sample->owner = group->config->node[0].name;
     }
@@ -60,13 +60,13 @@ static enum baton_err fill_sample_hook_values(struct test *test, struct baton_er
     sample->address = group->config->node[i].address;
     snprintf(
         sample->epoch, sizeof sample->epoch, "%lld",
-        (long long)(status != NULL ? int_at(status, "epoch") : 1));
+        (long long)(status != NULL ? json_int_at(status, "epoch") : 1));
     sample->state = strcmp(sample->node, sample->owner) == 0 ? "Active" : "Standby";
     return BATON_OK;
 }
 
-/* Fills `fact` with the variables that hook_queue.c would pass, or lua/prelude.lua for a policy's
- * custom event. Returns their number. */
+/* Fills `fact` with the environment variables that batond would pass to a hook for this event.
+ * Returns their number. */
 static int make_hook_variables(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};
@@ -84,7 +84,7 @@ static int make_hook_variables(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"NODE", sample->node};
     fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->owner};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
-    if (hooks_get_role_of_event(sample->event) == HOOKS_CONFIRM) {
+    if (hooks_classify_notify_veto_or_confirm(sample->event) == HOOKS_CONFIRM) {
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
         fact[n++] = (struct world_pair){"STATE", sample->state};
         fact[n++] = (struct world_pair){"FLOATING", site->floating};
@@ -138,7 +138,7 @@ static const char *get_hook_user(const struct test *test)
     return user != NULL ? user : "?";
 }
 
-static void print_test_heading(const struct test *test)
+static void print_hook_test_heading(const struct test *test)
 {
     const struct sample *sample = &test->sample;
 
@@ -152,22 +152,22 @@ static void print_test_heading(const struct test *test)
 static void print_hook_result(const json_t *hook)
 {
     const json_t *code = json_object_get(hook, "code");
-    const char *detail = text_at(hook, "detail");
-    bool ok = bool_at(hook, "ok");
+    const char *detail = json_text_at(hook, "detail");
+    bool ok = json_bool_at(hook, "ok");
     char exit_text[32] = "no answer";
     struct wrap fold;
-    FILE *out = wrap_open(&fold);
+    FILE *out = open_word_wrapping_stream(&fold);
 
     if (json_is_integer(code)) {
         snprintf(exit_text, sizeof exit_text, "exit %lld", (long long)json_integer_value(code));
     }
     fprintf(
         out, "  %s%-9s%s  %-24s %8s%s%s\n", ansi_colour_for_status(ok ? "ok" : "fail"), exit_text,
-        ansi_reset(), text_at(hook, "name"), duration_at(hook, "ms").text,
+        ansi_reset(), json_text_at(hook, "name"), json_duration_text(hook, "ms").text,
         json_is_integer(code) ? "" : "  ", json_is_integer(code) ? "" : detail);
-    print_hook_output(out, text_at(hook, "out"));
-    print_hook_output(out, text_at(hook, "err"));
-    wrap_close(&fold);
+    print_hook_output(out, json_text_at(hook, "out"));
+    print_hook_output(out, json_text_at(hook, "err"));
+    close_word_wrapping_stream(&fold);
     fflush(stdout);
 }
 
@@ -200,13 +200,13 @@ static void on_all_hooks_end(void *arg, uint64_t request, const struct world_res
 static void run_test_hooks(struct test *test)
 {
     struct world *world = test->context.world;
-    const struct policy_table *table = policy_table(test->context.group[0].policy);
+    const struct policy_table *table = policy_get_parsed_definition(test->context.group[0].policy);
     struct world_pair fact[HOOKS_FACTS_MAX];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
-    if (hooks_get_role_of_event(test->sample.event) == HOOKS_VETO) {
+    if (hooks_classify_notify_veto_or_confirm(test->sample.event) == HOOKS_VETO) {
         request.timeout_ms = table->rules.status_deadline_ms;
-    } else if (hooks_get_role_of_event(test->sample.event) == HOOKS_CONFIRM) {
+    } else if (hooks_classify_notify_veto_or_confirm(test->sample.event) == HOOKS_CONFIRM) {
         request.timeout_ms = POLICY_HOOK_MS;
     }
     request.group = test->sample.group;
@@ -239,7 +239,7 @@ static void set_hook_user(struct test *test, uid_t daemon)
     }
 }
 
-static int report_hooks_test_result(struct test *test)
+static int report_hook_test_result(struct test *test)
 {
     const struct args *args = test->args;
     const struct sample *sample = &test->sample;
@@ -259,7 +259,7 @@ static int report_hooks_test_result(struct test *test)
     }
     json_array_foreach(test->hooks, i, hook)
     {
-        ok = ok && bool_at(hook, "ok");
+        ok = ok && json_bool_at(hook, "ok");
     }
     if (args->json) {
         print_json_and_free(json_pack(
@@ -272,11 +272,12 @@ static int report_hooks_test_result(struct test *test)
 
 /* Checks that the event exists and may be tested. Returns BATON_DONE, or prints an error and
  * returns its exit code. */
-static int check_event_testable(const struct args *args)
+static int check_hook_event_may_be_tested(const struct args *args)
 {
     const char *event = args->arg[0];
 
-    if (hooks_get_role_of_event(event) != HOOKS_CONFIRM || (args->really && args->n_args > 1)) {
+    if (hooks_classify_notify_veto_or_confirm(event) != HOOKS_CONFIRM ||
+        (args->really && args->n_args > 1)) {
         return BATON_DONE;
     }
     if (names_find(NAMES_OF(hooks_events, (int)hooks_n_events), event) < 0 && !args->really) {
@@ -299,15 +300,15 @@ int command_hooks_test(const struct args *args)
     struct baton_error error = {0};
     uid_t daemon = geteuid();
     enum baton_err err;
-    int code = check_event_testable(args);
+    int code = check_hook_event_may_be_tested(args);
 
     if (code != BATON_DONE) {
         json_decref(test.hooks);
         return code;
     }
-    err = context_open(&test.context, args->config, args->group, &error);
+    err = context_load_config_and_policies(&test.context, args->config, args->group, &error);
     if (err == BATON_OK) {
-        test.status = context_fetch_status(args, test.context.config, &daemon);
+        test.status = context_fetch_batond_status(args, test.context.config, &daemon);
         err = fill_sample_hook_values(&test, &error);
     }
     if (err != BATON_OK) {
@@ -315,13 +316,13 @@ int command_hooks_test(const struct args *args)
     } else {
         set_hook_user(&test, daemon);
         if (!args->json) {
-            print_test_heading(&test);
+            print_hook_test_heading(&test);
         }
         run_test_hooks(&test);
-        code = report_hooks_test_result(&test);
+        code = report_hook_test_result(&test);
     }
     json_decref(test.status);
     json_decref(test.hooks);
-    context_close(&test.context);
+    context_free_policies_and_io(&test.context);
     return code;
 }

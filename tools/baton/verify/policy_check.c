@@ -27,8 +27,9 @@ static void fill_example_group(struct site *site)
     site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
 }
 
-/* Applies the --set NAME=VALUE options to the policy's parameters. `site` points into `pair`. */
-static void apply_set_options(const struct args *args, struct site *site, struct world_pair *pair)
+/* Overrides the policy's parameters with the --set NAME=VALUE options, stored in `pair`. */
+static void override_policy_settings(
+    const struct args *args, struct site *site, struct world_pair *pair)
 {
     size_t n = 0, i;
 
@@ -48,7 +49,7 @@ static void apply_set_options(const struct args *args, struct site *site, struct
     site->n_params = (int)n;
 }
 
-static const struct config_group *find_policy_group(
+static const struct config_group *find_group_using_policy_file(
     const struct args *args, const struct config *config)
 {
     char file[4096], other[4096];
@@ -72,7 +73,7 @@ static const struct config_group *find_policy_group(
 
 static bool has_address_resource(const struct policy *policy)
 {
-    const struct policy_table *table = policy_table(policy);
+    const struct policy_table *table = policy_get_parsed_definition(policy);
 
     for (int i = 0; i < table->rules.n_resources; i++) {
         if (table->rules.resource[i].address) {
@@ -91,7 +92,7 @@ static void drop_unused_floating_address(
         .file = args->arg[0],
         .lua_directory = lua,
         .site = site,
-        .world = loader_stub_io_interface()};
+        .world = loader_get_noop_io_interface()};
     struct policy *policy = NULL;
 
     if (loader_load_policy(&want, &policy, NULL) == BATON_OK && has_address_resource(policy)) {
@@ -107,7 +108,7 @@ static void drop_unused_floating_address(
     }
 }
 
-static json_t *action_to_json(const struct group_action_rules *action)
+static json_t *action_timeout_and_retries_to_json(const struct group_action_rules *action)
 {
     return json_pack(
         "{s:s,s:I,s:i,s:I}", "name", action->name, "deadline_ms", (json_int_t)action->deadline_ms,
@@ -116,7 +117,7 @@ static json_t *action_to_json(const struct group_action_rules *action)
 
 static json_t *policy_to_json(const struct policy *policy)
 {
-    const struct policy_table *table = policy_table(policy);
+    const struct policy_table *table = policy_get_parsed_definition(policy);
     json_t *object = json_pack("{s:b,s:s}", "ok", 1, "file", policy_file(policy));
     json_t *array = json_array();
     int i;
@@ -142,7 +143,8 @@ static json_t *policy_to_json(const struct policy *policy)
     json_object_set_new(object, "transitions", array);
     array = json_array();
     for (i = 0; i < table->rules.n_remediations; i++) {
-        json_array_append_new(array, action_to_json(&table->rules.remediation[i].action));
+        json_array_append_new(
+            array, action_timeout_and_retries_to_json(&table->rules.remediation[i].action));
     }
     json_object_set_new(object, "remediation", array);
     array = json_array();
@@ -155,7 +157,7 @@ static json_t *policy_to_json(const struct policy *policy)
     json_object_set_new(object, "resources", array);
     array = json_array();
     for (i = 0; i < table->rules.n_fences; i++) {
-        json_array_append_new(array, action_to_json(&table->rules.fence[i]));
+        json_array_append_new(array, action_timeout_and_retries_to_json(&table->rules.fence[i]));
     }
     json_object_set_new(object, "fence", array);
     return object;
@@ -172,14 +174,14 @@ static void print_action_deadlines(const json_t *object, const char *key)
     printf("  %s\n", key);
     json_array_foreach(array, i, action)
     {
-        printf("    %zu. %s", i + 1, text_at(action, "name"));
-        if (int_at(action, "deadline_ms") > 0) { /* 0: the resources' own timeouts apply */
-            printf(", within %s", duration_at(action, "deadline_ms").text);
+        printf("    %zu. %s", i + 1, json_text_at(action, "name"));
+        if (json_int_at(action, "deadline_ms") > 0) { /* 0: the action has no deadline of its own */
+            printf(", within %s", json_duration_text(action, "deadline_ms").text);
         }
-        if (int_at(action, "attempts") > 1) {
+        if (json_int_at(action, "attempts") > 1) {
             printf(
-                ", up to %lld times, %s apart", (long long)int_at(action, "attempts"),
-                duration_at(action, "retry_ms").text);
+                ", up to %lld times, %s apart", (long long)json_int_at(action, "attempts"),
+                json_duration_text(action, "retry_ms").text);
         }
         printf("\n");
     }
@@ -190,19 +192,19 @@ static void print_policy_summary(const json_t *object, const char *how)
     const json_t *item;
     size_t i;
 
-    printf("%s: %s\n  resources\n", text_at(object, "file"), how);
+    printf("%s: %s\n  resources\n", json_text_at(object, "file"), how);
     json_array_foreach(json_object_get(object, "resources"), i, item)
     {
-        printf("    %zu. %s %s\n", i + 1, text_at(item, "kind"), text_at(item, "name"));
+        printf("    %zu. %s %s\n", i + 1, json_text_at(item, "kind"), json_text_at(item, "name"));
     }
     printf("  probes\n");
     json_array_foreach(json_object_get(object, "probes"), i, item)
     {
         printf(
             "    %s every %s, timeout %s; fails after %lld in a row, ok after %lld\n",
-            text_at(item, "name"), duration_at(item, "every_ms").text,
-            duration_at(item, "timeout_ms").text, (long long)int_at(item, "fall"),
-            (long long)int_at(item, "rise"));
+            json_text_at(item, "name"), json_duration_text(item, "every_ms").text,
+            json_duration_text(item, "timeout_ms").text, (long long)json_int_at(item, "fall"),
+            (long long)json_int_at(item, "rise"));
     }
     if (json_array_size(json_object_get(object, "transitions")) > 0) {
         printf("  transitions\n");
@@ -210,8 +212,8 @@ static void print_policy_summary(const json_t *object, const char *how)
     json_array_foreach(json_object_get(object, "transitions"), i, item)
     {
         printf(
-            "    %s -> %s (line %lld)\n", text_at(item, "from"), text_at(item, "to"),
-            (long long)int_at(item, "line"));
+            "    %s -> %s (line %lld)\n", json_text_at(item, "from"), json_text_at(item, "to"),
+            (long long)json_int_at(item, "line"));
     }
     print_action_deadlines(object, "remediation");
     print_action_deadlines(object, "fence");
@@ -223,7 +225,7 @@ struct checking {
     bool progress;
 };
 
-static void clear_progress(const struct checking *checking)
+static void erase_progress_line(const struct checking *checking)
 {
     if (checking->progress) {
         fputs("\r\033[K", stderr);
@@ -245,7 +247,7 @@ static void on_policy_warning(void *arg, const char *file, int line, const char 
 
 static void on_fault_search_progress(void *arg, const struct explore_progress *progress)
 {
-    clear_progress(arg);
+    erase_progress_line(arg);
     fprintf(stderr, "%lld runs, %.0f a second", (long long)progress->runs, progress->runs_a_second);
 }
 
@@ -317,7 +319,7 @@ static const char *format_policy_verdict(const struct policy_trial *trial, char 
 }
 
 /* Prints the result of the policy check. Returns the exit code. */
-static int print_check_result(
+static int print_policy_check_result(
     const struct args *args, const struct checking *checking, const struct policy_trial *trial)
 {
     struct baton_error error = {0};
@@ -382,9 +384,9 @@ static int lint_and_simulate_policy(
     enum baton_err err = policy_trial_lint_and_simulate(&setup, &trial, &error);
     int code;
 
-    clear_progress(&checking);
+    erase_progress_line(&checking);
     code = err == BATON_OK
-               ? print_check_result(args, &checking, &trial)
+               ? print_policy_check_result(args, &checking, &trial)
                : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     policy_trial_fini(&trial);
     json_decref(checking.warnings);
@@ -405,7 +407,7 @@ int command_policy_check(const struct args *args)
         char *lua = args->lua != NULL ? strdup(args->lua) : config_shipped_file_path("lua");
 
         fill_example_group(&site);
-        apply_set_options(args, &site, pair);
+        override_policy_settings(args, &site, pair);
         drop_unused_floating_address(args, lua, &site);
         code = lint_and_simulate_policy(args, lua, NULL, &limits, &site);
         free(lua);
@@ -414,14 +416,14 @@ int command_policy_check(const struct args *args)
     if (config_load(args->config, &config, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    group = find_policy_group(args, config);
+    group = find_group_using_policy_file(args, config);
     if (group == NULL) {
         code = print_error(
             args, BATON_NO, "not-found", "%s has no group %s", args->config,
             args->group == NULL ? "at all" : args->group);
     } else {
         config_describe_group_for_policy(config, group, &site);
-        apply_set_options(args, &site, pair);
+        override_policy_settings(args, &site, pair);
         limits = (struct policy_limits){group->memory_max, group->instructions_max};
         code = lint_and_simulate_policy(
             args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);

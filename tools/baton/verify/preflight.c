@@ -29,7 +29,7 @@ struct run {
     struct readiness *readiness;
 };
 
-static void check_last_drill(const struct run *run, struct readiness_fact_result *word)
+static void check_age_of_last_drill(const struct run *run, struct readiness_fact_result *word)
 {
     const struct context *context = run->preflight->context;
     struct baton_error error = {0};
@@ -63,7 +63,7 @@ static void run_controller_side_check(
         readiness_check_fencing_configured(context->config, run->group->policy, word);
         return;
     case READINESS_DRILL:
-        check_last_drill(run, word);
+        check_age_of_last_drill(run, word);
         return;
     case READINESS_CERTIFICATES:
         certificate_expiry_check(run->preflight->expiry, run->group->config, word);
@@ -101,7 +101,7 @@ static void count_and_show_finished_check(
     }
 }
 
-static void preflight_begin(struct preflight *preflight)
+static void start_preflight_checks(struct preflight *preflight)
 {
     struct context *context = preflight->context;
     int i;
@@ -131,10 +131,10 @@ static void preflight_begin(struct preflight *preflight)
         run->preflight = preflight;
         run->group = &context->group[i];
         run->readiness = readiness_new(&setup);
-        preflight->total += readiness_count_checks(run->readiness);
+        preflight->total += readiness_get_total_check_count(run->readiness);
     }
-    while ((certificate_expiry_is_busy(preflight->expiry) ||
-            etcd_health_is_busy(preflight->etcd_health)) &&
+    while ((certificate_expiry_is_fetching(preflight->expiry) ||
+            etcd_health_is_query_pending(preflight->etcd_health)) &&
            !context->stopped) {
         context_run_loop_once(context);
     }
@@ -166,9 +166,9 @@ static json_t *preflight_to_json(const struct preflight *preflight)
         const struct run *run = &preflight->run[i];
         json_t *group = json_pack("{s:s}", "group", context->group[i].config->name);
         json_t *checks =
-            control_json_readiness(run->readiness, context->group[i].state, context->world);
+            control_readiness_to_json(run->readiness, context->group[i].state, context->world);
 
-        ok = ok && bool_at(checks, "ok");
+        ok = ok && json_bool_at(checks, "ok");
         json_object_update(group, checks);
         json_decref(checks);
         json_array_append_new(groups, group);
@@ -181,7 +181,7 @@ json_t *preflight_run(const struct args *args, struct context *context)
     struct preflight preflight = {.args = args, .context = context};
     json_t *result = NULL;
 
-    preflight_begin(&preflight);
+    start_preflight_checks(&preflight);
     while (preflight.done < preflight.total && !context->stopped) {
         context_run_loop_once(context);
     }
@@ -201,7 +201,7 @@ json_t *preflight_run(const struct args *args, struct context *context)
 
 static int print_preflight_result(const struct args *args, json_t *result)
 {
-    int code = bool_at(result, "ok") ? BATON_DONE : BATON_NO;
+    int code = json_bool_at(result, "ok") ? BATON_DONE : BATON_NO;
 
     if (result != NULL && args->json) {
         print_json(result);
@@ -216,10 +216,11 @@ int command_preflight(const struct args *args)
 {
     struct context context;
     struct baton_error error = {0};
-    int code = context_open(&context, args->config, args_group_name(args), &error) == BATON_OK
+    int code = context_load_config_and_policies(
+                   &context, args->config, args_group_name(args), &error) == BATON_OK
                    ? print_preflight_result(args, preflight_run(args, &context))
                    : print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
 
-    context_close(&context);
+    context_free_policies_and_io(&context);
     return code;
 }

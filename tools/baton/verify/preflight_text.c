@@ -14,7 +14,7 @@ struct preflight_grid {
     int count, ok, fail, unknown;
 };
 
-static void init_check_grid(struct preflight_grid *grid, const json_t *group)
+static void collect_nodes_and_count_outcomes(struct preflight_grid *grid, const json_t *group)
 {
     const json_t *check;
     size_t i;
@@ -23,7 +23,7 @@ static void init_check_grid(struct preflight_grid *grid, const json_t *group)
     grid->group = group;
     json_array_foreach(json_object_get(group, "checks"), i, check)
     {
-        const char *node = text_at(check, "node"), *outcome = text_at(check, "outcome");
+        const char *node = json_text_at(check, "node"), *outcome = json_text_at(check, "outcome");
         int at = 0;
 
         grid->count++;
@@ -40,7 +40,8 @@ static void init_check_grid(struct preflight_grid *grid, const json_t *group)
 }
 
 /* Returns the check `name` of a node (-1: of the group), or NULL if there is none. */
-static const json_t *find_check(const struct preflight_grid *grid, const char *name, int node)
+static const json_t *find_check_by_name_and_node(
+    const struct preflight_grid *grid, const char *name, int node)
 {
     const char *wanted = node >= 0 ? grid->node[node] : "";
     const json_t *check;
@@ -48,8 +49,8 @@ static const json_t *find_check(const struct preflight_grid *grid, const char *n
 
     json_array_foreach(json_object_get(grid->group, "checks"), i, check)
     {
-        if (strcmp(text_at(check, "name"), name) == 0 &&
-            strcmp(text_at(check, "node"), wanted) == 0) {
+        if (strcmp(json_text_at(check, "name"), name) == 0 &&
+            strcmp(json_text_at(check, "node"), wanted) == 0) {
             return check;
         }
     }
@@ -63,14 +64,15 @@ static bool is_due_to_unreachable_node(const struct preflight_grid *grid, const 
     const json_t *other;
     size_t i;
 
-    if (strcmp(text_at(check, "outcome"), "unknown") != 0 || text_at(check, "node")[0] == '\0') {
+    if (strcmp(json_text_at(check, "outcome"), "unknown") != 0 ||
+        json_text_at(check, "node")[0] == '\0') {
         return false;
     }
     json_array_foreach(json_object_get(grid->group, "checks"), i, other)
     {
-        if (other != check && strcmp(text_at(other, "name"), "reached") == 0 &&
-            strcmp(text_at(other, "node"), text_at(check, "node")) == 0) {
-            return strcmp(text_at(other, "outcome"), "ok") != 0;
+        if (other != check && strcmp(json_text_at(other, "name"), "reached") == 0 &&
+            strcmp(json_text_at(other, "node"), json_text_at(check, "node")) == 0) {
+            return strcmp(json_text_at(other, "outcome"), "ok") != 0;
         }
     }
     return false;
@@ -82,7 +84,7 @@ static bool is_due_to_unreachable_node(const struct preflight_grid *grid, const 
 /* Returns the symbol for a check's outcome. All symbols have the same display width. */
 static const char *get_outcome_symbol(const json_t *check)
 {
-    const char *outcome = text_at(check, "outcome");
+    const char *outcome = json_text_at(check, "outcome");
 
     if (check == NULL) {
         return "   ";
@@ -110,7 +112,7 @@ static void print_outcome_symbol(const json_t *check, const char *head)
 
     printf(
         "%*s%s%s%s%*s  ", before, "",
-        check != NULL ? ansi_colour_for_status(text_at(check, "outcome")) : "",
+        check != NULL ? ansi_colour_for_status(json_text_at(check, "outcome")) : "",
         get_outcome_symbol(check), check != NULL ? ansi_reset() : "", width - SYMBOL_WIDTH - before,
         "");
 }
@@ -127,7 +129,7 @@ static int get_title_indent(const struct preflight_grid *grid)
 
 static bool is_check_ok(const json_t *check)
 {
-    return check == NULL || strcmp(text_at(check, "outcome"), "ok") == 0;
+    return check == NULL || strcmp(json_text_at(check, "outcome"), "ok") == 0;
 }
 
 /* Returns a check's result text if it passed with the same text on all nodes, else "". */
@@ -137,39 +139,40 @@ static const char *find_detail_shared_by_nodes(const struct preflight_grid *grid
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = find_check(grid, name, node);
+        const json_t *check = find_check_by_name_and_node(grid, name, node);
 
-        if (!is_check_ok(check) ||
-            (check != NULL && detail != NULL && strcmp(text_at(check, "detail"), detail) != 0)) {
+        if (!is_check_ok(check) || (check != NULL && detail != NULL &&
+                                    strcmp(json_text_at(check, "detail"), detail) != 0)) {
             return "";
         }
-        detail = check != NULL ? text_at(check, "detail") : detail;
+        detail = check != NULL ? json_text_at(check, "detail") : detail;
     }
     return detail != NULL ? detail : "";
 }
 
 static void print_check_row(const struct preflight_grid *grid, const json_t *check)
 {
-    const char *name = text_at(check, "name"), *detail = find_detail_shared_by_nodes(grid, name);
+    const char *name = json_text_at(check, "name"),
+               *detail = find_detail_shared_by_nodes(grid, name);
     int node;
 
-    print_outcome_symbol(find_check(grid, name, -1), GROUP_HEAD);
+    print_outcome_symbol(find_check_by_name_and_node(grid, name, -1), GROUP_HEAD);
     for (node = 0; node < grid->n_nodes; node++) {
-        print_outcome_symbol(find_check(grid, name, node), grid->node[node]);
+        print_outcome_symbol(find_check_by_name_and_node(grid, name, node), grid->node[node]);
     }
-    printf("%s", text_at(check, "title"));
+    printf("%s", json_text_at(check, "title"));
     if (detail[0] != '\0') {
         printf("%s: %s%s", ansi_dim(), detail, ansi_reset());
     }
     putchar('\n');
 }
 
-/* Returns true if each node's detail is printed even if the check passed: it is useful to see how
- * Baton logs in to a Windows server. */
+/* Returns true if a preflight check's details are printed for each node even though it passed. They
+ * show how Baton logs in to each Windows server. */
 static bool must_print_detail_per_node(const struct preflight_grid *grid, const char *name)
 {
     return (strcmp(name, "login") == 0 || strcmp(name, "reached") == 0) &&
-           find_check(grid, "login", 0) != NULL &&
+           find_check_by_name_and_node(grid, "login", 0) != NULL &&
            find_detail_shared_by_nodes(grid, name)[0] == '\0';
 }
 
@@ -181,16 +184,16 @@ static void print_failure_details_and_advice(
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = find_check(grid, name, node);
-        const char *advice = text_at(check, "advice");
+        const json_t *check = find_check_by_name_and_node(grid, name, node);
+        const char *advice = json_text_at(check, "advice");
 
         if (check == NULL || (is_check_ok(check) && !must_print_detail_per_node(grid, name)) ||
             is_due_to_unreachable_node(grid, check)) {
             continue;
         }
         printf(
-            "%*s%s%s%s%s%s\n", indent, "", ansi_colour_for_status(text_at(check, "outcome")),
-            node >= 0 ? grid->node[node] : "", node >= 0 ? ": " : "", text_at(check, "detail"),
+            "%*s%s%s%s%s%s\n", indent, "", ansi_colour_for_status(json_text_at(check, "outcome")),
+            node >= 0 ? grid->node[node] : "", node >= 0 ? ": " : "", json_text_at(check, "detail"),
             ansi_reset());
         if (advice[0] != '\0' && strcmp(advice, last_advice) != 0) {
             printf("%*sdo this: %s\n", indent, "", advice);
@@ -199,16 +202,16 @@ static void print_failure_details_and_advice(
     }
 }
 
-static void print_group_checks(const json_t *group)
+static void print_group_preflight_table(const json_t *group)
 {
     const json_t *check, *checks = json_object_get(group, "checks");
     struct preflight_grid grid;
     size_t i;
     int node;
 
-    init_check_grid(&grid, group);
+    collect_nodes_and_count_outcomes(&grid, group);
     printf(
-        "%s%s%s  %d of %d passed", ansi_bold(), text_at(group, "group"), ansi_reset(), grid.ok,
+        "%s%s%s  %d of %d passed", ansi_bold(), json_text_at(group, "group"), ansi_reset(), grid.ok,
         grid.count);
     if (grid.fail > 0) {
         printf(", %d failed", grid.fail);
@@ -223,11 +226,11 @@ static void print_group_checks(const json_t *group)
     printf("\n");
     json_array_foreach(checks, i, check)
     {
-        if (find_json_object_by_field(checks, "name", text_at(check, "name")) ==
-            check) { /* one row per name */
+        if (find_json_object_by_field(checks, "name", json_text_at(check, "name")) ==
+            check) { /* print one row per check name */
             print_check_row(&grid, check);
             print_failure_details_and_advice(
-                &grid, text_at(check, "name"), get_title_indent(&grid));
+                &grid, json_text_at(check, "name"), get_title_indent(&grid));
         }
     }
 }
@@ -242,6 +245,6 @@ void preflight_print_tables(const json_t *result)
         if (i > 0) {
             putchar('\n');
         }
-        print_group_checks(group);
+        print_group_preflight_table(group);
     }
 }

@@ -64,7 +64,7 @@ static size_t get_word_length(const char *text)
     return len;
 }
 
-static bool is_same_word(const char *word, size_t len, const char *other)
+static bool are_words_equal_ignoring_case(const char *word, size_t len, const char *other)
 {
     return strlen(other) == len && strncasecmp(word, other, len) == 0;
 }
@@ -88,7 +88,7 @@ static const char *get_or_create_placeholder(
 
     LL_FOREACH(redact->names, name)
     {
-        if (is_same_word(word, len, name->word)) {
+        if (are_words_equal_ignoring_case(word, len, name->word)) {
             return name->placeholder;
         }
         number += kind != NULL && strcmp(name->kind, kind) == 0;
@@ -140,19 +140,19 @@ static void register_words_to_redact(
     }
 }
 
-void redact_add_names(struct redact *redact, const char *kind, const char *text)
+void add_names_to_redact(struct redact *redact, const char *kind, const char *text)
 {
     register_words_to_redact(redact, kind, text, text != NULL ? strlen(text) : 0);
 }
 
-/* Returns true for a likely NetBIOS name: capitals, not all letters (ACMEMX7, not MULTICAST). */
+/* Returns true for a likely NetBIOS name: upper case with a digit or punctuation, like ACMEMX7. */
 static bool is_netbios_name(const char *word, size_t len)
 {
     return len > 3 && isupper((unsigned char)word[0]) != 0 && strncmp(word, "S-1-", 4) != 0 &&
            strspn(word, CAPITALS "0123456789-_.") >= len && strspn(word, CAPITALS) < len;
 }
 
-/* Returns true if `at` follows a line's leading "computer ", which precedes a server's name. */
+/* Returns true if `at` directly follows "computer " at the start of a line. */
 static bool follows_computer_name_prefix(const char *text, const char *at)
 {
     static const char label[] = "computer ";
@@ -162,7 +162,7 @@ static bool follows_computer_name_prefix(const char *text, const char *at)
            (before == len || text[before - len - 1] == '\n');
 }
 
-void redact_detect_and_add_names(struct redact *redact, const char *text)
+void detect_names_to_redact(struct redact *redact, const char *text)
 {
     for (const char *at = text; *at != '\0';) {
         size_t len = get_word_length(at);
@@ -187,7 +187,7 @@ void redact_detect_and_add_names(struct redact *redact, const char *text)
     }
 }
 
-/* Writes a word, and redacts names and addresses within it, as in mx1-old or host-10.9.0.8. */
+/* Writes a word such as mx1-old or host-10.9.0.8, redacting each hyphen-separated part. */
 static void redact_hyphenated_word(struct redact *redact, FILE *out, const char *word, size_t len)
 {
     for (const char *end = word + len; word < end;) {
@@ -228,7 +228,7 @@ static void write_redacted_word(struct redact *redact, FILE *out, const char *wo
     }
 }
 
-void redact_write(struct redact *redact, FILE *out, const char *text, bool script)
+void write_redacted_text(struct redact *redact, FILE *out, const char *text, bool script)
 {
     bool quoted = false;
 

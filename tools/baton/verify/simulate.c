@@ -57,7 +57,8 @@ static char *read_scenario_file(const char *file, size_t *len, struct baton_erro
 }
 
 /* Reads and parses all scenario files. `error` receives one line for each invalid file. */
-static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err read_and_validate_scenarios(
+    struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
     int count = args->n_args - 1, wrong = 0, i;
@@ -75,7 +76,7 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
             scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, &own) !=
                 BATON_OK) {
             wrong++;
-            text_append(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
+            text_appendf_truncating(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
             error->code = wrong > 1 ? error->code : own.code;
         }
         scenario_free(scenario);
@@ -83,7 +84,7 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
     return error->code;
 }
 
-static void add_scenario_result_to_reports(
+static void print_result_and_add_to_reports(
     struct scenario_batch *sim, const struct run_summary *summary)
 {
     const struct args *args = sim->args;
@@ -95,26 +96,26 @@ static void add_scenario_result_to_reports(
     sim->passed += summary->passed;
     sim->total++;
     if (sim->json != NULL) {
-        report_json_add(sim->json, summary);
+        report_json_add_scenario(sim->json, summary);
     } else {
         if (alone || args->all || !summary->passed) {
             report_print_timeline(summary);
         }
-        report_print_verdict(summary, alone || args->all || !summary->passed);
+        report_print_pass_or_fail(summary, alone || args->all || !summary->passed);
         if (!alone && (args->all || !summary->passed)) {
             putchar('\n');
         }
     }
     if (sim->junit != NULL) {
-        report_junit_add(sim->junit, summary);
+        report_junit_add_scenario(sim->junit, summary);
     }
     if (sim->html != NULL) {
-        report_html_add(sim->html, summary);
+        report_html_add_scenario(sim->html, summary);
     }
 }
 
 /* Runs a scenario like run_scenario, but shows the progress of a long one on a terminal. */
-static enum baton_err run_with_progress(
+static enum baton_err run_scenario_showing_progress(
     struct run *run, const struct scenario *scenario, struct baton_error *error)
 {
     bool terminal = isatty(STDERR_FILENO) == 1, more = true;
@@ -123,7 +124,7 @@ static enum baton_err run_with_progress(
     int64_t steps;
 
     for (steps = 1; more && code == BATON_OK; steps++) {
-        code = run_step(run, scenario->end_ms, &more, error);
+        code = run_simulate_next_event(run, scenario->end_ms, &more, error);
         if (terminal && steps % STEPS_SHOWN == 0) {
             fprintf(
                 stderr, "\r\033[K%s of %s",
@@ -137,7 +138,7 @@ static enum baton_err run_with_progress(
     return code == BATON_OK ? run_scenario(run, error) : code;
 }
 
-/* Runs a scenario and reports it. A failed expectation is a result, and returns BATON_OK. */
+/* Runs a scenario and reports it. Returns BATON_OK even if one of its expectations fails. */
 static enum baton_err simulate_scenario(
     struct scenario_batch *sim, const struct scenario *scenario, struct baton_error *error)
 {
@@ -156,9 +157,9 @@ static enum baton_err simulate_scenario(
     if (code != BATON_OK) {
         return code;
     }
-    code = run_with_progress(run, scenario, &broken);
-    run_summary_collect(&summary, run, code, &broken);
-    add_scenario_result_to_reports(sim, &summary);
+    code = run_scenario_showing_progress(run, scenario, &broken);
+    run_summary_build_from_run(&summary, run, code, &broken);
+    print_result_and_add_to_reports(sim, &summary);
     run_summary_fini(&summary);
     run_free(run);
     return BATON_OK;
@@ -194,7 +195,7 @@ static enum baton_err simulate_all_scenarios(struct scenario_batch *sim, struct 
     return code;
 }
 
-static enum baton_err write_report(
+static enum baton_err save_report_file(
     const char *file, const char *text, size_t len, struct baton_error *error)
 {
     if (text == NULL) {
@@ -207,7 +208,8 @@ static enum baton_err write_report(
     return BATON_OK;
 }
 
-static enum baton_err write_reports(struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err save_junit_and_html_reports(
+    struct scenario_batch *sim, struct baton_error *error)
 {
     enum baton_err code = BATON_OK;
     const char *text;
@@ -215,11 +217,11 @@ static enum baton_err write_reports(struct scenario_batch *sim, struct baton_err
 
     if (sim->junit != NULL) {
         text = report_junit_build_document(sim->junit, &len);
-        code = write_report(sim->args->junit, text, len, error);
+        code = save_report_file(sim->args->junit, text, len, error);
     }
     if (sim->html != NULL && code == BATON_OK) {
         text = report_html_build_page(sim->html, &len);
-        code = write_report(sim->args->html, text, len, error);
+        code = save_report_file(sim->args->html, text, len, error);
     }
     return code;
 }
@@ -252,13 +254,13 @@ void simulate_warn_of_config_problems(struct simulation *stage)
     etcd_placement_warn_of_quorum_risk(stage->config, stage->group, &stage->store);
     simulation_fill_run_setup(stage, &run);
     /* Ignore a policy that fails to load, because the simulation reports that error. */
-    if (run.load(run.load_arg, loader_stub_io_interface(), NULL, &stage->site, &policy, NULL) ==
+    if (run.load(run.load_arg, loader_get_noop_io_interface(), NULL, &stage->site, &policy, NULL) ==
             BATON_OK &&
         readiness_is_required_hook_missing(
             stage->config->hooks_directory, policy, text, sizeof text)) {
         fprintf(
-            stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_get_definition_line(policy),
-            text);
+            stderr, "%s:%d: warning: %s\n", policy_file(policy),
+            policy_get_top_level_table_line(policy), text);
     }
     policy_free(policy);
 }
@@ -275,13 +277,13 @@ static enum baton_err run_scenario_batch(struct scenario_batch *sim, struct bato
     if (code != BATON_OK) {
         return code;
     }
-    sim->json = args->json ? report_json_open() : NULL;
-    sim->junit = args->junit != NULL ? report_junit_open() : NULL;
-    sim->html = args->html != NULL ? report_html_open(args->n_args == 2) : NULL;
+    sim->json = args->json ? report_json_new() : NULL;
+    sim->junit = args->junit != NULL ? report_junit_new() : NULL;
+    sim->html = args->html != NULL ? report_html_new(args->n_args == 2) : NULL;
     simulate_warn_of_config_problems(sim->stage);
-    code = load_scenarios(sim, error);
+    code = read_and_validate_scenarios(sim, error);
     code = code == BATON_OK ? simulate_all_scenarios(sim, error) : code;
-    return code == BATON_OK ? write_reports(sim, error) : code;
+    return code == BATON_OK ? save_junit_and_html_reports(sim, error) : code;
 }
 
 static void free_scenario_batch(struct scenario_batch *sim)

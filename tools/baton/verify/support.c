@@ -84,34 +84,35 @@ static void collect_names_to_redact(struct support *support)
         for (int n = 0; n < group->n_nodes; n++) {
             const struct config_node *node = &group->node[n];
 
-            redact_add_names(redact, "node", node->name);
-            redact_add_names(redact, "host", node->address);
-            redact_add_names(redact, "host", node->winrm.host);
-            redact_add_names(redact, "host", node->ssh.host);
-            redact_add_names(redact, "account", node->winrm.user);
-            redact_add_names(redact, "account", node->ssh.user);
+            add_names_to_redact(redact, "node", node->name);
+            add_names_to_redact(redact, "host", node->address);
+            add_names_to_redact(redact, "host", node->winrm.host);
+            add_names_to_redact(redact, "host", node->ssh.host);
+            add_names_to_redact(redact, "account", node->winrm.user);
+            add_names_to_redact(redact, "account", node->ssh.user);
         }
         for (int h = 0; h < group->n_hosts; h++) {
-            redact_add_names(redact, "host", group->host[h].name);
-            redact_add_names(redact, "host", group->host[h].address);
-            redact_add_names(redact, "host", group->host[h].winrm.host);
-            redact_add_names(redact, "account", group->host[h].winrm.user);
+            add_names_to_redact(redact, "host", group->host[h].name);
+            add_names_to_redact(redact, "host", group->host[h].address);
+            add_names_to_redact(redact, "host", group->host[h].winrm.host);
+            add_names_to_redact(redact, "account", group->host[h].winrm.user);
         }
-        redact_add_names(redact, "group", group->name);
-        redact_add_names(redact, "share", group->share);
-        redact_add_names(redact, "account", group->share_user);
+        add_names_to_redact(redact, "group", group->name);
+        add_names_to_redact(redact, "share", group->share);
+        add_names_to_redact(redact, "account", group->share_user);
     }
     if (uname(&machine) == 0) {
-        redact_add_names(redact, "controller", machine.nodename);
+        add_names_to_redact(redact, "controller", machine.nodename);
     }
     LL_FOREACH(support->exchanges, exchange)
     {
-        redact_detect_and_add_names(redact, exchange->answer != NULL ? exchange->answer : "");
+        detect_names_to_redact(redact, exchange->answer != NULL ? exchange->answer : "");
     }
 }
 
 /* Writes redacted text. Secrets are masked before names, because a secret may contain a name. */
-static void write_redacted(struct support *support, FILE *out, const char *text, bool script)
+static void write_without_secrets_or_names(
+    struct support *support, FILE *out, const char *text, bool script)
 {
     const struct config *config = support->context.config;
     char secret[SECRET_MAX + 1], why[384], *copy = strdup(text);
@@ -124,7 +125,7 @@ static void write_redacted(struct support *support, FILE *out, const char *text,
     explicit_bzero(secret, sizeof secret);
     text_repair_utf8(copy);
     text_replace_controls(copy, "\n\t");
-    redact_write(support->redact, out, copy, script);
+    write_redacted_text(support->redact, out, copy, script);
     fputs(copy[0] != '\0' && copy[strlen(copy) - 1] == '\n' ? "" : "\n", out);
     free(copy);
 }
@@ -139,11 +140,12 @@ static void write_preflight_results(struct support *support, FILE *out, const js
         json_array_foreach(json_object_get(group, "checks"), c, check)
         {
             char *line = text_format_alloc(
-                "%s: %s", text_at(check, "node")[0] != '\0' ? text_at(check, "node") : "all",
-                text_at(check, "detail"));
+                "%s: %s",
+                json_text_at(check, "node")[0] != '\0' ? json_text_at(check, "node") : "all",
+                json_text_at(check, "detail"));
 
-            fprintf(out, "%-8s%-17s", text_at(check, "outcome"), text_at(check, "name"));
-            write_redacted(support, out, line, false);
+            fprintf(out, "%-8s%-17s", json_text_at(check, "outcome"), json_text_at(check, "name"));
+            write_without_secrets_or_names(support, out, line, false);
             free(line);
         }
     }
@@ -166,16 +168,18 @@ static char *format_support_report(
     LL_FOREACH(support->exchanges, exchange)
     {
         fprintf(out, "\n== Command %d to ", ++*count);
-        write_redacted(support, out, exchange->node, false);
-        write_redacted(support, out, exchange->question, true);
+        write_without_secrets_or_names(support, out, exchange->node, false);
+        write_without_secrets_or_names(support, out, exchange->question, true);
         fputs("-- Result: ", out);
-        write_redacted(support, out, exchange->answer != NULL ? exchange->answer : "none", false);
+        write_without_secrets_or_names(
+            support, out, exchange->answer != NULL ? exchange->answer : "none", false);
     }
     fclose(out);
     return text;
 }
 
-static int save_report(const struct args *args, struct support *support, const json_t *result)
+static int save_support_report(
+    const struct args *args, struct support *support, const json_t *result)
 {
     const char *file = args->arg[0];
     int count = 0, code = BATON_DONE;
@@ -196,7 +200,7 @@ static int save_report(const struct args *args, struct support *support, const j
     return code;
 }
 
-int command_support(const struct args *args)
+int command_write_support_report(const struct args *args)
 {
     struct support support = {.redact = redact_new()};
     struct baton_error error = {0};
@@ -204,17 +208,17 @@ int command_support(const struct args *args)
     json_t *result = NULL;
     int code;
 
-    if (context_open(
+    if (context_load_config_and_policies(
             &support.context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
         BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
         support.context.front.ops.start = start_and_log_windows_command;
         result = preflight_run(args, &support.context);
-        code = result != NULL ? save_report(args, &support, result) : BATON_NO;
+        code = result != NULL ? save_support_report(args, &support, result) : BATON_NO;
     }
     json_decref(result);
-    context_close(&support.context);
+    context_free_policies_and_io(&support.context);
     LL_FOREACH_SAFE(support.exchanges, exchange, next)
     {
         free(exchange->question);

@@ -126,7 +126,7 @@ int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4])
 
 /* Returns the code point of a single byte: 0 if it is unassigned, CHARSET_INVALID if it is part of
  * a multibyte sequence. */
-static int32_t decode_byte(iconv_t converter, int byte)
+static int32_t convert_byte_to_code_point(iconv_t converter, int byte)
 {
     char in = (char)byte, *from = &in;
     uint8_t out[4];
@@ -151,7 +151,7 @@ static bool fill_charset_table(const char *name, struct charset *out)
         return false;
     }
     for (int byte = 1; byte < 256 && fits; byte++) {
-        int32_t c = decode_byte(converter, byte);
+        int32_t c = convert_byte_to_code_point(converter, byte);
 
         fits = byte < 0x80 ? c == byte : c == 0 || c >= 0x80;
         if (byte >= 0x80) {

@@ -8,7 +8,7 @@
 
 #define SETTINGS       3
 #define NAME_MAX_BYTES 256
-#define ROOT_MAX_BYTES 200 /* root name limit; added elements reuse its namespace prefix */
+#define ROOT_MAX_BYTES 200 /* maximum length of the XML root element's name */
 
 static const char *const names[SETTINGS] = {
     "SharedSystemFilesPath", "FailoverIPAddress", "IsEnabled"};
@@ -54,7 +54,7 @@ static int find_setting_index(const char *name)
     return -1;
 }
 
-/* Records that the open setting, if any, contains an element, a comment or CDATA. */
+/* Records that the XML setting being parsed contains a child element, a comment or CDATA. */
 static void mark_setting_contains_markup(void *arg)
 {
     struct scan *scan = arg;
@@ -115,7 +115,7 @@ static bool discard_output(void *arg, const char *bytes, size_t len)
 }
 
 /* Locates the settings in the file. The caller frees scan->rewrite, also after an error. */
-static enum baton_err locate_settings(struct scan *scan, struct baton_error *error)
+static enum baton_err find_setting_offsets_in_xml(struct scan *scan, struct baton_error *error)
 {
     struct xml_watch watch = {
         on_element_open, on_element_close, mark_setting_contains_markup, scan};
@@ -130,7 +130,7 @@ static enum baton_err locate_settings(struct scan *scan, struct baton_error *err
         err = rewrite_feed(scan->rewrite, scan->text, scan->len, error);
     }
     if (err == BATON_OK) {
-        err = rewrite_end(scan->rewrite, &count, error);
+        err = rewrite_finish_input(scan->rewrite, &count, error);
     }
     if (err == BATON_OK && scan->duplicate >= 0) {
         err = baton_fail(
@@ -190,7 +190,7 @@ static int parse_true_false(const char *text)
     return strcasecmp(text, "true") == 0 ? 1 : strcasecmp(text, "false") == 0 ? 0 : -1;
 }
 
-static enum baton_err read_settings(
+static enum baton_err extract_failover_settings(
     const struct scan *scan, struct failover_settings *out, struct baton_error *error)
 {
     char *value[SETTINGS];
@@ -221,9 +221,9 @@ enum baton_err failover_config_read(
     *out = (struct failover_settings){.is_enabled = -1};
     scan->text = text;
     scan->len = len;
-    err = locate_settings(scan, error);
+    err = find_setting_offsets_in_xml(scan, error);
     if (err == BATON_OK) {
-        err = read_settings(scan, out, error);
+        err = extract_failover_settings(scan, out, error);
     }
     if (err != BATON_OK) {
         failover_config_fini(out);
@@ -297,7 +297,7 @@ static bool setting_equals_value(const struct scan *scan, int which, const char 
     return same;
 }
 
-static bool replace_setting(
+static bool replace_xml_setting_value(
     struct scan *scan, struct byte_buffer *all, int64_t *from, int which, const char *to)
 {
     const struct place *place = &scan->place[which];
@@ -397,7 +397,8 @@ static bool write_xml_with_new_settings(
         }
         if (first >= 0) {
             done[first] = true;
-            ok = wanted[first] == NULL || replace_setting(scan, all, &from, first, wanted[first]);
+            ok = wanted[first] == NULL ||
+                 replace_xml_setting_value(scan, all, &from, first, wanted[first]);
         }
     }
     ok = ok && add_missing_settings(scan, all, &from, wanted);
@@ -421,7 +422,7 @@ static enum baton_err check_values_are_printable(
 static const char new_file[] =
     "<?xml version=\"1.0\" encoding=\"utf-8\"?>\n<FailoverConfig>\n</FailoverConfig>\n";
 
-enum baton_err failover_config_edit(
+enum baton_err failover_config_set_xml_values(
     const char *text, size_t len, const struct failover_settings *settings, char **out,
     size_t *out_len, struct baton_error *error)
 {
@@ -438,10 +439,10 @@ enum baton_err failover_config_edit(
     scan->text = len > 0 ? text : new_file;
     scan->len = len > 0 ? len : sizeof new_file - 1;
     if (err == BATON_OK) {
-        err = locate_settings(scan, error);
+        err = find_setting_offsets_in_xml(scan, error);
     }
     if (err == BATON_OK) {
-        err = read_settings(scan, &now, error);
+        err = extract_failover_settings(scan, &now, error);
         failover_config_fini(&now);
     }
     if (err == BATON_OK &&

@@ -37,13 +37,13 @@ static bool set_charset_from_xml_declaration(struct rewrite *rewrite, char *text
         return true;
     }
     if (strncasecmp(name, "utf-16", 6) == 0 || strcasecmp(name, "ucs-2") == 0) {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite,
             "the file declares the encoding %s, but uses another: save it in the declared encoding",
             name);
     }
     if (!charset_find(name, &found)) {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite, "the file's encoding, %s, can't be kept byte for byte: save it as UTF-8",
             name);
     }
@@ -52,7 +52,7 @@ static bool set_charset_from_xml_declaration(struct rewrite *rewrite, char *text
 }
 
 /* Sets the encoding from a byte order mark. Returns the mark's length, or 0 if there is none. */
-static size_t read_byte_order_mark(struct rewrite *rewrite)
+static size_t set_charset_from_byte_order_mark(struct rewrite *rewrite)
 {
     const uint8_t *head = rewrite->head;
 
@@ -101,9 +101,9 @@ bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more)
         *more = true;
         return false;
     }
-    mark = read_byte_order_mark(rewrite);
+    mark = set_charset_from_byte_order_mark(rewrite);
     if (mark == 0 && rewrite->n_head >= 2 && (rewrite->head[0] == 0 || rewrite->head[1] == 0)) {
-        return rewrite_fail(rewrite, "the file looks like UTF-16 without a byte order mark");
+        return rewrite_set_error(rewrite, "the file looks like UTF-16 without a byte order mark");
     }
     convert_file_start_to_ascii(rewrite, mark, text, &blanks);
     declared = rewrite->format != REWRITE_JSON && strncmp(text, "<?xml", 5) == 0 &&
@@ -121,7 +121,7 @@ bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more)
         rewrite->format = text[blanks] == '<' ? REWRITE_XML : REWRITE_JSON;
     }
     if (text[blanks] == '\0' && ended) {
-        return rewrite_fail(rewrite, "the file is empty");
+        return rewrite_set_error(rewrite, "the file is empty");
     }
     rewrite->decided = true;
     rewrite->xml.declared = declared;

@@ -75,7 +75,7 @@ struct unit { /* one character of a value, with its original bytes */
 struct prefix {
     enum value_kind kind;
     uint32_t before;    /* character that precedes `queue`; 0 at the start of a value */
-    uint32_t rest;      /* slash to write in the rest of the current path; 0: keep the original */
+    uint32_t rest;      /* separator for the rest of a rewritten path; 0: unchanged */
     struct unit *queue; /* characters that may still be part of a match */
     int size, head, tail;
     bool matching;
@@ -87,7 +87,7 @@ struct prefix {
 
 void prefix_init(struct rewrite *rewrite);
 void prefix_fini(struct rewrite *rewrite);
-void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind);
+void prefix_reset_for_new_value(struct rewrite *rewrite, enum value_kind kind);
 bool prefix_feed_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
 bool prefix_flush_at_value_end(struct rewrite *rewrite);
 /* Fast path for ASCII-compatible encodings: copies bytes of an XML or JSON value to the output, up
@@ -213,8 +213,9 @@ struct rewrite {
  * more input is needed. */
 bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more);
 
-/* Sets the error, prefixed with the line number. Returns false, for `return rewrite_fail(…)`. */
-bool rewrite_fail(struct rewrite *rewrite, const char *format, ...)
+/* Sets the error, prefixed with the line number. Returns false, for `return rewrite_set_error(…)`.
+ */
+bool rewrite_set_error(struct rewrite *rewrite, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 bool rewrite_write_raw(struct rewrite *rewrite, const uint8_t *bytes, size_t len);
 /* Writes `text` in the file's encoding, escaped for the XML or JSON context that `kind` names. */

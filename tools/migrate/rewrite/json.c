@@ -33,7 +33,7 @@ static bool fail_unexpected_char(struct rewrite *rewrite, uint32_t c, const char
 {
     char name[16];
 
-    return rewrite_fail(
+    return rewrite_set_error(
         rewrite, "%s where %s is expected", rewrite_format_char_for_error(c, name), wanted);
 }
 
@@ -42,7 +42,7 @@ static bool open_array_or_object(struct rewrite *rewrite, bool object)
     struct json *json = &rewrite->json;
 
     if (json->depth == DEPTH_MAX) {
-        return rewrite_fail(rewrite, "more than %d levels of arrays and objects", DEPTH_MAX);
+        return rewrite_set_error(rewrite, "more than %d levels of arrays and objects", DEPTH_MAX);
     }
     json->object[json->depth++] = object;
     json->state = object ? WANT_KEY_OR_END : WANT_VALUE_OR_END;
@@ -61,7 +61,7 @@ static bool close_array_or_object(struct rewrite *rewrite, uint32_t c)
     return true;
 }
 
-static bool begin_value(struct rewrite *rewrite, uint32_t c)
+static bool begin_parsing_json_value(struct rewrite *rewrite, uint32_t c)
 {
     static const char *const literals[] = {"true", "false", "null"};
     struct json *json = &rewrite->json;
@@ -95,9 +95,9 @@ static bool parse_structural_char(struct rewrite *rewrite, uint32_t c)
 
     switch (json->state) {
     case WANT_VALUE:
-        return begin_value(rewrite, c);
+        return begin_parsing_json_value(rewrite, c);
     case WANT_VALUE_OR_END:
-        return c == ']' ? close_array_or_object(rewrite, c) : begin_value(rewrite, c);
+        return c == ']' ? close_array_or_object(rewrite, c) : begin_parsing_json_value(rewrite, c);
     case WANT_KEY_OR_END:
     case WANT_KEY:
         if (c == '}' && json->state == WANT_KEY_OR_END) {
@@ -169,7 +169,8 @@ static bool parse_number_char(struct rewrite *rewrite, uint32_t c)
     return is_blank(c) || parse_structural_char(rewrite, c);
 }
 
-static bool buffer_escape_bytes(struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool save_raw_bytes_of_escape_sequence(
+    struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct unit *held = &rewrite->json.held;
 
@@ -178,7 +179,7 @@ static bool buffer_escape_bytes(struct rewrite *rewrite, const uint8_t *raw, siz
     return true;
 }
 
-static bool emit_decoded_escape_char(struct rewrite *rewrite, uint32_t c)
+static bool pass_unescaped_char_to_path_matcher(struct rewrite *rewrite, uint32_t c)
 {
     rewrite->json.state = IN_STRING;
     return prefix_feed_char(rewrite, c, rewrite->json.held.raw, rewrite->json.held.len);
@@ -195,7 +196,7 @@ static bool parse_escape_char(struct rewrite *rewrite, uint32_t c)
         rewrite->json.code = 0;
         return true;
     }
-    return at != NULL ? emit_decoded_escape_char(rewrite, (uint32_t)to[at - from])
+    return at != NULL ? pass_unescaped_char_to_path_matcher(rewrite, (uint32_t)to[at - from])
                       : fail_unexpected_char(rewrite, c, "an escape such as \\n");
 }
 
@@ -210,7 +211,7 @@ static bool parse_unicode_escape_digit(struct rewrite *rewrite, uint32_t c)
     json->code = json->code << 4 | (is_digit(c) ? c - '0' : letter - 'a' + 10);
     /* Treat \u0000 as 1, because the path prefix matcher takes 0 for the end of the string. */
     return ++json->digits < 4 ||
-           emit_decoded_escape_char(rewrite, json->code == 0 ? 1 : json->code);
+           pass_unescaped_char_to_path_matcher(rewrite, json->code == 0 ? 1 : json->code);
 }
 
 static bool parse_string_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
@@ -224,10 +225,10 @@ static bool parse_string_char(struct rewrite *rewrite, uint32_t c, const uint8_t
     if (c == '\\') {
         json->state = IN_ESCAPE;
         json->held.len = 0;
-        return buffer_escape_bytes(rewrite, raw, len);
+        return save_raw_bytes_of_escape_sequence(rewrite, raw, len);
     }
     if (c < 0x20) {
-        return rewrite_fail(rewrite, "a JSON string is not closed before the end of its line");
+        return rewrite_set_error(rewrite, "a JSON string is not closed before the end of its line");
     }
     return prefix_feed_char(rewrite, c, raw, len);
 }
@@ -252,7 +253,7 @@ bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
         return parse_string_char(rewrite, c, raw, len);
     }
     if (state == IN_ESCAPE || state == IN_CODE) {
-        buffer_escape_bytes(rewrite, raw, len);
+        save_raw_bytes_of_escape_sequence(rewrite, raw, len);
         return state == IN_ESCAPE ? parse_escape_char(rewrite, c)
                                   : parse_unicode_escape_digit(rewrite, c);
     }
@@ -264,7 +265,7 @@ bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
         ok = is_blank(c) || parse_structural_char(rewrite, c);
     }
     if (ok && rewrite->json.state == IN_STRING) {
-        prefix_begin_value(rewrite, VALUE_JSON);
+        prefix_reset_for_new_value(rewrite, VALUE_JSON);
     }
     return ok && rewrite_write_raw(rewrite, raw, len);
 }
@@ -284,5 +285,5 @@ bool json_check_complete(struct rewrite *rewrite)
     if (json->depth == 0 && (json->state == WANT_COMMA || is_number_complete(json->state))) {
         return true;
     }
-    return rewrite_fail(rewrite, "unexpected end of file");
+    return rewrite_set_error(rewrite, "unexpected end of file");
 }

@@ -110,7 +110,7 @@ static bool write_replacement_path_prefix(struct rewrite *rewrite)
         return ok;
     }
     prefix->head += prefix->best_len;
-    prefix->before = 'x'; /* pretend that a letter precedes, so that no path starts here */
+    prefix->before = 'x'; /* a letter keeps a new path match from starting here */
     prefix->rest = rule->slash;
     rewrite->count.replaced++;
     return rewrite_write_escaped(rewrite, rule->to, prefix->kind);
@@ -122,7 +122,7 @@ static uint32_t normalise_slash(uint32_t c)
 }
 
 /* Returns the bit mask of those path prefixes in `alive` that have character `c` at index `at`. */
-static uint32_t keep_rules_matching_char(
+static uint32_t filter_path_prefixes_by_char(
     const struct rewrite *rewrite, uint32_t alive, int at, uint32_t c)
 {
     uint32_t left = 0, exact = normalise_slash(c), folded = fold_case(exact);
@@ -140,7 +140,7 @@ static uint32_t keep_rules_matching_char(
 }
 
 /* Records that a path prefix has matched completely, provided that `next` ends a path component. */
-static void record_complete_match(struct rewrite *rewrite, uint32_t next)
+static void record_fully_matched_prefix(struct rewrite *rewrite, uint32_t next)
 {
     struct prefix *prefix = &rewrite->prefix;
     int i;
@@ -191,7 +191,7 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
 
         if (!prefix->matching) {
             prefix->alive = prefix_can_start_after_char(prefix->before, first->c)
-                                ? keep_rules_matching_char(rewrite, UINT32_MAX, 0, first->c)
+                                ? filter_path_prefixes_by_char(rewrite, UINT32_MAX, 0, first->c)
                                 : 0;
             if (prefix->alive == 0) {
                 ok = write_queued_char(rewrite);
@@ -206,8 +206,8 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
             if (!more && !ended) {
                 break;
             }
-            record_complete_match(rewrite, more ? first[prefix->at].c : 0);
-            prefix->alive = more ? keep_rules_matching_char(
+            record_fully_matched_prefix(rewrite, more ? first[prefix->at].c : 0);
+            prefix->alive = more ? filter_path_prefixes_by_char(
                                        rewrite, prefix->alive, prefix->at, first[prefix->at].c)
                                  : 0;
             prefix->at++;
@@ -228,7 +228,7 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
     return ok;
 }
 
-void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind)
+void prefix_reset_for_new_value(struct rewrite *rewrite, enum value_kind kind)
 {
     rewrite->prefix.kind = kind;
     rewrite->prefix.before = 0;

@@ -10,7 +10,7 @@
 
 /* ---- Errors ------------------------------------------------------------------------------ */
 
-bool rewrite_fail(struct rewrite *rewrite, const char *format, ...)
+bool rewrite_set_error(struct rewrite *rewrite, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX - 64];
     int64_t line = rewrite->line;
@@ -86,7 +86,7 @@ static bool write_encoded_char(struct rewrite *rewrite, uint32_t c)
     char name[16];
 
     if (len == 0) {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite, "the character %s of the new path is not in the file's encoding, %s",
             rewrite_format_char_for_error(c, name), rewrite->charset.name);
     }
@@ -108,7 +108,7 @@ bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value
     bool ok = true;
 
     if (kind == VALUE_CDATA && strstr(text, "]]>") != NULL) {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite, "the new path contains \"]]>\", which is not allowed in a CDATA section");
     }
     while (ok && *text != '\0') {
@@ -145,7 +145,7 @@ static bool is_utf16(const struct rewrite *rewrite)
 
 static bool fail_invalid_byte(struct rewrite *rewrite, const uint8_t *at)
 {
-    return rewrite_fail(
+    return rewrite_set_error(
         rewrite, "the byte %02X is not in the file's encoding, %s", *at, rewrite->charset.name);
 }
 
@@ -173,7 +173,7 @@ static bool parse_char_split_across_chunks(
     return true;
 }
 
-static bool parse_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+static bool decode_and_parse_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     bool wide = is_utf16(rewrite), is_xml = rewrite->format == REWRITE_XML;
     int64_t base = rewrite->offset;
@@ -220,7 +220,7 @@ static bool parse_chunk(struct rewrite *rewrite, const uint8_t *bytes, size_t le
     int64_t base = rewrite->count.bytes_in;
 
     rewrite->offset = base + (at - bytes);
-    ok = ok && parse_chars(rewrite, at, end);
+    ok = ok && decode_and_parse_chars(rewrite, at, end);
     if (rewrite->piece != NULL) {
         rewrite->line += charset_count_newlines(&rewrite->charset, at, (size_t)(end - at));
     }
@@ -232,7 +232,7 @@ static bool parse_chunk(struct rewrite *rewrite, const uint8_t *bytes, size_t le
 /* ---- Start of the file ------------------------------------------------------------------- */
 
 /* Buffers the first bytes until the format is known, then parses them. Advances `*bytes`. */
-static bool parse_file_start(
+static bool detect_format_and_parse_start(
     struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
 {
     size_t room = HEAD_MAX - rewrite->n_head, some = *len < room ? *len : room, mark;
@@ -268,7 +268,7 @@ enum baton_err rewrite_feed(
     }
     EVP_DigestUpdate(rewrite->sha_in, bytes, len);
     if (!rewrite->decided) {
-        ok = parse_file_start(rewrite, &at, &len, false);
+        ok = detect_format_and_parse_start(rewrite, &at, &len, false);
     }
     if (ok && len > 0) {
         ok = parse_chunk(rewrite, at, len);
@@ -276,7 +276,7 @@ enum baton_err rewrite_feed(
     return ok ? BATON_OK : rewrite->failed;
 }
 
-enum baton_err rewrite_end(
+enum baton_err rewrite_finish_input(
     struct rewrite *rewrite, struct rewrite_count *count, struct baton_error *error)
 {
     const uint8_t *nothing = (const uint8_t *)"";
@@ -289,10 +289,10 @@ enum baton_err rewrite_end(
             error, rewrite->failed, "the path rewrite can't continue after an earlier error");
     }
     if (!rewrite->decided) {
-        ok = parse_file_start(rewrite, &nothing, &len, true);
+        ok = detect_format_and_parse_start(rewrite, &nothing, &len, true);
     }
     if (ok && rewrite->n_carry > 0) {
-        ok = rewrite_fail(rewrite, "unexpected end of file inside a character");
+        ok = rewrite_set_error(rewrite, "unexpected end of file inside a character");
     }
     ok = ok &&
          (rewrite->format == REWRITE_XML ? xml_check_complete(rewrite)
@@ -301,8 +301,8 @@ enum baton_err rewrite_end(
     if (!ok) {
         return rewrite->failed;
     }
-    sha256_end(rewrite->sha_in, rewrite->count.sha256_in);
-    sha256_end(rewrite->sha_out, rewrite->count.sha256_out);
+    sha256_finish_as_hex(rewrite->sha_in, rewrite->count.sha256_in);
+    sha256_finish_as_hex(rewrite->sha_out, rewrite->count.sha256_out);
     rewrite->failed = BATON_INVALID; /* reject any further input */
     *count = rewrite->count;
     return BATON_OK;
@@ -336,7 +336,7 @@ static size_t length_without_trailing_slashes(const char *text)
     return len;
 }
 
-static void set_rule_prefix(struct rule *rule, const char *path)
+static void store_normalised_path_in_rule(struct rule *rule, const char *path)
 {
     const char *at = path, *end = path + length_without_trailing_slashes(path);
 
@@ -356,7 +356,7 @@ static void add_rule_against_double_rewrite(
     struct rule *same = &rewrite->rule[rewrite->n_rules];
     bool begins;
 
-    set_rule_prefix(same, to);
+    store_normalised_path_in_rule(same, to);
     begins = same->n >= rule->n &&
              memcmp(same->from, rule->from, (size_t)rule->n * sizeof rule->from[0]) == 0;
     if (begins && same->n == rule->n) {
@@ -389,7 +389,7 @@ static enum baton_err add_rewrite_rule(
     if (strlen(from->from) >= RULE_CHARS_MAX || strlen(from->to) >= RULE_CHARS_MAX) {
         return baton_fail(error, BATON_LIMIT, "a path to rewrite is too long");
     }
-    set_rule_prefix(rule, from->from);
+    store_normalised_path_in_rule(rule, from->from);
     rule->to = memory_calloc(1, strlen(from->to) + 1);
     memcpy(rule->to, from->to, length_without_trailing_slashes(from->to));
     forward = strchr(from->to, '/') != NULL;

@@ -2,7 +2,7 @@
  *
  * The file is streamed in chunks of any size, in constant memory. Prefixes are matched in XML text,
  * CDATA and attribute values, and in JSON strings; never in comments, names or processing
- * instructions. A match ignores case and the kind of slash, and covers whole path components:
+ * instructions. A match covers whole names, ignoring slash style and, in Windows paths, case:
  * "E:\Mail" matches in "e:/mail/Domains", but not in "E:\Mail2" or "E:\Mail 2". The rest of the
  * path keeps its slashes, unless `to` uses only one kind, which is then used throughout. XML
  * references and JSON escapes are decoded for matching, and written where the replacement needs
@@ -42,7 +42,8 @@ struct rewrite_count {
     char sha256_in[65], sha256_out[65];
 };
 
-/* Receives output. If it returns false, rewrite_feed and rewrite_end fail with BATON_IO. */
+/* Receives output. If it returns false, rewrite_feed and rewrite_finish_input fail with BATON_IO.
+ */
 typedef bool rewrite_sink_fn(void *arg, const char *bytes, size_t len);
 
 /* Creates a rewriter with a copy of the rules. An empty or non-UTF-8 rule is BATON_INVALID. */
@@ -52,7 +53,7 @@ enum baton_err rewrite_new(
 /* Feeds a chunk of input. An error is final; its text names the line, but not the file. */
 enum baton_err rewrite_feed(
     struct rewrite *rewrite, const char *bytes, size_t len, struct baton_error *error);
-enum baton_err rewrite_end(
+enum baton_err rewrite_finish_input(
     struct rewrite *rewrite, struct rewrite_count *count, struct baton_error *error);
 void rewrite_free(struct rewrite *rewrite);
 
@@ -81,7 +82,7 @@ void failover_config_fini(struct failover_settings *settings);
 
 /* Stores in `*out` a malloc'd copy of `text` in which only the given settings are changed. A
  * missing setting is added at the end of the root element; an empty `text` yields a new file. */
-enum baton_err failover_config_edit(
+enum baton_err failover_config_set_xml_values(
     const char *text, size_t len, const struct failover_settings *settings, char **out,
     size_t *out_len, struct baton_error *error);
 

@@ -61,20 +61,20 @@ static bool finish_start_tag(struct rewrite *rewrite, bool empty, size_t len)
         xml->depth--;
     }
     xml->brackets = 0;
-    prefix_begin_value(rewrite, VALUE_XML);
+    prefix_reset_for_new_value(rewrite, VALUE_XML);
     return true;
 }
 
 /* Pushes an element on the stack once the name in its start tag is complete. */
-static bool push_element(struct rewrite *rewrite)
+static bool push_open_element_on_stack(struct rewrite *rewrite)
 {
     struct xml *xml = &rewrite->xml;
 
     if (xml->depth == DEPTH_MAX) {
-        return rewrite_fail(rewrite, "more than %d nested elements", DEPTH_MAX);
+        return rewrite_set_error(rewrite, "more than %d nested elements", DEPTH_MAX);
     }
     if (xml->watch != NULL && xml->n_tag + 4 >= (int)sizeof xml->tag) { /* name may be truncated */
-        return rewrite_fail(rewrite, "an element with a name of more than 250 bytes");
+        return rewrite_set_error(rewrite, "an element with a name of more than 250 bytes");
     }
     xml->open[xml->depth++] = xml->name;
     xml->rooted = true;
@@ -87,7 +87,8 @@ static bool finish_end_tag(struct rewrite *rewrite)
     struct xml *xml = &rewrite->xml;
 
     if (xml->depth == 0 || xml->open[xml->depth - 1] != xml->name) {
-        return rewrite_fail(rewrite, "not well-formed: an end tag that does not match its element");
+        return rewrite_set_error(
+            rewrite, "not well-formed: an end tag that does not match its element");
     }
     xml->depth--;
     if (xml->watch != NULL) {
@@ -95,7 +96,7 @@ static bool finish_end_tag(struct rewrite *rewrite)
     }
     xml->state = IN_TEXT;
     xml->brackets = 0;
-    prefix_begin_value(rewrite, VALUE_XML);
+    prefix_reset_for_new_value(rewrite, VALUE_XML);
     return true;
 }
 
@@ -106,11 +107,12 @@ static bool check_and_record_attribute_name(struct rewrite *rewrite)
 
     for (i = 0; i < xml->n_attributes; i++) {
         if (xml->attribute[i] == xml->name) {
-            return rewrite_fail(rewrite, "not well-formed: duplicate attribute");
+            return rewrite_set_error(rewrite, "not well-formed: duplicate attribute");
         }
     }
     if (xml->n_attributes == ATTRIBUTES_MAX) {
-        return rewrite_fail(rewrite, "an element with more than %d attributes", ATTRIBUTES_MAX);
+        return rewrite_set_error(
+            rewrite, "an element with more than %d attributes", ATTRIBUTES_MAX);
     }
     xml->attribute[xml->n_attributes++] = xml->name;
     return true;
@@ -150,10 +152,10 @@ static bool parse_element_name_char(struct rewrite *rewrite, uint32_t c, size_t 
         append_name_char(xml, c);
         return true;
     }
-    if (!push_element(rewrite)) {
+    if (!push_open_element_on_stack(rewrite)) {
         return false;
     }
-    xml->state = AFTER_VALUE; /* the same input may follow as after an attribute value */
+    xml->state = AFTER_VALUE; /* next: white space, "/>" or ">" */
     return parse_start_tag_char(rewrite, c, len);
 }
 
@@ -184,7 +186,7 @@ static bool parse_opening_quote(struct rewrite *rewrite, uint32_t c)
     }
     rewrite->xml.quote = c;
     rewrite->xml.state = IN_VALUE;
-    prefix_begin_value(rewrite, VALUE_XML);
+    prefix_reset_for_new_value(rewrite, VALUE_XML);
     return true;
 }
 
@@ -226,21 +228,21 @@ static bool parse_markup_start(struct rewrite *rewrite, uint32_t c)
     }
     if (c == '/') {
         xml->state = IN_END_NAME;
-        xml->n_tag = -1; /* no character of the name has been read yet */
+        xml->n_tag = -1; /* the end tag's name has not begun yet */
         return true;
     }
     if (!is_name_start_char(c)) {
         return xml_fail_unexpected(rewrite, c, "after \"<\"");
     }
     if (xml->depth == 0 && xml->rooted) {
-        return rewrite_fail(rewrite, "not well-formed: a second root element");
+        return rewrite_set_error(rewrite, "not well-formed: a second root element");
     }
     xml->state = IN_NAME;
     begin_element_name(xml, c);
     return true;
 }
 
-static void call_comment_or_cdata_callback(struct xml *xml)
+static void notify_that_comment_or_cdata_starts(struct xml *xml)
 {
     if (xml->watch != NULL) {
         xml->watch->other(xml->watch->arg);
@@ -254,7 +256,7 @@ static bool parse_comment_or_cdata_start(struct rewrite *rewrite, uint32_t c)
     const char *word;
 
     if (xml->word == 0 && c == 'D') {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite,
             "the file has a DOCTYPE, which is refused because it could define arbitrary entities");
     }
@@ -267,10 +269,10 @@ static bool parse_comment_or_cdata_start(struct rewrite *rewrite, uint32_t c)
     }
     xml->word++;
     if (word[1] == '\0') {
-        call_comment_or_cdata_callback(xml);
+        notify_that_comment_or_cdata_starts(xml);
         xml->state = xml->word >= 100 ? IN_CDATA : IN_COMMENT;
         xml->dashes = xml->brackets = 0;
-        prefix_begin_value(rewrite, VALUE_CDATA);
+        prefix_reset_for_new_value(rewrite, VALUE_CDATA);
     }
     return true;
 }
@@ -282,7 +284,7 @@ static bool parse_comment_char(struct rewrite *rewrite, uint32_t c)
     if (xml->dashes == 2) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        prefix_begin_value(rewrite, VALUE_XML);
+        prefix_reset_for_new_value(rewrite, VALUE_XML);
         return c == '>' || xml_fail_unexpected(rewrite, c, "after \"--\" in a comment");
     }
     xml->dashes = c == '-' ? xml->dashes + 1 : 0;
@@ -303,10 +305,11 @@ static bool parse_processing_instr_name(struct rewrite *rewrite, uint32_t c)
         return xml_fail_unexpected(rewrite, c, "after \"<?\"");
     }
     if (xml->n_target == 3 && strncasecmp(xml->target, "xml", 3) == 0 && !xml->declared) {
-        return rewrite_fail(rewrite, "not well-formed: <?xml is not at the very start");
+        return rewrite_set_error(rewrite, "not well-formed: <?xml is not at the very start");
     }
+    xml->declared = false; /* only the first processing instruction can be the declaration */
     if (xml->n_target != 3 || strncasecmp(xml->target, "xml", 3) != 0) {
-        call_comment_or_cdata_callback(xml);
+        notify_that_comment_or_cdata_starts(xml);
     }
     xml->state = IN_INSTRUCTION;
     xml->dashes = xml->word = c == '?'; /* after "<?name?", only '>' may follow */
@@ -324,7 +327,7 @@ static bool parse_processing_instr_char(struct rewrite *rewrite, uint32_t c)
     if (c == '>' && xml->dashes > 0) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        prefix_begin_value(rewrite, VALUE_XML);
+        prefix_reset_for_new_value(rewrite, VALUE_XML);
     }
     xml->dashes = c == '?';
     return true;
@@ -368,7 +371,8 @@ static bool parse_markup_char(struct rewrite *rewrite, uint32_t c, size_t len)
 bool xml_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     if (!xml_is_allowed_char(c)) {
-        return rewrite_fail(rewrite, "a character that XML does not allow: U+%04X", (unsigned)c);
+        return rewrite_set_error(
+            rewrite, "a character that XML does not allow: U+%04X", (unsigned)c);
     }
     switch (rewrite->xml.state) {
     case IN_TEXT:
@@ -389,7 +393,7 @@ bool xml_check_complete(struct rewrite *rewrite)
     const struct xml *xml = &rewrite->xml;
 
     if (xml->state != IN_TEXT || xml->depth > 0 || !xml->rooted) {
-        return rewrite_fail(
+        return rewrite_set_error(
             rewrite, "%s", xml->rooted ? "unexpected end of file" : "the file has no root element");
     }
     return true;

@@ -15,7 +15,7 @@ bool xml_fail_unexpected(struct rewrite *rewrite, uint32_t c, const char *where)
 {
     char name[16];
 
-    return rewrite_fail(
+    return rewrite_set_error(
         rewrite, "not well-formed: %s %s", rewrite_format_char_for_error(c, name), where);
 }
 
@@ -33,7 +33,7 @@ bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
             !rewrite_write_raw(rewrite, held->raw, held->len)) {
             return false;
         }
-        prefix_begin_value(rewrite, VALUE_XML);
+        prefix_reset_for_new_value(rewrite, VALUE_XML);
         return rewrite_write_raw(rewrite, raw, len);
     }
     while (xml->brackets > (c == ']')) { /* in "]]]", the first bracket is text */
@@ -84,7 +84,7 @@ bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, siz
         return begin_entity_reference(rewrite, raw, len);
     }
     if (c == '>' && xml->brackets >= 2) {
-        return rewrite_fail(rewrite, "not well-formed: \"]]>\" in text");
+        return rewrite_set_error(rewrite, "not well-formed: \"]]>\" in text");
     }
     xml->brackets = c == ']' ? xml->brackets + 1 : 0;
     return prefix_feed_char(rewrite, c, raw, len);
@@ -148,7 +148,7 @@ bool xml_parse_entity_reference_char(
     xml->held.len = (uint8_t)(xml->held.len + len);
     if (c != ';') {
         if (c <= 0x20 || c >= 0x7F || xml->n_reference + 1 == (int)sizeof xml->reference) {
-            return rewrite_fail(rewrite, "not well-formed: a \"&\" that begins no reference");
+            return rewrite_set_error(rewrite, "not well-formed: a \"&\" that begins no reference");
         }
         xml->reference[xml->n_reference++] = (char)c;
         return true;
@@ -156,14 +156,14 @@ bool xml_parse_entity_reference_char(
     xml->reference[xml->n_reference] = '\0';
     decoded = xml_decode_reference(xml->reference);
     if (decoded == 0) {
-        return rewrite_fail(rewrite, "&%s; is not a known entity", xml->reference);
+        return rewrite_set_error(rewrite, "&%s; is not a known entity", xml->reference);
     }
     xml->state = xml->back;
     return prefix_feed_char(rewrite, decoded, xml->held.raw, xml->held.len);
 }
 
 /* Fast path: copies the ASCII characters of a name to the output, and updates the name's hash. */
-static const uint8_t *copy_name_chars(
+static const uint8_t *hash_name_and_copy_to_output(
     struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *from = at;
@@ -190,9 +190,11 @@ const uint8_t *xml_copy_ordinary_bytes(
         return prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_XML | BYTE_QUOTE);
     case IN_NAME:
     case IN_ATTRIBUTE:
-        return xml->watch == NULL ? copy_name_chars(rewrite, at, end) : at;
+        return xml->watch == NULL ? hash_name_and_copy_to_output(rewrite, at, end) : at;
     case IN_END_NAME:
-        return xml->watch == NULL && xml->n_tag >= 0 ? copy_name_chars(rewrite, at, end) : at;
+        return xml->watch == NULL && xml->n_tag >= 0
+                   ? hash_name_and_copy_to_output(rewrite, at, end)
+                   : at;
     default:
         return at;
     }

@@ -1,7 +1,7 @@
-/* Routes operator commands in peer mode. A pause is written to the store for all nodes. A move is
+/* Routes operator commands in peer mode. A pause is written to etcd for all nodes. A move is
  * executed by the active node, and a maintenance by the node concerned. A command for another node
- * is written to the store, and its result is awaited. If no node picks the command up in time, it
- * is withdrawn, so that it can't run an hour later. */
+ * is written to etcd, and its result is awaited. If no node picks the command up in time, it is
+ * withdrawn, so that it can't run an hour later. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
@@ -40,7 +40,7 @@ static void report_etcd_write_failure(struct controller *c, const struct world_r
     report_command_result(c, true, text);
 }
 
-static void on_pause_or_removal_written(
+static void on_pause_or_server_removal_written(
     void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -94,7 +94,7 @@ static void on_forward_timeout(void *arg, uint64_t request, const struct world_r
         k->answer.next_ms = 0;
     }
     report_command_result(c, true, text);
-    forward_send_pending_reply(c);
+    forwarding_write_result_to_etcd(c);
 }
 
 static void on_command_stored_for_peer(
@@ -116,7 +116,7 @@ static void on_command_stored_for_peer(
     }
 }
 
-static void begin_pending_command(struct controller *c, const struct group_event *event)
+static void remember_command_awaiting_result(struct controller *c, const struct group_event *event)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
 
@@ -143,8 +143,8 @@ static bool has_etcd_epoch_regressed(const struct group *g)
     return g->blocked == GROUP_BLOCKED_EPOCH;
 }
 
-/* Writes a pause or resume to the store. A resume raises the epoch of a restored store above all
- * granted epochs, which unblocks every node and ensures that no epoch is granted twice. */
+/* Writes a pause or resume to etcd. If etcd was restored from a backup, a resume raises its epoch
+ * above all earlier ones, which unblocks every node and ensures that no epoch is used twice. */
 static void write_pause_to_etcd(struct controller *c)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
@@ -162,7 +162,7 @@ static void write_pause_to_etcd(struct controller *c)
         request.u.lease.epoch = c->group->epoch + EPOCH_LEAP;
     }
     forwarding->request =
-        world_start_io_request(c->world, &request, on_pause_or_removal_written, c);
+        world_start_io_request(c->world, &request, on_pause_or_server_removal_written, c);
 }
 
 static void write_command_to_etcd(struct controller *c, const struct group_event *event)
@@ -243,7 +243,7 @@ enum baton_err controller_mark_server_removed(
     event.u.operator.command = GROUP_CMD_CONFIRM_STOPPED;
     event.u.operator.by = by;
     event.u.operator.reason = reason;
-    begin_pending_command(controller, &event);
+    remember_command_awaiting_result(controller, &event);
     controller_log(
         controller, WORLD_WARNING, GROUP_NOBODY, "command",
         "%s declares %.64s permanently removed: %s", k->forwarding.by, server,
@@ -252,7 +252,7 @@ enum baton_err controller_mark_server_removed(
     request.u.lease.op = WORLD_LEASE_STRIKE_OUT;
     request.u.lease.to = server;
     k->forwarding.request = world_start_io_request(
-        controller->world, &request, on_pause_or_removal_written, controller);
+        controller->world, &request, on_pause_or_server_removal_written, controller);
     return BATON_OK;
 }
 
@@ -288,7 +288,7 @@ enum baton_err forward_or_execute_command(
     if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
         return controller_handle_event(c, event, error);
     }
-    begin_pending_command(c, event);
+    remember_command_awaiting_result(c, event);
     if (pauses) {
         write_pause_to_etcd(c);
     } else {
@@ -328,7 +328,7 @@ static void execute_forwarded_command(
         err != BATON_OK ? error.text : "the command is being executed");
 }
 
-void forward_queue_move_cancelled_reply(struct controller *c, const char *why)
+void forwarding_queue_cancellation_reply(struct controller *c, const char *why)
 {
     struct command_reply *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
 
@@ -338,7 +338,7 @@ void forward_queue_move_cancelled_reply(struct controller *c, const char *why)
     }
 }
 
-void forward_process_commands_in_etcd(
+void forwarding_handle_commands_in_etcd(
     struct controller *c, const struct store_snapshot *snapshot, bool first)
 {
     struct lease_keeper *k = c->keeper;
@@ -375,7 +375,7 @@ static void on_command_result_stored(void *arg, uint64_t request, const struct w
     }
 }
 
-void forward_send_pending_reply(struct controller *c)
+void forwarding_write_result_to_etcd(struct controller *c)
 {
     struct command_reply *answer = &c->keeper->answer;
     struct world_request request =

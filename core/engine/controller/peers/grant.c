@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-bool grant_is_changing_owner(const struct controller *c)
+bool grant_step_is_changing_owner(const struct controller *c)
 {
     return c->keeper != NULL && c->keeper->grant.step != NULL;
 }
@@ -43,7 +43,7 @@ static void send_ownership_change_request(struct controller *c)
                                                                : WORLD_LEASE_PASS;
     request.u.lease.epoch = step->ref.epoch + (release ? 0 : 1);
     request.u.lease.to = group_node_name(c->group, c->group->operation.node);
-    request.u.lease.how = group_get_move_kind_for_new_owner(c->group);
+    request.u.lease.how = group_get_move_kind_to_store_in_etcd(c->group);
     request.u.lease.why =
         c->group->move.kind != GROUP_MOVE_NONE ? c->group->move.why : c->group->operation.row->why;
     step->request = world_start_io_request(c->world, &request, on_ownership_change_reply, c);
@@ -55,7 +55,7 @@ void grant_start_ownership_change(struct controller *c, struct running_step *ste
 
     k->grant.step = step;
     k->snapshot.revision = 0;  /* reread etcd's keys after the ownership change */
-    k->snapshot.waits = false; /* discard the etcd state that waits for the guardian */
+    k->snapshot.waits = false; /* drop an owner change that awaits baton-guardian */
     snapshot_restart_etcd_watch(c);
     if (step->kind == GROUP_STEP_GRANT && c->group->operation.node == k->self && k->guardian &&
         !guardian_control_guards_service(c)) {
@@ -92,7 +92,7 @@ void grant_resume_after_guardian_reply(struct controller *c, const char *failed)
 
 void grant_cancel_ownership_change(struct controller *c)
 {
-    if (grant_is_changing_owner(c)) {
+    if (grant_step_is_changing_owner(c)) {
         c->keeper->grant = (struct grant_state){NULL, false};
         snapshot_start_etcd_watch(c);
     }

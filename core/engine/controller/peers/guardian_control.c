@@ -1,6 +1,7 @@
-/* Controls this node's guardian: re-arms it after each renewal or consent while this node may
- * serve, and disarms it once the node is clear. The guardian outlives batond, so it is queried at
- * startup: its deadline is the only proof of the lease until the store replies.
+/* Controls baton-guardian, the process that stops the service at a deadline. The deadline is
+ * extended while this node may serve, and removed once the service is confirmed stopped. The
+ * guardian outlives batond: at startup its deadline is the only proof of the lease until etcd
+ * replies.
  *
  * If the guardian does not respond, a running service is left running, but nothing is started. */
 #include "base/memory.h"
@@ -25,7 +26,7 @@ static void send_guardian_request(struct controller *c, enum world_guard_op op, 
     k->guard.request = world_start_io_request(c->world, &request, on_guardian_reply, c);
 }
 
-static void update_guardian_stop_commands(struct controller *c)
+static void refresh_cached_service_stop_commands(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct baton_error error;
@@ -61,7 +62,7 @@ void guardian_control_load_stop_commands(struct controller *c)
     guard->stop_list = NULL;
     guard->stop_list_seq = -1;
     guard->stop_list_retry_ms = 0;
-    update_guardian_stop_commands(c);
+    refresh_cached_service_stop_commands(c);
 }
 
 static void on_guardian_state_reply(void *arg, uint64_t request, const struct world_result *result)
@@ -82,7 +83,7 @@ static void on_guardian_state_reply(void *arg, uint64_t request, const struct wo
         lease_keeper_report_stop_deadline(
             c,
             lease_service_stop_deadline_ms(
-                &k->times, lease_guard_deadline_to_renewal_ms(&k->times, result->value)),
+                &k->times, lease_last_renewal_from_guardian_deadline(&k->times, result->value)),
             true, "baton-guardian was armed before batond started");
     } else {
         if (result->outcome == WORLD_UNKNOWN) {
@@ -96,7 +97,7 @@ static void on_guardian_state_reply(void *arg, uint64_t request, const struct wo
     lease_keeper_start_renewing(c);
 }
 
-static void on_lease_startup_without_guardian(
+static void start_lease_without_guardian(
     void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -120,18 +121,19 @@ void guardian_control_query_state(struct controller *c)
     k->guard.request =
         k->guardian
             ? world_start_io_request(c->world, &request, on_guardian_state_reply, c)
-            : lease_keeper_set_timer(c, world_now_ms(c->world), on_lease_startup_without_guardian);
+            : lease_keeper_set_timer(c, world_now_ms(c->world), start_lease_without_guardian);
 }
 
-/* Returns true if this node serves, or may at any moment. An open port alone does not count,
- * because it must not get the machine reset. */
-static bool is_guardian_needed(const struct controller *c)
+/* Returns true if baton-guardian must be armed: this node serves, or may at any moment. A foreign
+ * process on a service port does not count, because it must not get the machine reset. */
+static bool must_guardian_be_armed_now(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
-           k->grant.arming || (grant_is_changing_owner(c) && !group_is_confirmed_stopped(n)) ||
+           k->grant.arming ||
+           (grant_step_is_changing_owner(c) && !group_is_node_confirmed_stopped(n)) ||
            (n->belief == GROUP_MAY_RUN && n->met &&
             (n->running == GROUP_YES || n->listener[0] == '\0'));
 }
@@ -145,12 +147,12 @@ bool guardian_control_is_armed(const struct controller *c)
 bool guardian_control_guards_service(const struct controller *c)
 {
     return guardian_control_is_armed(c) &&
-           !group_is_confirmed_stopped(&c->group->node[c->keeper->self]);
+           !group_is_node_confirmed_stopped(&c->group->node[c->keeper->self]);
 }
 
-/* Returns the latest deadline with which the guardian may be armed, or 0. A lease without ownership
- * does not cover a running service, so it counts only if no service is guarded yet, or if the
- * service is tolerated because the group has no owner. */
+/* Returns the latest time at which baton-guardian may be told to stop the service, or 0. An etcd
+ * lease without ownership of the group counts only if no service is guarded yet, or if the service
+ * is tolerated because the group has no owner. */
 static int64_t guardian_deadline_ms(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
@@ -163,7 +165,7 @@ static int64_t guardian_deadline_ms(const struct controller *c)
 
     return k->guard.stop_list != NULL && until_ms > world_now_ms(c->world)
                ? lease_guardian_deadline_ms(
-                     &k->times, lease_stop_deadline_to_renewal_ms(&k->times, until_ms))
+                     &k->times, lease_last_renewal_from_stop_deadline(&k->times, until_ms))
                : 0;
 }
 
@@ -245,9 +247,9 @@ static void on_guardian_reply(void *arg, uint64_t request, const struct world_re
            : ok ? "the etcd lease expired before baton-guardian was armed"
                 : result->detail);
     if (k->snapshot.waits) {
-        snapshot_send_etcd_owner_event(c);
+        snapshot_report_owner_to_group(c);
     }
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
 }
 
 void guardian_control_rearm_or_disarm(struct controller *c)
@@ -255,12 +257,12 @@ void guardian_control_rearm_or_disarm(struct controller *c)
     struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
-    update_guardian_stop_commands(c);
+    refresh_cached_service_stop_commands(c);
     if (!k->guardian || !k->guard.asked || k->guard.request != 0 ||
         world_now_ms(c->world) < k->guard.next_ms) {
         return;
     }
-    if (is_guardian_needed(c)) {
+    if (must_guardian_be_armed_now(c)) {
         int64_t until_ms = guardian_deadline_ms(c);
 
         if (until_ms > k->guard.until_ms) {
@@ -269,8 +271,8 @@ void guardian_control_rearm_or_disarm(struct controller *c)
             send_guardian_request(c, WORLD_GUARD_ARM, k->guard.until_ms);
         }
     } else if (
-        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_confirmed_stopped(n) &&
-        !grant_is_changing_owner(c)) {
+        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_node_confirmed_stopped(n) &&
+        !grant_step_is_changing_owner(c)) {
         send_guardian_request(c, WORLD_GUARD_DISARM, 0);
     }
 }

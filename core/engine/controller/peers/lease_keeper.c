@@ -1,8 +1,8 @@
-/* The lease keeper is the part of a peer's controller that communicates with the store, the other
- * peers and the guardian. It only exchanges state; the group makes the decisions.
+/* The lease keeper is the part of a peer's controller that communicates with etcd, the other peers
+ * and baton-guardian. It only exchanges state; the group makes the decisions.
  *
- * This file starts and stops the lease keeper, and renews the lease. A renewal proves the lease
- * from just before it was sent, and times out when the next is due. Shadow mode only watches. */
+ * This file starts and stops the lease keeper, and renews the etcd lease. A renewal counts from the
+ * time it was sent, and times out when the next is due. Shadow mode only watches etcd. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/controller/internal.h"
@@ -71,7 +71,7 @@ static void handle_successful_renewal(struct controller *c)
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
     if (k->snapshot.received && !k->snapshot.silent) {
-        snapshot_refresh_after_renewal(c);
+        snapshot_redeliver_peer_states(c);
     }
     publish_verify_state_in_etcd(c);
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.owner == k->self) {
@@ -95,7 +95,7 @@ static void handle_expired_lease(struct controller *c, const char *detail)
         detail);
     k->lease.ours = true;
     k->lease.good_ms = 0;
-    publish_schedule_state_rewrite(c);
+    publish_schedule_node_state_rewrite(c);
     snapshot_restart_etcd_watch(c);
     lease_keeper_report_stop_deadline(c, 0, false, detail);
 }
@@ -121,7 +121,7 @@ static void handle_unanswered_renewal(struct controller *c, const char *detail)
         (double)(now - k->lease.silent_ms) / 1000, detail, serving ? "; serving until " : "",
         serving ? lease_keeper_format_time(c, peers->stop_at_ms, at) : "",
         serving ? " at the latest" : "");
-    peer_consent_update_timer(c);
+    peer_consent_schedule_next_request(c);
 }
 
 static void on_renewal_timer(void *arg, uint64_t request, const struct world_result *result);
@@ -142,9 +142,9 @@ static void on_etcd_reachability_reply(
     }
 }
 
-/* Returns true if renewals must pause so that the lease can expire. Renewals may reach the store
- * while their replies are lost or late, which would leave a stopped node as the owner for ever.
- * They resume early if the store answers a read in time. */
+/* Returns true if renewals must pause so that the lease can expire. Renewals may reach etcd while
+ * their replies are lost or late, which would leave a stopped node as the owner for ever. They
+ * resume early if etcd answers a read in time. */
 static bool must_let_lease_expire(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
@@ -186,9 +186,6 @@ static void update_renewal_statistics(struct controller *c, const struct world_r
 
     lease->renewals += ok;
     lease->failures += !ok;
-    if (result->outcome != WORLD_UNKNOWN) {
-        lease->answered_ms = world_now_ms(c->world);
-    }
     snprintf(lease->store, sizeof lease->store, "%s", ok ? result->out : "");
     snprintf(lease->store_error, sizeof lease->store_error, "%s", ok ? "" : result->detail);
 }
@@ -227,10 +224,10 @@ static void renew_lease(struct controller *c)
     k->lease.request = world_start_io_request(c->world, &request, on_renewal_reply, c);
 }
 
-void lease_keeper_reload(struct controller *c)
+void lease_keeper_load_group_config(struct controller *c)
 {
-    const struct policy_table *table = policy_table(c->policy);
-    const struct site *site = policy_get_site_config(c->policy);
+    const struct policy_table *table = policy_get_parsed_definition(c->policy);
+    const struct site *site = policy_get_group_config(c->policy);
     char text[SERVICE_TEXT_MAX] = "";
     struct text_buffer service = {.text = text, .size = sizeof text};
 
@@ -241,7 +238,7 @@ void lease_keeper_reload(struct controller *c)
         const struct group_resource_rules *resource = &table->rules.resource[i];
 
         if (strcmp(resource->kind, "address") != 0) { /* IP addresses come from the configuration */
-            text_append(
+            text_appendf_truncating(
                 &service, "%s%s=%s", text[0] != '\0' ? " " : "", resource->kind, resource->name);
         }
     }
@@ -254,16 +251,17 @@ void lease_keeper_start_renewing(struct controller *c)
     renew_lease(c);
     snapshot_start_etcd_watch(c);
     if (c->keeper->peer_consent) {
-        peer_consent_listen_for_requests(c);
+        peer_consent_await_keep_serving_request(c);
     }
 }
 
-const struct group_member *lease_keeper_get_peer_state(const struct controller *c, int node)
+const struct group_member *lease_keeper_get_state_of_other_node(
+    const struct controller *c, int node)
 {
     return c->keeper->snapshot.member[node];
 }
 
-void lease_keeper_copy_peer_settings(
+void lease_keeper_copy_settings_to_group(
     const struct controller_setup *setup, struct group_setup *group)
 {
     if (setup->peers && !setup->shadow) { /* shadow mode never owns the group; it only observes */
@@ -273,7 +271,7 @@ void lease_keeper_copy_peer_settings(
         group->kill_after_ms = setup->times.stop_ms;
         group->candidate_ms = setup->times.renew_ms;
         group->forgot_ms =
-            setup->peer_consent ? lease_no_takeover_period_ms(setup->times.ttl_ms) : 0;
+            setup->peer_consent ? lease_takeover_ban_duration_ms(setup->times.ttl_ms) : 0;
     }
 }
 
@@ -297,7 +295,7 @@ void lease_keeper_start(struct controller *c, const struct controller_setup *set
     k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.owner = GROUP_NOBODY;
     k->snapshot.current_ms = world_now_ms(c->world);
-    lease_keeper_reload(c);
+    lease_keeper_load_group_config(c);
     if (setup->shadow) {
         snapshot_start_etcd_watch(c);
     } else {
@@ -315,10 +313,10 @@ void lease_keeper_sync_peers_and_guardian(struct controller *c)
         return;
     }
     guardian_control_rearm_or_disarm(c);
-    peer_consent_update_timer(c);
-    prepare_answer_takeover_request(c);
+    peer_consent_schedule_next_request(c);
+    prepare_step_answer_takeover(c);
     publish_node_state_if_changed(c);
-    forward_send_pending_reply(c);
+    forwarding_write_result_to_etcd(c);
 }
 
 void lease_keeper_stop(struct controller *c)

@@ -1,11 +1,11 @@
-/* Failsafe mode: if the store is unreachable, the active node requests consent from all other
- * nodes, which confirm that they are not serving and won't acquire the group. If any node refuses
- * or does not reply, the lease runs out. The group decides on such requests from other nodes. */
+/* Failsafe mode: if etcd is unreachable, the active node asks all other nodes to confirm that they
+ * are not serving and won't take over. If any node refuses or does not reply, the active node stops
+ * when its lease runs out. This file also passes such requests from other nodes to the group. */
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 
-static void evaluate_peer_consent_replies(struct controller *c)
+static void extend_serving_if_all_peers_consent(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct consent_state *s = &k->consent;
@@ -46,7 +46,7 @@ static void on_peer_reply_to_keep_serving(
         snprintf(s->why, sizeof s->why, "%s: %.180s", group_node_name(c->group, i), result->detail);
     }
     if (--s->open == 0) {
-        evaluate_peer_consent_replies(c);
+        extend_serving_if_all_peers_consent(c);
     }
 }
 
@@ -75,7 +75,7 @@ static void ask_peers_to_serve_without_etcd(struct controller *c)
         }
     }
     if (s->open == 0) {
-        evaluate_peer_consent_replies(c);
+        extend_serving_if_all_peers_consent(c);
     }
 }
 
@@ -85,9 +85,9 @@ static int64_t next_peer_consent_request_ms(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
-    int64_t sent_ms = lease_stop_deadline_to_renewal_ms(&k->times, p->stop_at_ms);
+    int64_t sent_ms = lease_last_renewal_from_stop_deadline(&k->times, p->stop_at_ms);
 
-    /* Asking all peers proves nothing unless all have the same list of servers. */
+    /* The consent of all peers is safe only if all nodes have the same list of servers. */
     if (!k->peer_consent || p->difference[0] != '\0' || c->group->owner != k->self ||
         world_now_ms(c->world) >= p->stop_at_ms) {
         return GROUP_NEVER_MS;
@@ -106,10 +106,10 @@ static void on_consent_timer(void *arg, uint64_t request, const struct world_res
     (void)result;
     c->keeper->consent.timer = 0;
     ask_peers_to_serve_without_etcd(c);
-    peer_consent_update_timer(c);
+    peer_consent_schedule_next_request(c);
 }
 
-void peer_consent_update_timer(struct controller *c)
+void peer_consent_schedule_next_request(struct controller *c)
 {
     struct consent_state *s = &c->keeper->consent;
     int64_t at_ms = next_peer_consent_request_ms(c);
@@ -130,7 +130,7 @@ void peer_consent_update_timer(struct controller *c)
 static void on_peer_asks_to_keep_serving(
     void *arg, uint64_t request, const struct world_result *result);
 
-void peer_consent_listen_for_requests(struct controller *c)
+void peer_consent_await_keep_serving_request(struct controller *c)
 {
     struct world_request request = lease_keeper_init_io_request(c, WORLD_PEER, WATCH_TIMEOUT_MS);
 
@@ -144,7 +144,7 @@ static void resume_listening_for_peers(
 {
     (void)request;
     (void)result;
-    peer_consent_listen_for_requests(arg);
+    peer_consent_await_keep_serving_request(arg);
 }
 
 static enum baton_err decide_if_peer_may_keep_serving(
@@ -155,7 +155,7 @@ static enum baton_err decide_if_peer_may_keep_serving(
 
     event.u.consent.owner = group_find_node(c->group, question->owner);
     event.u.consent.epoch = question->epoch;
-    event.u.consent.until_ms = event.now_ms + lease_no_takeover_period_ms(question->consent_ms);
+    event.u.consent.until_ms = event.now_ms + lease_takeover_ban_duration_ms(question->consent_ms);
     if (event.u.consent.owner == GROUP_NOBODY || event.u.consent.owner == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",

@@ -1,16 +1,16 @@
-/* Among peers, the target of a move must agree before the active node stops anything. A live lease
- * is not enough: it outlasts a stopped batond by up to its ttl.
+/* In peer mode, the target of a move must agree before the active node stops anything. The target's
+ * etcd lease is not enough: it outlasts a stopped batond by up to its TTL.
  *
- * Request and reply are fields of the member records that both nodes publish in the store. So they
- * need no connection between the nodes, and they disappear with the leases. A reply proves that the
- * target's batond runs, reads and writes the store, writes its journal and reaches its guardian. */
+ * Request and reply are fields of the state that both nodes publish in etcd. So they need no
+ * connection between the nodes, and they disappear with the leases. A reply proves that the
+ * target's batond runs, reads and writes etcd, writes its journal and reaches baton-guardian. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-void prepare_ask_target_to_take_over(struct controller *c, struct running_step *step, int target)
+void prepare_step_ask_peer_to_take_over(struct controller *c, struct running_step *step, int target)
 {
     struct prepare_state *p = &c->keeper->prepare;
 
@@ -21,7 +21,7 @@ void prepare_ask_target_to_take_over(struct controller *c, struct running_step *
     text_copy(p->request.target, sizeof p->request.target, group_node_name(c->group, target));
 }
 
-void prepare_cancel_takeover_request(struct controller *c)
+void prepare_step_cancel_takeover(struct controller *c)
 {
     if (c->keeper != NULL && c->keeper->prepare.step != NULL) {
         c->keeper->prepare.step = NULL;
@@ -37,7 +37,7 @@ static void handle_takeover_reply(struct controller *c, const struct group_membe
     if (target != NULL && target->reply.id != p->request.id) {
         return;
     }
-    prepare_cancel_takeover_request(c);
+    prepare_step_cancel_takeover(c);
     if (target == NULL) {
         executor_end_operation_step(
             step, GROUP_UNKNOWN, false, "the target node's lease has expired");
@@ -61,10 +61,11 @@ static void on_guardian_readiness_reply(
             p->guardian_error, sizeof p->guardian_error,
             "baton-guardian is not ready on that node: %.200s", result->detail);
     }
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
 }
 
-static void handle_takeover_request(struct controller *c, const struct group_member *active)
+static void start_checks_for_takeover_request(
+    struct controller *c, const struct group_member *active)
 {
     struct prepare_state *p = &c->keeper->prepare;
     struct world_request check =
@@ -91,7 +92,7 @@ static void handle_takeover_request(struct controller *c, const struct group_mem
     controller_pass_event_to_group(c, &event, NULL);
 }
 
-void prepare_answer_takeover_request(struct controller *c)
+void prepare_step_answer_takeover(struct controller *c)
 {
     struct prepare_state *p = &c->keeper->prepare;
     struct baton_error error = {BATON_OK, ""};
@@ -110,12 +111,13 @@ void prepare_answer_takeover_request(struct controller *c)
     }
 }
 
-void prepare_handle_takeover_messages(struct controller *c, const struct store_snapshot *snapshot)
+void prepare_step_read_takeover_request_or_ack(
+    struct controller *c, const struct store_snapshot *snapshot)
 {
     struct lease_keeper *k = c->keeper;
     bool other = snapshot->owner >= 0 && snapshot->owner != k->self;
 
-    handle_takeover_request(c, other ? snapshot->member[snapshot->owner] : NULL);
+    start_checks_for_takeover_request(c, other ? snapshot->member[snapshot->owner] : NULL);
     if (k->prepare.step != NULL) {
         handle_takeover_reply(c, snapshot->member[k->prepare.target]);
     }

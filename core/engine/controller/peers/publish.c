@@ -1,17 +1,17 @@
-/* Publishes this node's state for the other peers.
+/* Publishes this node's state in etcd for the other peers.
  *
- * Every write to the store is a new revision, which etcd keeps until it is compacted. So the state
- * is written only when it changes. Counters, latencies and measured values are included in a write
- * but never cause one. The lease, which creates no revision, shows the peers that the state is
- * current. Between changes the publication is only verified. */
+ * Every write is a new revision, which etcd keeps until it is compacted. So the state is written
+ * only when it changes. Counters, latencies and measured values are included in a write but never
+ * cause one. The lease, which creates no revision, shows the peers that the state is current.
+ * Between changes this node only checks that etcd still has its state. */
 #include "engine/controller/internal.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-/* Copies a string into a zeroed buffer of the same size. No padding: this runs on every event. */
-static void copy_string_unpadded(char *to, const char *text)
+/* Copies a string into a zeroed buffer of the same size; faster than strncpy, which pads. */
+static void copy_string_into_zeroed_buffer(char *to, const char *text)
 {
     memcpy(to, text, strlen(text) + 1);
 }
@@ -19,14 +19,14 @@ static void copy_string_unpadded(char *to, const char *text)
 static void fill_published_probe_result(
     struct group_member_probe *probe, const char *name, const struct group_health *health)
 {
-    copy_string_unpadded(probe->name, name);
+    copy_string_into_zeroed_buffer(probe->name, name);
     probe->status = health->status;
     probe->last = health->last;
     probe->resting = health->resting;
     probe->run = health->run;
     probe->latency_us = health->latency_us;
     probe->value = health->value;
-    copy_string_unpadded(probe->detail, health->detail);
+    copy_string_into_zeroed_buffer(probe->detail, health->detail);
 }
 
 static void fill_published_resource_states(const struct controller *c, struct group_member *member)
@@ -39,8 +39,8 @@ static void fill_published_resource_states(const struct controller *c, struct gr
         member->resource[i] = (uint8_t)g->node[self].resource[i].shown;
     }
     if (unsettled >= 0) {
-        copy_string_unpadded(
-            member->resource_detail, controller_resource_detail(c, self, unsettled));
+        copy_string_into_zeroed_buffer(
+            member->resource_detail, controller_resource_status_text(c, self, unsettled));
     }
     if (failure != NULL) {
         member->start_failure = *failure;
@@ -63,15 +63,15 @@ static size_t fill_published_node_state(const struct controller *c, struct group
     member->belief_scope = member->may_run ? 0 : n->belief_scope;
     member->has_listener = n->listener[0] != '\0';
     member->healthy = n->healthy;
-    copy_string_unpadded(member->state_why, n->state_why);
-    copy_string_unpadded(member->health_why, n->health_why);
-    copy_string_unpadded(member->status_why, n->status_why);
+    copy_string_into_zeroed_buffer(member->state_why, n->state_why);
+    copy_string_into_zeroed_buffer(member->health_why, n->health_why);
+    copy_string_into_zeroed_buffer(member->status_why, n->status_why);
     member->unavailable = (n->start_fails > 0 && world_now_ms(c->world) < n->start_backoff_ms) ||
                           g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
     member->blocked = (int)g->blocked;
     member->policy = policy_digest(c->policy);
     if (n->maintenance[0] != '\0') {
-        copy_string_unpadded(member->maintenance, n->maintenance);
+        copy_string_into_zeroed_buffer(member->maintenance, n->maintenance);
         member->maintenance_since_ms = n->maintenance_wall.since_ms;
         member->maintenance_until_ms = n->maintenance_wall.until_ms;
     }
@@ -119,7 +119,7 @@ static bool has_new_takeover_message(
            now->reply.id != then->reply.id;
 }
 
-/* Returns true if a probe's last outcome has changed. Guards on other nodes read that outcome. */
+/* Returns true if a probe's last outcome has changed, which the policy on other nodes may read. */
 static bool has_new_probe_outcome(const struct group_member *now, const struct group_member *then)
 {
     for (int i = 0; i < now->n_probes; i++) {
@@ -251,7 +251,7 @@ static void on_node_state_published(void *arg, uint64_t request, const struct wo
     publish_node_state_if_changed(c);
 }
 
-static void on_published_state_verified(
+static void republish_if_etcd_lost_node_state(
     void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -260,7 +260,7 @@ static void on_published_state_verified(
     (void)request;
     p->verification = 0;
     if (result->outcome == WORLD_FAIL) {
-        publish_schedule_state_rewrite(c);
+        publish_schedule_node_state_rewrite(c);
     } else if (result->outcome == WORLD_UNKNOWN) {
         p->tried_ms = 0;
     }
@@ -284,7 +284,8 @@ void publish_verify_state_in_etcd(struct controller *c)
     if (request.u.lease.try_write) {
         p->tried_ms = now_ms;
     }
-    p->verification = world_start_io_request(c->world, &request, on_published_state_verified, c);
+    p->verification =
+        world_start_io_request(c->world, &request, republish_if_etcd_lost_node_state, c);
 }
 
 static void on_publish_timer(void *arg, uint64_t request, const struct world_result *result)
@@ -362,7 +363,7 @@ void publish_node_state_if_changed(struct controller *c)
 }
 
 /* Schedules a new write of this node's state, because etcd no longer has the last one. */
-void publish_schedule_state_rewrite(struct controller *c)
+void publish_schedule_node_state_rewrite(struct controller *c)
 {
     controller_cancel_request(c, &c->keeper->publication.verification);
     c->keeper->publication.made = false;

@@ -13,7 +13,7 @@ void snapshot_start_etcd_watch(struct controller *c)
     struct store_watch *w = &c->keeper->snapshot;
     struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, WATCH_TIMEOUT_MS);
 
-    if (w->request != 0 || w->timer != 0 || w->waits || grant_is_changing_owner(c)) {
+    if (w->request != 0 || w->timer != 0 || w->waits || grant_step_is_changing_owner(c)) {
         return;
     }
     request.u.lease.op = WORLD_LEASE_WATCH;
@@ -31,7 +31,7 @@ void snapshot_restart_etcd_watch(struct controller *c)
     snapshot_start_etcd_watch(c);
 }
 
-void snapshot_send_etcd_owner_event(struct controller *c)
+void snapshot_report_owner_to_group(struct controller *c)
 {
     struct store_watch *w = &c->keeper->snapshot;
     struct group_event event = controller_make_event(c, GROUP_EV_STORE);
@@ -73,12 +73,12 @@ static void track_group_owner_in_etcd(struct controller *c, const struct store_s
     if (same) {
         return;
     }
-    /* Ownership was transferred to this node: arm the guardian before the start steps run. */
+    /* This node was made the owner: arm baton-guardian before the service is started. */
     if (w->mine && !guardian_control_is_armed(c) && guardian_control_arm(c)) {
         w->waits = true;
         return;
     }
-    snapshot_send_etcd_owner_event(c);
+    snapshot_report_owner_to_group(c);
 }
 
 /* In shadow mode, turns a peer's published state into status and health events. */
@@ -200,9 +200,9 @@ void snapshot_apply_pause_from_etcd(struct controller *c)
     controller_handle_event(c, &event, NULL);
 }
 
-/* Detects leases that etcd has restored. After an outage etcd resets every lease to its full TTL,
- * even that of an owner that has died. The sign is that this node's lease has outlived its ttl. An
- * owner that is alive has requested consent, or has stopped and will publish that. */
+/* Detects leases that etcd has revived. After an outage etcd resets every lease to its full TTL,
+ * even that of an owner that has died. The sign is that this node's lease has outlived its TTL. A
+ * live owner would have asked to serve without etcd, or has stopped and will publish that. */
 static void detect_leases_revived_by_etcd(struct controller *c, int owner, bool has_lease)
 {
     struct lease_keeper *k = c->keeper;
@@ -228,9 +228,9 @@ static void mark_etcd_snapshot_up_to_date(struct controller *c)
 }
 
 /* Marks our copy of etcd's keys as current after a lease renewal, since the watch would have
- * reported any change. A peer's published state stays valid while it has its lease. Each is
- * delivered again, because the group may have discarded it after a reload or a suspend. */
-void snapshot_refresh_after_renewal(struct controller *c)
+ * reported any change. Passes each peer's published state to the group again, because the group may
+ * have discarded it after a policy reload or a suspend of this machine. */
+void snapshot_redeliver_peer_states(struct controller *c)
 {
     detect_leases_revived_by_etcd(c, c->keeper->snapshot.owner, true);
     mark_etcd_snapshot_up_to_date(c);
@@ -262,10 +262,10 @@ static void process_group_state_from_etcd(
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
     track_group_owner_in_etcd(c, snapshot);
     if (!c->group->shadow) {
-        forward_process_commands_in_etcd(c, snapshot, first);
-        prepare_handle_takeover_messages(c, snapshot);
+        forwarding_handle_commands_in_etcd(c, snapshot, first);
+        prepare_step_read_takeover_request_or_ack(c, snapshot);
     }
-    controller_run_post_event_work(c);
+    controller_rerun_policy_after_event(c);
     snapshot_start_etcd_watch(c);
 }
 

@@ -20,7 +20,7 @@
 #include <stddef.h>
 
 /* The inputs of the decision table; decision_fact_meaning describes each. The owner is the server
- * with the latest grant. Exactly one of SERVES, PARTIAL, CLEAR and UNSEEN describes the owner. */
+ * last made active. Exactly one of SERVES, PARTIAL, CLEAR and UNSEEN describes the owner. */
 enum decision_fact {
     DECISION_BUSY = 1 << 0,
     DECISION_UNSURE = 1 << 1,

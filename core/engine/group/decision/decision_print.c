@@ -17,14 +17,14 @@ static void append_word_wrapped_text(struct text_buffer *out, int indent, const 
         int len = (int)strcspn(text, " ");
 
         if (column > indent && column + 1 + len > COLUMNS) {
-            text_append(out, "\n%*s", indent, "");
+            text_appendf_truncating(out, "\n%*s", indent, "");
             column = indent;
         }
-        text_append(out, "%s%.*s", column > indent ? " " : "", len, text);
+        text_appendf_truncating(out, "%s%.*s", column > indent ? " " : "", len, text);
         column += len + (column > indent);
         text += len + (text[len] == ' ');
     }
-    text_append(out, "\n");
+    text_appendf_truncating(out, "\n");
 }
 
 /* Headings of the printed decision table: the conditions common to the rows from `first` on. */
@@ -58,11 +58,11 @@ static void append_decision_table_row(
                 i < DECISION_FACTS ? "" : "not ", decision_fact_name((enum decision_fact)bit));
         }
     }
-    text_append(
+    text_appendf_truncating(
         out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->operation),
         decision_server_role_name(row->server));
     append_word_wrapped_text(out, 24, text);
-    text_append(out, "     ");
+    text_appendf_truncating(out, "     ");
     append_word_wrapped_text(out, 5, row->why);
 }
 
@@ -79,18 +79,18 @@ size_t decision_print_text(char *buffer, size_t size)
         "This table selects the next operation of a group. Exactly one row matches the current "
         "facts. Baton runs that row's operation, waits for it to end, and consults the table "
         "again. \"notify\" means: wait, and notify an operator.");
-    text_append(&out, "\nrow  operation          if\n");
+    text_appendf_truncating(&out, "\nrow  operation          if\n");
     for (i = 0; i < count; i++) {
         if (section < SECTIONS && rows[i].id >= sections[section].first) {
-            text_append(&out, "\n%s\n", sections[section++].text);
+            text_appendf_truncating(&out, "\n%s\n", sections[section++].text);
         }
         append_decision_table_row(&out, &rows[i], sections[section - 1].excludes);
     }
-    text_append(
+    text_appendf_truncating(
         &out, "\n"
               "What the facts mean. The active node is the node with the latest grant.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
-        text_append(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
+        text_appendf_truncating(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
         append_word_wrapped_text(&out, 14, decision_fact_meaning((enum decision_fact)fact));
     }
     return out.len;

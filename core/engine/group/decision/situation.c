@@ -107,7 +107,7 @@ static bool is_fence_allowed(const struct situation *now, const struct situation
     if ((facts->set & DECISION_SERVES) == 0) {
         return true;
     }
-    /* While the owner serves, no planned move and no merely unreachable server causes a fence. */
+    /* While the owner serves, fence only if it is unhealthy or a second server runs the service. */
     return (facts->set & DECISION_OTHER) != 0 ? (facts->set & DECISION_HIDDEN) == 0
                                               : now->server[now->owner].unhealthy;
 }
@@ -132,7 +132,7 @@ static void set_fact_flag_if(struct situation_facts *facts, enum decision_fact f
 }
 
 /* Returns true if server `a` should be stopped before server `b`, which has the higher priority. */
-static bool should_stop_server_first(
+static bool has_higher_stop_priority(
     const struct situation_server *a, const struct situation_server *b)
 {
     return b->stop_backs_off || (a->newcomer && !a->stop_backs_off && !b->newcomer);
@@ -155,14 +155,14 @@ static void compute_facts_on_running_servers(
             set_fact_flag_if(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
             set_fact_flag_if(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
             if (*first == GROUP_NOBODY ||
-                should_stop_server_first(&now->server[i], &now->server[*first])) {
+                has_higher_stop_priority(&now->server[i], &now->server[*first])) {
                 *first = i;
             }
         }
     }
 }
 
-static int find_unreachable_or_stuck_server(
+static int find_candidate_server_to_fence(
     const struct situation *now, const struct situation_facts *facts)
 {
     if (facts->server[DECISION_HIDDEN_ONE] != GROUP_NOBODY) {
@@ -197,7 +197,7 @@ static void compute_decision_table_facts(const struct situation *now, struct sit
         compute_facts_on_running_servers(now, GROUP_NOBODY, facts);
     }
     server[DECISION_NEXT] = choose_server_to_run_service(now);
-    server[DECISION_IN_THE_WAY] = find_unreachable_or_stuck_server(now, facts);
+    server[DECISION_IN_THE_WAY] = find_candidate_server_to_fence(now, facts);
     set_fact_flag_if(facts, DECISION_UNSURE, now->unsure);
     set_fact_flag_if(facts, DECISION_PAUSED, now->paused);
     set_fact_flag_if(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
@@ -220,7 +220,7 @@ static void compute_decision_table_facts(const struct situation *now, struct sit
 }
 
 /* Returns the special case (such as a failed stop) that applies to `node`, or 0. */
-static unsigned find_special_case_for_node(
+static unsigned find_node_specific_decision_input(
     const struct situation *now, const struct situation_facts *facts,
     const struct decision_row *row, int node)
 {
@@ -266,7 +266,7 @@ const struct decision_row *situation_find_decision(
     }
     row = decision_find_row(facts->set);
     for (int i = 0; i < now->n_servers; i++) {
-        unsigned fact = find_special_case_for_node(now, facts, row, i);
+        unsigned fact = find_node_specific_decision_input(now, facts, row, i);
 
         if (fact != 0) {
             facts->set |= fact;

@@ -60,8 +60,8 @@ enum baton_err group_check_move_allowed(
     return BATON_OK;
 }
 
-/* For an operator's command, the back-off after a failed stop is ignored. */
-enum baton_err admission_check_move_request(
+/* Checks that the decision table would make the move. Operators skip a failed stop's back-off. */
+enum baton_err admission_check_move_is_feasible(
     const struct group *g, struct group_intent intent, struct baton_error *error)
 {
     const struct group_node *target = &g->node[intent.target];
@@ -134,7 +134,7 @@ int group_count_recent_failovers(const struct group *group)
     return count;
 }
 
-int64_t group_move_damping_end_ms(const struct group *group)
+int64_t group_move_rate_limit_end_ms(const struct group *group)
 {
     int moves = group_count_recent_failovers(group);
 
@@ -143,12 +143,13 @@ int64_t group_move_damping_end_ms(const struct group *group)
                       : compute_exponential_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
 }
 
-/* Applies damping, which delays a move off a serving node. A node whose own probes or requirements
- * fail is left at once, unless the target has just failed too: then a probe may be wrong. */
+/* Delays a move off a serving node after frequent failovers. A node whose service probes or
+ * requirements fail is left at once, unless the target has just failed too: a probe may be
+ * wrong. */
 static enum baton_err refuse_if_moving_too_often(
     const struct group *g, int to, struct baton_error *error)
 {
-    int64_t until_ms = group_move_damping_end_ms(g);
+    int64_t until_ms = group_move_rate_limit_end_ms(g);
     bool well = g->owner != GROUP_NOBODY && node_is_serving_clients(g, g->owner) &&
                 !facts_has_unmet_required_probe(g, g->owner);
 
@@ -158,7 +159,7 @@ static enum baton_err refuse_if_moving_too_often(
     if (g->owner == GROUP_NOBODY || !node_runs_all_resources(g, g->owner) ||
         g->now_ms >= until_ms ||
         (!well && (g->node[g->owner].proven || !g->node[to].given_up ||
-                   facts_service_probe_status(g, to) == GROUP_YES))) {
+                   facts_do_service_health_probes_pass(g, to) == GROUP_YES))) {
         return BATON_OK;
     }
     return baton_fail(
@@ -178,7 +179,7 @@ static enum baton_err check_failover_allowed(
             error, BATON_REFUSED, "%s is Active and healthy: there is nothing to fail over from",
             g->node[g->owner].name);
     }
-    if (override_is_node_forced(g)) {
+    if (override_is_owner_pinned(g)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s serves after a forced failover: the service stays there until that node is "
@@ -220,11 +221,12 @@ static bool is_last_resort_target(const struct group *g, int node)
     }
     facts_gather_decision_inputs(g, &g->intent, &now);
     return there->seen && !there->lacks && !there->maintenance &&
-           (!now.server[g->owner].serves || (facts_service_probe_status(g, g->owner) == GROUP_NO &&
-                                             facts_service_probe_status(g, node) != GROUP_NO));
+           (!now.server[g->owner].serves ||
+            (facts_do_service_health_probes_pass(g, g->owner) == GROUP_NO &&
+             facts_do_service_health_probes_pass(g, node) != GROUP_NO));
 }
 
-enum baton_err group_check_takeover_allowed(
+enum baton_err group_check_node_may_take_over(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error)
 {
     const struct group_node *n = &group->node[node];
@@ -252,7 +254,7 @@ enum baton_err group_check_takeover_allowed(
         refuse_if_moving_too_often(group, node, error) != BATON_OK ||
         refuse_if_in_start_backoff(group, node, error) != BATON_OK ||
         (!group->shadow &&
-         admission_check_move_request(
+         admission_check_move_is_feasible(
              group, (struct group_intent){kind, node, false, false}, error) != BATON_OK)) {
         return BATON_REFUSED;
     }
@@ -324,7 +326,7 @@ enum baton_err admission_check_repair_is_safe(const struct group *g, struct bato
         return baton_fail(error, BATON_REFUSED, "another node might be running the service");
     }
     if (rules->restarts && (now.server[node].lacks ||
-                            belief_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0)) {
+                            group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0)) {
         return baton_fail(
             error, BATON_REFUSED,
             "a requirement of the service has failed on %s, or a resource is still starting",

@@ -53,7 +53,7 @@ static void remove_expired_alerts(struct group *g)
 }
 
 /* Returns true if the alarm began, or may have begun, before the last change of owner. */
-static bool is_alert_stale(const struct group *g, int64_t began_ms, bool named)
+static bool does_alarm_predate_last_move(const struct group *g, int64_t began_ms, bool named)
 {
     return g->moved_ms != INT64_MIN && began_ms <= g->moved_ms + (named ? 0 : LATE_MS);
 }
@@ -63,7 +63,7 @@ static bool alert_name_equals(const struct group_alert *alert, const char *name)
     return strncmp(alert->name, name, sizeof alert->name - 1) == 0;
 }
 
-/* Finds the event's open alarm. One restored after a restart has no name, and matches by node. */
+/* Finds the open alarm that the event names. An alarm restored from the journal matches by node. */
 static struct group_alert *alert_find(struct group_alerts *a, const struct group_event *ev)
 {
     struct group_alert *found = NULL;
@@ -109,9 +109,9 @@ static struct group_alert add_or_refresh_alert(
     if (!*repeated) {
         alert.node = ev->u.alert.node;
         alert.began_ms = since_ms == INT64_MIN ? g->now_ms : since_ms;
-        alert.about = alert.node != GROUP_NOBODY                 ? alert.node
-                      : is_alert_stale(g, alert.began_ms, false) ? GROUP_NOBODY
-                                                                 : g->owner;
+        alert.about = alert.node != GROUP_NOBODY                               ? alert.node
+                      : does_alarm_predate_last_move(g, alert.began_ms, false) ? GROUP_NOBODY
+                                                                               : g->owner;
     }
     SET_TEXT(alert.name, ev->u.alert.name);
     SET_TEXT(alert.by, ev->u.alert.by);
@@ -152,7 +152,7 @@ static int close_alerts(struct group *g, const struct group_event *ev)
 }
 
 /* Restores the open alarms after a restart. The journal has only their nodes and times. */
-void alert_restore(struct group *g, const struct group_setup *setup)
+void alert_restore_open_alarms(struct group *g, const struct group_setup *setup)
 {
     for (int i = 0; i <= GROUP_NODES_MAX; i++) {
         int64_t wall_ms = setup->memory.alert_wall_ms[i];
@@ -239,7 +239,7 @@ __attribute__((format(printf, 3, 4))) static void set_alert_answer(
     to->end = end;
 }
 
-static void request_move(
+static void request_move_for_alarm(
     struct group *g, struct group_alert_answer *to, enum group_move_kind kind, int node)
 {
     struct baton_error error = {BATON_OK, ""};
@@ -263,7 +263,7 @@ static void request_move(
     }
 }
 
-static void handle_alarm(
+static void request_failover_if_alarm_applies(
     struct group *g, const struct group_alert *alert, bool repeated, struct group_alert_answer *to)
 {
     const char *owner = group_node_name(g, g->owner);
@@ -279,7 +279,7 @@ static void handle_alarm(
             owner, group_node_name(g, alert->node));
     } else if (g->intent.kind == GROUP_MOVE_FAILOVER && g->intent.target != g->owner) {
         set_alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", owner);
-    } else if (is_alert_stale(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
+    } else if (does_alarm_predate_last_move(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
         set_alert_answer(
             to, GROUP_ALERT_NOTHING, "the alarm dates from before the last move, to %s", owner);
     } else if (alert->node == GROUP_NOBODY && repeated) {
@@ -288,17 +288,18 @@ static void handle_alarm(
             "the alarm is a repeat: an alarm that names no server causes only one failover until "
             "it is cleared");
     } else {
-        request_move(g, to, GROUP_MOVE_FAILOVER, g->owner);
+        request_move_for_alarm(g, to, GROUP_MOVE_FAILOVER, g->owner);
     }
 }
 
-static void handle_alarm_cleared(
+static void request_failback_on_all_clear(
     struct group *g, const struct group_event *ev, struct group_alert_answer *to)
 {
     int node = ev->u.alert.node, about = node != GROUP_NOBODY ? node : 0;
     const struct group_alert *remaining =
         node != GROUP_NOBODY ? group_find_open_alert(g, node) : NULL;
-    bool old = ev->u.alert.since_ms != INT64_MIN && is_alert_stale(g, ev->u.alert.since_ms, true);
+    bool old = ev->u.alert.since_ms != INT64_MIN &&
+               does_alarm_predate_last_move(g, ev->u.alert.since_ms, true);
 
     if (g->alerts.wants == GROUP_MOVE_FAILOVER &&
         group_find_open_alert(g, g->alerts.wants_node) == NULL) {
@@ -324,7 +325,7 @@ static void handle_alarm_cleared(
             to, GROUP_ALERT_NOTHING, "the all-clear dates from before the last move, to %s",
             group_node_name(g, g->owner));
     } else {
-        request_move(g, to, GROUP_MOVE_FAILBACK, node);
+        request_move_for_alarm(g, to, GROUP_MOVE_FAILBACK, node);
     }
 }
 
@@ -359,11 +360,11 @@ void alert_handle_event(struct group *g, struct group_effects *fx, const struct 
 
         to->changed = !repeated;
         to->about = alert.about;
-        handle_alarm(g, &alert, repeated, to);
+        request_failover_if_alarm_applies(g, &alert, repeated, to);
     } else {
         to->changed = close_alerts(g, ev) > 0;
         to->about = ev->u.alert.node;
-        handle_alarm_cleared(g, ev, to);
+        request_failback_on_all_clear(g, ev, to);
     }
     SET_TEXT(g->alerts.done, to->text);
     g->alerts.heard_ms = g->now_ms;
@@ -375,7 +376,7 @@ void alert_handle_event(struct group *g, struct group_effects *fx, const struct 
     effects_add_notice(fx, GROUP_NOTICE_ALERT, ev->u.alert.node, "%s", text);
 }
 
-void alert_reset_request_on_new_owner(struct group *g)
+void alert_cancel_move_if_owner_changed(struct group *g)
 {
     if (g->owner == GROUP_NOBODY || g->owner == g->moved_to) {
         return;

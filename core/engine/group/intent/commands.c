@@ -8,7 +8,7 @@ enum baton_err commands_handle_proposed_move(
 {
     int node = ev->u.propose.node;
     bool promote = ev->u.propose.on == FSM_PROMOTE;
-    enum baton_err err = group_check_takeover_allowed(g, node, ev->u.propose.on, error);
+    enum baton_err err = group_check_node_may_take_over(g, node, ev->u.propose.on, error);
 
     if (err == BATON_OK && promote && facts_is_approval_required(g) && node != g->home) {
         blocked_block_until_approved(g, fx, node);
@@ -17,7 +17,8 @@ enum baton_err commands_handle_proposed_move(
     if (err != BATON_OK) {
         if (promote && !g->paused && g->owner != GROUP_NOBODY &&
             g->node[node].healthy == GROUP_YES) {
-            /* An owner that stays unreachable is later fenced, or reported to an operator. */
+            /* Although the failover is refused, an unreachable owner now gets fenced or
+             * reported. */
             g->node[g->owner].abandoned = !facts_is_reachable(g, g->owner);
         }
         return err;
@@ -33,7 +34,7 @@ enum baton_err commands_handle_proposed_move(
     return BATON_OK;
 }
 
-enum baton_err commands_handle_remediation(
+enum baton_err commands_queue_policy_repair_if_safe(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     g->repair = (struct group_repair){ev->u.remediation.why, ev->u.remediation.node,
@@ -65,8 +66,8 @@ static enum baton_err begin_operator_move(
             error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (admission_check_move_request(g, (struct group_intent){kind, node, true, fences}, error) !=
-        BATON_OK) {
+    if (admission_check_move_is_feasible(
+            g, (struct group_intent){kind, node, true, fences}, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if ((n->healthy != GROUP_YES || n->state != FSM_STANDBY) && !force) {
@@ -248,7 +249,7 @@ static enum baton_err execute_confirm_stopped(
     if (g->intent.target == node) {
         intent_end_move(g, fx, false, why);
     }
-    belief_update_stopped_or_running(g, fx, node, EVIDENCE_FENCED);
+    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_FENCED);
     n->has_token = n->stranger = false;
     effects_add_journal_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
     effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
@@ -285,7 +286,7 @@ static enum baton_err execute_maintenance_command(
         err = execute_move_command(g, fx, &move, why, error);
     }
     if (err == BATON_OK) {
-        maintenance_request(g, fx, node, ev->u.operator.until_wall_ms, why);
+        maintenance_begin_or_defer(g, fx, node, ev->u.operator.until_wall_ms, why);
     }
     return err;
 }

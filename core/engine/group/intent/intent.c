@@ -55,7 +55,7 @@ void intent_restore_unfinished_move(struct group *g, const struct group_open_mov
 }
 
 /* Resumes a move after a restart. A move by the policy is dropped if the old owner still serves,
- * because its reason may be gone; otherwise the policy proposes it again. */
+ * because its reason may be gone; if the reason remains, the policy proposes the move again. */
 void intent_resume_move(struct group *g, struct group_effects *fx)
 {
     if (g->intent.kind == GROUP_MOVE_NONE) {
@@ -65,7 +65,7 @@ void intent_resume_move(struct group *g, struct group_effects *fx)
         node_runs_all_resources(g, g->owner)) {
         intent_end_move(g, fx, false, RESUMED ", before anything was stopped");
     } else {
-        node_update_state(g, fx, g->intent.target);
+        node_update_state_from_health(g, fx, g->intent.target);
         set_target_node_to_taking_over(g, fx, RESUMED);
     }
 }

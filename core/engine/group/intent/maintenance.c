@@ -69,7 +69,8 @@ static void announce_maintenance(
     notice->value[0] = until_ms;
 }
 
-static void maintenance_begin(struct group *g, struct group_effects *fx, int node, const char *why)
+static void put_node_into_maintenance(
+    struct group *g, struct group_effects *fx, int node, const char *why)
 {
     record_maintenance_begin(g, fx, node, why, g->wall_ms);
     announce_maintenance(g, fx, node, g->node[node].maintenance);
@@ -95,7 +96,7 @@ enum baton_err maintenance_check_request(
     return BATON_OK;
 }
 
-void maintenance_request(
+void maintenance_begin_or_defer(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why)
 {
     struct group_node *n = &g->node[node];
@@ -106,7 +107,7 @@ void maintenance_request(
     if (n->maintenance[0] != '\0') {
         announce_maintenance(g, fx, node, why);
     } else if (node != g->owner) {
-        maintenance_begin(g, fx, node, why);
+        put_node_into_maintenance(g, fx, node, why);
     } else { /* Journal the maintenance request now, to survive a restart during the move. */
         SET_TEXT(n->leaving, why);
         effects_add_journal_note(g, fx, node, GROUP_NOTE_LEAVING, why);
@@ -115,7 +116,7 @@ void maintenance_request(
 
 /* Begins the requested maintenance of a former owner once another server serves. Cancels it if the
  * service stays on the node or returns to it. */
-void maintenance_resolve_pending_request(struct group *g, struct group_effects *fx, int node)
+void maintenance_begin_or_cancel_deferred(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
@@ -131,7 +132,7 @@ void maintenance_resolve_pending_request(struct group *g, struct group_effects *
         record_maintenance_end(g, fx, node, why);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     } else if (owner->state == FSM_ACTIVE && owner->running == GROUP_YES) {
-        maintenance_begin(g, fx, node, n->leaving);
+        put_node_into_maintenance(g, fx, node, n->leaving);
     }
 }
 
@@ -152,7 +153,7 @@ enum baton_err maintenance_end(
     return BATON_OK;
 }
 
-bool group_is_maintenance_overdue(const struct group_node *node, int64_t wall_ms)
+bool group_is_open_ended_maintenance_too_long(const struct group_node *node, int64_t wall_ms)
 {
     return node->maintenance[0] != '\0' && node->maintenance_wall.until_ms == 0 &&
            wall_ms - node->maintenance_wall.since_ms >= MAINTENANCE_FORGOTTEN_MS;
@@ -223,7 +224,7 @@ int64_t maintenance_next_wakeup_ms(const struct group *g)
 
         if (in_ms != GROUP_NEVER_MS) {
             in_ms = in_ms < MAINTENANCE_POLL_MS ? in_ms : MAINTENANCE_POLL_MS;
-            at_ms = pick_earliest_ms(g, at_ms, g->now_ms + in_ms);
+            at_ms = pick_earliest_future_ms(g, at_ms, g->now_ms + in_ms);
         }
     }
     return at_ms;

@@ -31,7 +31,7 @@ void override_pin_forced_node(struct group *g, struct group_effects *fx, int nod
         "the service is kept on this unhealthy server, because an operator forced the move");
 }
 
-/* Restores a forced move after a restart, tolerating the probes whose first result fails. */
+/* After a restart, keeps the service on its forced node, tolerating probes that fail at once. */
 void override_restore_forced_node(struct group *g, const struct group_memory *memory)
 {
     if (memory->forced && memory->forced_node == memory->owner) {
@@ -67,7 +67,7 @@ void override_remap_tolerated_probes(struct group *g, const struct group_rules *
     g->forced_failed = failed;
 }
 
-bool override_is_node_forced(const struct group *g)
+bool override_is_owner_pinned(const struct group *g)
 {
     return g->owner != GROUP_NOBODY && g->forced == g->owner &&
            node_runs_all_resources(g, g->owner) &&

@@ -32,7 +32,7 @@ uint64_t group_parse_fencing_token(const char *name)
                                                                         : 0;
 }
 
-void group_update_node_endpoint(struct group *group, int node, const struct site *site)
+void group_store_node_address_hash(struct group *group, int node, const struct site *site)
 {
     group->node[node].endpoint = site->node[node].endpoint_hash;
     group->node[node].token_directory = site->token_directory[node];
@@ -55,15 +55,15 @@ bool fencing_token_is_unverified(const struct group *g, int node)
     return g->fencing_tokens && g->node[node].has_token && !g->token_asked[node];
 }
 
-/* Rereads the node's fencing token, because a new boot ID may mean a different machine. */
+/* Has the node's fencing token read again, because a new boot ID may mean a different machine. */
 void fencing_token_mark_for_recheck(struct group *g, int node)
 {
-    if (!g->node[node].stranger && !group_is_confirmed_stopped(&g->node[node])) {
+    if (!g->node[node].stranger && !group_is_node_confirmed_stopped(&g->node[node])) {
         g->token_asked[node] = false;
     }
 }
 
-static void report_unknown_machine(struct group *g, struct group_effects *fx, int node)
+static void flag_node_as_different_machine(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
@@ -77,7 +77,7 @@ static void report_unknown_machine(struct group *g, struct group_effects *fx, in
         n->name, fencing_token_missing_text, g->name, n->name);
 }
 
-/* Checks that the node is the machine that stored the fencing token, as at a new address. */
+/* Checks by its fencing token that the node is still the same machine, e.g. at a new address. */
 static void verify_node_identity(
     struct group *g, struct group_effects *fx, int node, bool answered, int64_t epoch)
 {
@@ -101,7 +101,7 @@ static void verify_node_identity(
         }
         n->has_token = true;
     } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->has_token) {
-        report_unknown_machine(g, fx, node);
+        flag_node_as_different_machine(g, fx, node);
     }
 }
 

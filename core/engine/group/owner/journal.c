@@ -2,7 +2,7 @@
 #include "base/memory.h"
 #include "engine/group/owner/lease.h"
 
-static enum baton_err refuse_peer_event(
+static enum baton_err reject_etcd_event_as_unsupported(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
 {
@@ -10,7 +10,7 @@ static enum baton_err refuse_peer_event(
     return baton_fail(error, BATON_REFUSED, "this group does not use etcd");
 }
 
-static void update_owner_noop(struct group *g, struct group_effects *fx)
+static void skip_syncing_owner_with_etcd(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
 }
@@ -63,17 +63,19 @@ static bool are_nodes_checked_after_startup(const struct group *g, struct group_
     return answered && (judged || age_ms >= 2 * g->rules.settle_ms) && are_statuses_fresh(g, fx);
 }
 
-static int64_t journal_next_wakeup_ms(const struct group *g)
+static int64_t next_startup_wait_deadline_ms(const struct group *g)
 {
-    int64_t at = pick_earliest_ms(g, GROUP_NEVER_MS, g->born_ms + get_startup_wait_timeout_ms(g));
+    int64_t at =
+        pick_earliest_future_ms(g, GROUP_NEVER_MS, g->born_ms + get_startup_wait_timeout_ms(g));
 
-    return g->phase == GROUP_SETTLING ? pick_earliest_ms(g, at, g->born_ms + 2 * g->rules.settle_ms)
-                                      : GROUP_NEVER_MS;
+    return g->phase == GROUP_SETTLING
+               ? pick_earliest_future_ms(g, at, g->born_ms + 2 * g->rules.settle_ms)
+               : GROUP_NEVER_MS;
 }
 
-/* During a pause the service may have been moved by hand. If the owner's status is older than the
- * appearance of another instance, it is no evidence of split brain. */
-static void add_owner_uncertainty_to_decision(
+/* Makes the decision table wait while a node's identity is unverified or, during a pause, while the
+ * owner's status predates another running instance: the service may have been moved by hand. */
+static void delay_decision_if_node_unverified(
     const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     bool owned = g->owner != GROUP_NOBODY;
@@ -113,7 +115,7 @@ static enum baton_err refuse_target_unable_to_store_token(
     return BATON_OK;
 }
 
-/* Grants ownership without waiting for the journal: the first start waits for a later record. */
+/* Makes the node the owner without waiting for the journal, since the start step waits anyway. */
 static bool grant_ownership_in_journal(struct group *g, struct group_effects *fx)
 {
     bool moves = g->intent.kind != GROUP_MOVE_NONE;
@@ -146,13 +148,13 @@ static bool grant_ownership_in_journal(struct group *g, struct group_effects *fx
     return true;
 }
 
-static const char *allow_any_step(struct group *g)
+static const char *skip_lease_check_before_step(struct group *g)
 {
     (void)g;
     return NULL;
 }
 
-static bool accept_any_step_result(
+static bool skip_lease_update_after_step(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     (void)g, (void)fx, (void)outcome, (void)detail;
@@ -168,9 +170,9 @@ static void release_ownership_in_journal(struct group *g, struct group_effects *
     node_update_after_owner_change(g, fx, from, why);
 }
 
-/* A resume after GROUP_BLOCKED_EPOCH declares this controller the right one. The serving node is
- * then adopted, with an epoch above those of the other controller. */
-static enum baton_err resume_group_in_controller_mode(
+/* Resuming a group that is blocked by a second controller declares this one the right one. The
+ * serving node is then adopted, with an epoch above those of the other controller. */
+static enum baton_err recheck_all_nodes_on_operator_resume(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
     char text[GROUP_TEXT_MAX];
@@ -197,21 +199,21 @@ static enum baton_err resume_group_in_controller_mode(
 }
 
 static const struct ownership by_journal = {
-    .read_event = refuse_peer_event,
-    .follow = update_owner_noop,
+    .read_event = reject_etcd_event_as_unsupported,
+    .follow = skip_syncing_owner_with_etcd,
     .is_settled = are_nodes_checked_after_startup,
-    .describe = add_owner_uncertainty_to_decision,
-    .wake_ms = journal_next_wakeup_ms,
+    .describe = delay_decision_if_node_unverified,
+    .wake_ms = next_startup_wait_deadline_ms,
     .decides = always_allow_move_decision,
     .admit = refuse_target_unable_to_store_token,
     .grant_at_once = grant_ownership_in_journal,
-    .begin_step = allow_any_step,
-    .end_step = accept_any_step_result,
+    .begin_step = skip_lease_check_before_step,
+    .end_step = skip_lease_update_after_step,
     .release = release_ownership_in_journal,
-    .resume = resume_group_in_controller_mode,
+    .resume = recheck_all_nodes_on_operator_resume,
 };
 
-void owner_init(struct group *g, const struct group_setup *setup)
+void owner_init_journal_or_lease_mode(struct group *g, const struct group_setup *setup)
 {
     g->epoch = setup->memory.epoch;
     if (setup->peers) {
@@ -230,12 +232,12 @@ void owner_init(struct group *g, const struct group_setup *setup)
     }
 }
 
-void owner_free(struct group *g)
+void owner_free_peer_state(struct group *g)
 {
     memory_free(g->peers);
 }
 
-/* In peer mode all journal writes are urgent: a peer promises not to take over only after them. */
+/* Returns true if journal writes must not be batched: a step waits for one, or this is a peer. */
 bool group_is_waiting_for_journal(const struct group *group)
 {
     return group->peers != NULL ||

@@ -25,7 +25,7 @@ void peer_give_up_ownership(struct group *g, struct group_effects *fx, const cha
 }
 
 /* Records a change of owner in the local journal, regardless of which peer made it. */
-struct group_record *peer_record_ownership_grant(
+struct group_record *peer_write_owner_change_to_journal(
     struct group *g, struct group_effects *fx, int64_t epoch, int owner, const char *why)
 {
     struct group_record *record;
@@ -42,13 +42,14 @@ struct group_record *peer_record_ownership_grant(
 
 static bool is_passing_ownership(const struct group *g)
 {
-    return group_is_confirmed_stopped(get_local_node(g)) &&
-           peer_is_step_running(g, GROUP_STEP_GRANT) && g->operation.node != g->peers->self;
+    return group_is_node_confirmed_stopped(get_local_node(g)) &&
+           peer_is_step_of_given_kind_running(g, GROUP_STEP_GRANT) &&
+           g->operation.node != g->peers->self;
 }
 
 /* Returns true if this node can't perform a move, because the journal or the stop does not work. A
  * failed stop counts only with a watchdog, which ends the service together with this daemon. */
-static bool cannot_hand_over(const struct group *g)
+static bool is_handover_to_peer_stuck(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
     bool hangs = g->operation.row != NULL && step->status == GROUP_STEP_RECORDING &&
@@ -62,14 +63,15 @@ static bool cannot_hand_over(const struct group *g)
 
 /* Gives up ownership as if etcd were unreachable, if the service is down, another node could serve,
  * and a regular move is impossible, for example because the local disk is full or hangs. */
-static void step_down_if_stuck(struct group *g)
+static void give_up_lease_if_handover_stuck(struct group *g)
 {
     struct group_peers *p = g->peers;
 
     if (g->owner == p->self && p->mine && !p->by_consent && !g->paused &&
-        (!get_local_node(g)->whole || (get_local_node(g)->healthy == GROUP_NO &&
-                                       facts_service_probe_status(g, p->self) == GROUP_NO)) &&
-        cannot_hand_over(g) && peer_has_successor(g)) {
+        (!get_local_node(g)->whole ||
+         (get_local_node(g)->healthy == GROUP_NO &&
+          facts_do_service_health_probes_pass(g, p->self) == GROUP_NO)) &&
+        is_handover_to_peer_stuck(g) && peer_has_takeover_candidate(g)) {
         p->given_epoch = p->lapse_epoch = p->epoch;
         p->consent_ms = 0;
     }
@@ -80,7 +82,7 @@ bool group_should_let_lease_expire(const struct group *group)
     const struct group_peers *p = group->peers;
 
     return p->mine && p->epoch == p->lapse_epoch &&
-           group_is_confirmed_stopped(get_local_node(group));
+           group_is_node_confirmed_stopped(get_local_node(group));
 }
 
 static const char *describe_ownership_loss(const struct group *g)
@@ -109,9 +111,9 @@ static void handle_ownership_loss(struct group *g, struct group_effects *fx)
 
     effects_add_notice(
         fx, GROUP_NOTICE_LEASE, p->self, "%s does not own the group any more: %s%s", n->name, why,
-        group_is_confirmed_stopped(n) ? "" : "; the service is being stopped");
+        group_is_node_confirmed_stopped(n) ? "" : "; the service is being stopped");
     peer_give_up_ownership(g, fx, why);
-    p->lost = n->instance_reported = !group_is_confirmed_stopped(n);
+    p->lost = n->instance_reported = !group_is_node_confirmed_stopped(n);
     n->stop_fails = 0;
     if (operation_has_kind(g, DECISION_START) && step_is_starting_resource(g)) {
         /* On a flaky link to etcd, no service start may ever finish: prefer other nodes. */
@@ -126,7 +128,8 @@ static void warn_if_serving_without_ownership(struct group *g, struct group_effe
     struct group_peers *p = g->peers;
     bool was = p->serves_unowned;
 
-    p->serves_unowned = g->owner != p->self && p->had_epoch == 0 && peer_may_serve_without_owner(g);
+    p->serves_unowned =
+        g->owner != p->self && p->had_epoch == 0 && peer_is_serving_without_owner_allowed(g);
     n->instance_reported = n->instance_reported && p->serves_unowned == was;
     if (p->serves_unowned && p->refused && g->now_ms < p->retry_ms && !n->instance_reported) {
         effects_add_notice(
@@ -137,7 +140,7 @@ static void warn_if_serving_without_ownership(struct group *g, struct group_effe
         n->instance_reported = true;
     } else if (
         g->paused && g->owner != GROUP_NOBODY && n->running == GROUP_YES && !n->instance_reported &&
-        peer_is_running_without_lease(g)) {
+        peer_does_local_service_lack_lease(g)) {
         effects_add_notice(
             fx, GROUP_NOTICE_UNEXPECTED, p->self,
             "%s runs an unexpected instance; during a pause only baton-guardian stops it. To move "
@@ -180,7 +183,7 @@ static void assume_ownership(struct group *g, struct group_effects *fx)
         again ? "the service is stopped, and etcd still names this node as the owner" : p->why);
 }
 
-/* Reports a peer's lasting unexpected instance, once. Only the peer's own batond can stop it. */
+/* Reports, once, a peer that keeps running the service without owning the group. */
 static void report_unexpected_peer_instances(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
@@ -235,17 +238,18 @@ static void reconcile_ownership_with_etcd(struct group *g, struct group_effects 
         intent_end_move(
             g, fx, false, "batond was restarted; etcd determines the result of the move");
     }
-    step_down_if_stuck(g);
+    give_up_lease_if_handover_stuck(g);
     peer_update_stop_deadline(p);
     if (g->owner == p->self && !peer_may_serve(g) && !is_passing_ownership(g)) {
         handle_ownership_loss(g, fx);
     }
     update_group_owner_from_etcd(g, fx);
-    p->lost = p->lost && !group_is_confirmed_stopped(get_local_node(g));
+    p->lost = p->lost && !group_is_node_confirmed_stopped(get_local_node(g));
     warn_if_serving_without_ownership(g, fx);
-    g->kill_after_ms = peer_is_running_without_lease(g) && get_local_node(g)->running != GROUP_NO
-                           ? p->kill_after_ms
-                           : 0;
+    g->kill_after_ms =
+        peer_does_local_service_lack_lease(g) && get_local_node(g)->running != GROUP_NO
+            ? p->kill_after_ms
+            : 0;
     if (g->kill_after_ms > 0 && g->operation.row != NULL && !operation_has_kind(g, DECISION_STOP)) {
         operation_abort(g, fx, "this node runs the service without holding the etcd lease");
     }
@@ -261,20 +265,20 @@ static int64_t peer_next_wakeup_ms(const struct group *g)
     const struct group_node *n = get_local_node(g);
     int64_t at = GROUP_NEVER_MS;
 
-    at = pick_earliest_ms(g, at, g->born_ms + g->rules.settle_ms);
-    at = pick_earliest_ms(g, at, p->retry_ms);
-    at = pick_earliest_ms(g, at, p->consent_given_ms);
-    at = pick_earliest_ms(g, at, p->forgot_ms);
+    at = pick_earliest_future_ms(g, at, g->born_ms + g->rules.settle_ms);
+    at = pick_earliest_future_ms(g, at, p->retry_ms);
+    at = pick_earliest_future_ms(g, at, p->consent_given_ms);
+    at = pick_earliest_future_ms(g, at, p->forgot_ms);
 
     for (int i = 0; i < g->n_nodes; i++) {
-        at = pick_earliest_ms(g, at, p->declined_until_ms[i]);
+        at = pick_earliest_future_ms(g, at, p->declined_until_ms[i]);
     }
     if (g->owner == p->self || n->belief == GROUP_MAY_RUN) {
-        at = pick_earliest_ms(g, at, p->stop_at_ms);
-        at = pick_earliest_ms(g, at, p->lease_ms);
+        at = pick_earliest_future_ms(g, at, p->stop_at_ms);
+        at = pick_earliest_future_ms(g, at, p->lease_ms);
     }
     if (p->has_snapshot && p->owner == GROUP_NOBODY) {
-        at = pick_earliest_ms(g, at, peer_earliest_takeover_ms(g));
+        at = pick_earliest_future_ms(g, at, peer_earliest_takeover_ms(g));
     }
     return at;
 }
@@ -286,7 +290,7 @@ static bool has_initial_etcd_and_node_status(const struct group *g, struct group
            (get_local_node(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
-static bool never_grant_ownership_locally(struct group *g, struct group_effects *fx)
+static bool defer_ownership_grant_to_etcd(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
     return false;
@@ -299,7 +303,7 @@ static void give_up_ownership_of_current_epoch(
     peer_give_up_ownership(g, fx, why);
 }
 
-static enum baton_err resume_group_in_peer_mode(
+static enum baton_err recheck_local_node_on_operator_resume(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
     if (g->blocked == GROUP_BLOCKED_EPOCH) {
@@ -319,11 +323,11 @@ static const struct ownership by_lease = {
     .wake_ms = peer_next_wakeup_ms,
     .decides = peer_check_this_node_may_decide,
     .admit = peer_check_move_target,
-    .grant_at_once = never_grant_ownership_locally,
+    .grant_at_once = defer_ownership_grant_to_etcd,
     .begin_step = peer_check_lease_before_step,
     .end_step = peer_apply_ownership_step_result,
     .release = give_up_ownership_of_current_epoch,
-    .resume = resume_group_in_peer_mode,
+    .resume = recheck_local_node_on_operator_resume,
 };
 
 void peer_init_ownership(struct group *g, const struct group_setup *setup)

@@ -14,7 +14,8 @@ static inline struct group_node *get_local_node(const struct group *g)
 {
     return &g->node[g->peers->self];
 }
-static inline bool peer_is_step_running(const struct group *g, enum group_step_kind kind)
+static inline bool peer_is_step_of_given_kind_running(
+    const struct group *g, enum group_step_kind kind)
 {
     return g->operation.row != NULL && g->operation.step.kind == kind &&
            g->operation.step.status == GROUP_STEP_RUNNING;
@@ -24,7 +25,7 @@ static inline bool peer_is_step_running(const struct group *g, enum group_step_k
 void peer_init_ownership(struct group *g, const struct group_setup *setup);
 void peer_set_owner(struct group *g, struct group_effects *fx, int node, const char *why);
 void peer_give_up_ownership(struct group *g, struct group_effects *fx, const char *why);
-struct group_record *peer_record_ownership_grant(
+struct group_record *peer_write_owner_change_to_journal(
     struct group *g, struct group_effects *fx, int64_t epoch, int owner, const char *why);
 
 /* lease_events.c */
@@ -32,8 +33,8 @@ enum baton_err peer_handle_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error);
 bool peer_may_serve(const struct group *g);
-bool peer_has_given_consent(const struct group *g);
-int64_t peer_given_consent_end_ms(const struct group *g);
+bool peer_is_takeover_banned_by_consent(const struct group *g);
+int64_t peer_get_takeover_ban_end_ms(const struct group *g);
 void peer_update_stop_deadline(struct group_peers *p);
 
 /* lease_steps.c */
@@ -46,9 +47,9 @@ void peer_add_lease_decision_inputs(
     const struct group *g, const struct group_intent *intent, struct situation *now);
 bool peer_is_local_node_owner_in_etcd(const struct group *g);
 bool peer_must_delay_start(const struct group *g);
-bool peer_may_serve_without_owner(const struct group *g);
-bool peer_is_running_without_lease(const struct group *g);
-bool peer_has_successor(const struct group *g);
+bool peer_is_serving_without_owner_allowed(const struct group *g);
+bool peer_does_local_service_lack_lease(const struct group *g);
+bool peer_has_takeover_candidate(const struct group *g);
 int64_t peer_cold_start_end_ms(const struct group *g);
 int64_t peer_earliest_takeover_ms(const struct group *g);
 

@@ -137,11 +137,11 @@ static enum baton_err check_can_acquire_or_pass_group(
     if (p->owner == GROUP_NOBODY && check_can_acquire_ownership(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (peer_given_consent_end_ms(g) > g->now_ms) {
+    if (peer_get_takeover_ban_end_ms(g) > g->now_ms) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s waits %lld s more, because another node may still own the group",
-            g->node[node].name, seconds_until(g, peer_given_consent_end_ms(g)));
+            g->node[node].name, seconds_until(g, peer_get_takeover_ban_end_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {
         return baton_fail(
@@ -151,7 +151,7 @@ static enum baton_err check_can_acquire_or_pass_group(
     return BATON_OK;
 }
 
-/* An operator's command overrides the back-offs, and the head start of preferred nodes. */
+/* Checks that `node` may take over. An operator's command skips back-offs and priority delays. */
 enum baton_err peer_check_move_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {

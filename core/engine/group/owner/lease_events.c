@@ -1,8 +1,8 @@
-/* Peer mode: handles events from the store, the lease keeper and the peers. This file only saves
- * their data; lease.c acts on it, so that the order of the events does not matter.
+/* Peer mode: handles events about etcd's keys, the lease and the peers. This file only saves their
+ * data; lease.c acts on it, so that the order of the events does not matter.
  *
  * This node may serve until `stop_at_ms`: while ownership is attached to its valid lease, or while
- * the peers consent. Ownership that it may already have given away does not count. */
+ * all peers allow it without etcd. Ownership that it may already have given away does not count. */
 
 #include "engine/group/owner/lease.h"
 
@@ -27,8 +27,8 @@ void peer_update_stop_deadline(struct group_peers *p)
     p->stop_at_ms = p->by_consent ? p->consent_ms : by_lease_ms;
 }
 
-/* Returns true if the etcd snapshot has the last trusted ownership grant. Comparing epochs is not
- * enough, because an etcd restored from a backup grants the same epoch again. */
+/* Returns true if etcd shows the last change of owner that this node knows of. Comparing epochs is
+ * not enough, because an etcd restored from a backup uses the same epoch again. */
 static bool is_known_ownership_grant(const struct group *g, const struct group_event *ev)
 {
     const struct group_peers *p = g->peers;
@@ -85,19 +85,19 @@ static void apply_etcd_snapshot(
         g->was_owned || p->owner != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
 
-        peer_record_ownership_grant(g, fx, epoch, p->owner, p->why);
+        peer_write_owner_change_to_journal(g, fx, epoch, p->owner, p->why);
     }
     if (p->owner != GROUP_NOBODY && p->owner != p->self) {
         p->consent_ms = 0;
     }
     if (epoch == 0 && !p->has_snapshot && !p->has_journal) {
-        p->forgot_ms = 0; /* With no owner ever, this node can't have promised one to wait. */
+        p->forgot_ms = 0; /* No owner ever existed, so none was promised a takeover delay. */
     }
     p->has_snapshot = true;
 }
 
-/* Handles the loss of the local lease, which also voids ownership and any pending grant request. */
-static void handle_lease_loss(struct group *g)
+/* Handles the loss of the etcd lease, which also voids ownership and a pending request for it. */
+static void clear_lease_and_ownership_state(struct group *g)
 {
     struct group_peers *p = g->peers;
 
@@ -106,12 +106,12 @@ static void handle_lease_loss(struct group *g)
         p->gone_epoch = p->epoch > p->gone_epoch ? p->epoch : p->gone_epoch;
         p->mine = false;
     }
-    if (peer_is_step_running(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
+    if (peer_is_step_of_given_kind_running(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
         p->void_seq = g->operation.step.record_seq;
     }
 }
 
-static void apply_lease_renewal(
+static void apply_lease_or_consent_update(
     struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
@@ -122,7 +122,7 @@ static void apply_lease_renewal(
         p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
     }
     if (!ev->u.proven.by_consent && until_ms == 0) {
-        handle_lease_loss(g);
+        clear_lease_and_ownership_state(g);
     } else if (!ev->u.proven.by_consent) {
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
@@ -219,7 +219,7 @@ static void apply_peer_report(
 
 /* Handles the request of an owner that is cut off from etcd: this node promises not to take over
  * for a while. Any unresolved ownership request of this node must predate the owner's epoch. */
-static enum baton_err grant_or_refuse_consent(
+static enum baton_err answer_peer_request_to_keep_serving(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     struct group_peers *p = g->peers;
@@ -229,7 +229,7 @@ static enum baton_err grant_or_refuse_consent(
     if (g->owner == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group itself", n->name);
     }
-    if (!group_is_confirmed_stopped(n)) {
+    if (!group_is_node_confirmed_stopped(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
             n->running == GROUP_YES ? "serves" : "is not confirmed stopped");
@@ -259,7 +259,7 @@ static enum baton_err grant_or_refuse_consent(
     return BATON_OK;
 }
 
-bool peer_has_given_consent(const struct group *g)
+bool peer_is_takeover_banned_by_consent(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -271,7 +271,7 @@ bool peer_has_given_consent(const struct group *g)
 }
 
 /* Returns when this node's promises to the owner not to take over expire. */
-int64_t peer_given_consent_end_ms(const struct group *g)
+int64_t peer_get_takeover_ban_end_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -287,7 +287,7 @@ enum baton_err peer_handle_event(
         apply_etcd_snapshot(g, fx, ev);
         break;
     case GROUP_EV_PROVEN:
-        apply_lease_renewal(g, fx, ev);
+        apply_lease_or_consent_update(g, fx, ev);
         break;
     case GROUP_EV_MEMBER:
         apply_peer_report(g, fx, ev);
@@ -298,7 +298,7 @@ enum baton_err peer_handle_event(
         break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);
-        return grant_or_refuse_consent(g, ev, error);
+        return answer_peer_request_to_keep_serving(g, ev, error);
     }
     peer_update_stop_deadline(g->peers);
     return BATON_OK;

@@ -1,5 +1,5 @@
-/* Peer mode: derives the input of the decision table from the store and the lease. Each daemon acts
- * only on its own server. Of the other servers it knows what they publish, and that a server
+/* Peer mode: derives the input of the decision table from etcd's keys and the lease. Each daemon
+ * acts only on its own server. Of the other servers it knows what they publish, and that a server
  * without a lease has stopped. */
 #include "engine/group/owner/lease.h"
 
@@ -26,19 +26,19 @@ static bool is_acquiring_ownership(const struct group *g)
            g->now_ms - g->operation.began_ms <= g->rules.status_deadline_ms;
 }
 
-/* Returns true if the group has no owner and this node may acquire it. Peers leave it alone while
- * this node's lease shows that it serves, which they may not see if the configurations differ. */
+/* Returns true if the group has no owner and this node may acquire it: its etcd lease is valid, it
+ * has not promised to wait, and its configuration matches that of the peers. */
 static bool is_ownership_available(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
     return p->has_snapshot && p->owner == GROUP_NOBODY && g->now_ms < p->lease_ms &&
-           peer_given_consent_end_ms(g) <= g->now_ms && p->difference[0] == '\0';
+           peer_get_takeover_ban_end_ms(g) <= g->now_ms && p->difference[0] == '\0';
 }
 
 /* Returns true if the local service may keep running while the group has no owner. A former owner
  * must stop, unless it can acquire ownership again at once. */
-bool peer_may_serve_without_owner(const struct group *g)
+bool peer_is_serving_without_owner_allowed(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -72,16 +72,16 @@ static bool is_in_startup_grace(const struct group *g)
 }
 
 /* Returns true if the local service runs without a lease, and so must stop with top priority. */
-bool peer_is_running_without_lease(const struct group *g)
+bool peer_does_local_service_lack_lease(const struct group *g)
 {
     return g->owner != g->peers->self && !peer_is_local_node_owner_in_etcd(g) &&
            !peer_may_serve(g) && might_service_be_running_locally(g) &&
-           !peer_may_serve_without_owner(g) && !is_in_startup_grace(g);
+           !peer_is_serving_without_owner_allowed(g) && !is_in_startup_grace(g);
 }
 
 /* Returns true if all service probes fail, or an owner-only probe does. One failing probe is not
  * enough: if the IMAP or disk probe fails on every server, SMTP clients must still be served. */
-static bool are_service_probes_failing(const struct group *g)
+static bool are_all_local_service_probes_failing(const struct group *g)
 {
     int asked = 0, failed = 0;
 
@@ -98,18 +98,18 @@ static bool are_service_probes_failing(const struct group *g)
     return failed > 0 && failed == asked;
 }
 
-/* A status check that times out does not divert clients from an owner that was seen serving. */
+/* Returns true if this node serves clients. A status check that times out does not change that. */
 bool group_is_serving_locally(const struct group *group, int64_t now_ms)
 {
     const struct group_node *n = get_local_node(group);
 
     return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
-           n->whole && !are_service_probes_failing(group) &&
+           n->whole && !are_all_local_service_probes_failing(group) &&
            !(operation_has_kind(group, DECISION_STOP) &&
              group->operation.step.node == group->owner);
 }
 
-static bool is_takeover_candidate(const struct group *g, int node)
+static bool is_other_node_able_to_take_over(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
@@ -121,30 +121,31 @@ static bool is_takeover_candidate(const struct group *g, int node)
            (g->node[node].healthy == GROUP_UNSURE &&
             !g->was_owned); /* At a cold start, health may not be evaluated yet. */
 }
-bool peer_has_successor(const struct group *g)
+bool peer_has_takeover_candidate(const struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->peers->self && is_takeover_candidate(g, i)) {
+        if (i != g->peers->self && is_other_node_able_to_take_over(g, i)) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns the end of the cold-start delay. The preferred node may boot last, and a serving node
- * that can't reach etcd stops only after its own start-up wait, which takes a moment. */
+/* Returns the end of the wait before a group's very first start. The preferred node may boot last,
+ * and a serving node that can't reach etcd stops only after its own start-up wait. */
 int64_t peer_cold_start_end_ms(const struct group *g)
 {
     return g->born_ms + g->rules.settle_ms + g->peers->candidate_ms;
 }
 
-/* Returns when this node may acquire an unowned group. Each preferred candidate gets a head start,
- * and an unhealthy node goes last. */
+/* Returns when this node may acquire an unowned group. It waits a little for each usable node of
+ * higher priority, and longer if it is unhealthy itself. */
 int64_t peer_earliest_takeover_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    int64_t at = p->free_since_ms > peer_given_consent_end_ms(g) ? p->free_since_ms
-                                                                 : peer_given_consent_end_ms(g);
+    int64_t at = p->free_since_ms > peer_get_takeover_ban_end_ms(g)
+                     ? p->free_since_ms
+                     : peer_get_takeover_ban_end_ms(g);
     bool healthy = g->node[p->self].healthy == GROUP_YES;
 
     if (!g->was_owned) {
@@ -155,7 +156,7 @@ int64_t peer_earliest_takeover_ms(const struct group *g)
         at = at > ready_ms ? at : ready_ms;
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        at += i != p->self && (i < p->self || !healthy) && is_takeover_candidate(g, i)
+        at += i != p->self && (i < p->self || !healthy) && is_other_node_able_to_take_over(g, i)
                   ? p->candidate_ms
                   : 0;
     }
@@ -168,8 +169,9 @@ bool peer_must_delay_start(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_has_given_consent(g) || (get_local_node(g)->running_seen_ms == 0 && !p->passed &&
-                                         g->now_ms - g->born_ms < g->rules.settle_ms);
+    return peer_is_takeover_banned_by_consent(g) ||
+           (get_local_node(g)->running_seen_ms == 0 && !p->passed &&
+            g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
 /* Describes a peer to the decision table. A peer that owns the group is managed by its own batond.
@@ -218,8 +220,8 @@ void peer_add_lease_decision_inputs(
 
     now->may_fence = false;
     now->elsewhere = now->owner == GROUP_NOBODY &&
-                     !(is_ownership_available(g) &&
-                       (!might_service_be_running_locally(g) || peer_may_serve_without_owner(g)));
+                     !(is_ownership_available(g) && (!might_service_be_running_locally(g) ||
+                                                     peer_is_serving_without_owner_allowed(g)));
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self) {
             fill_peer_decision_inputs(g, intent, i, now);
@@ -237,15 +239,16 @@ void peer_add_lease_decision_inputs(
         self->lacks = self->lacks || now->owner != GROUP_NOBODY || now->elsewhere ||
                       peer_check_move_target(g, p->self, wanted, NULL) != BATON_OK;
         self->lease_unused = may_ask && p->mine && p->epoch <= p->given_epoch &&
-                             p->epoch == g->epoch && group_is_confirmed_stopped(get_local_node(g));
+                             p->epoch == g->epoch &&
+                             group_is_node_confirmed_stopped(get_local_node(g));
     }
-    if (peer_is_running_without_lease(g)) {
+    if (peer_does_local_service_lack_lease(g)) {
         now->unsure = false;
         now->paused = g->paused && !p->lost && now->owner != GROUP_NOBODY;
         now->stuck = GROUP_NOBODY;
     } else if (!owns) {
-        now->unsure =
-            now->unsure || peer_is_local_node_owner_in_etcd(g) ||
-            (might_service_be_running_locally(g) && !(peer_may_serve_without_owner(g) && may_ask));
+        now->unsure = now->unsure || peer_is_local_node_owner_in_etcd(g) ||
+                      (might_service_be_running_locally(g) &&
+                       !(peer_is_serving_without_owner_allowed(g) && may_ask));
     }
 }

@@ -1,7 +1,8 @@
 /* Peer mode: handles the steps that acquire, pass or release the group's ownership in etcd. */
 #include "engine/group/owner/lease.h"
 
-/* Records that an ownership request sent to etcd may succeed. Returns false if obsolete. */
+/* Notes that the ownership request about to be sent may succeed. Returns false if it is
+ * obsolete. */
 static bool validate_and_note_ownership_request(struct group *g)
 {
     struct group_peers *p = g->peers;
@@ -12,11 +13,11 @@ static bool validate_and_note_ownership_request(struct group *g)
     }
     if (op->step.kind == GROUP_STEP_GRANT && op->node == p->self) {
         if (p->owner != GROUP_NOBODY ||
-            (peer_given_consent_end_ms(g) > g->now_ms && g->owner != p->self)) {
+            (peer_get_takeover_ban_end_ms(g) > g->now_ms && g->owner != p->self)) {
             return false;
         }
         p->tried_epoch = op->epoch + 1;
-    } else if (!p->mine || !group_is_confirmed_stopped(get_local_node(g))) {
+    } else if (!p->mine || !group_is_node_confirmed_stopped(get_local_node(g))) {
         return false;
     } else {
         p->given_epoch = op->epoch;
@@ -39,8 +40,8 @@ const char *peer_check_lease_before_step(struct group *g)
     return NULL;
 }
 
-/* Applies a change of owner that etcd accepted. A snapshot may already show it, or a later one. */
-static bool accept_ownership_grant(struct group *g, struct group_effects *fx)
+/* Applies a change of owner that etcd accepted. Returns false if it is outdated or unusable. */
+static bool apply_owner_change_accepted_by_etcd(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
@@ -54,17 +55,18 @@ static bool accept_ownership_grant(struct group *g, struct group_effects *fx)
     p->owner = op->node;
     p->epoch = op->epoch + 1;
     p->passed = !to_self;
-    p->how = group_get_move_kind_for_new_owner(g);
+    p->how = group_get_move_kind_to_store_in_etcd(g);
     if (!in_snapshot) {
         p->mine = to_self;
-        peer_record_ownership_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)
+        peer_write_owner_change_to_journal(
+            g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)
             ->move_id = moves ? g->move.id : 0;
     }
     if (!to_self) {
         p->consent_ms = 0;
     }
     peer_update_stop_deadline(p);
-    if (to_self && (!peer_may_serve(g) || peer_has_given_consent(g))) {
+    if (to_self && (!peer_may_serve(g) || peer_is_takeover_banned_by_consent(g))) {
         return false; /* Start only with a renewed lease, and no open promise not to take over. */
     }
     if (moves) {
@@ -75,7 +77,7 @@ static bool accept_ownership_grant(struct group *g, struct group_effects *fx)
 }
 
 /* An operator's failover is stored as a manual move, so that no peer counts it as unplanned. */
-enum group_move_kind group_get_move_kind_for_new_owner(const struct group *group)
+enum group_move_kind group_get_move_kind_to_store_in_etcd(const struct group *group)
 {
     const struct group_intent *intent = &group->intent;
 
@@ -86,7 +88,7 @@ enum group_move_kind group_get_move_kind_for_new_owner(const struct group *group
 
 /* Handles etcd's reply to an ownership request. An unanswered request to pass ownership may still
  * be applied, so this node gives up ownership. */
-static bool handle_ownership_grant_result(
+static bool handle_ownership_acquire_or_pass_result(
     struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
@@ -94,7 +96,7 @@ static bool handle_ownership_grant_result(
     int64_t refused_ms = p->serves_unowned ? GROUP_ADOPT_RETRY_MS : GROUP_REFUSED_MS;
 
     if (outcome == GROUP_OK) {
-        return accept_ownership_grant(g, fx);
+        return apply_owner_change_accepted_by_etcd(g, fx);
     }
     p->refused = outcome == GROUP_FAIL && p->void_seq != op->step.record_seq;
     p->retry_ms = g->now_ms + (p->refused ? refused_ms : GROUP_UNANSWERED_MS);
@@ -148,8 +150,9 @@ bool peer_apply_ownership_step_result(
     if (step->kind == GROUP_STEP_PREPARE) {
         update_declined_takeover_backoff(g, step->node, outcome == GROUP_OK);
     } else if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
-        counts = step->kind == GROUP_STEP_GRANT ? handle_ownership_grant_result(g, fx, outcome)
-                                                : handle_ownership_release_result(g, outcome);
+        counts = step->kind == GROUP_STEP_GRANT
+                     ? handle_ownership_acquire_or_pass_result(g, fx, outcome)
+                     : handle_ownership_release_result(g, outcome);
         SET_TEXT(g->peers->refused_why, detail);
         peer_update_stop_deadline(g->peers);
     }

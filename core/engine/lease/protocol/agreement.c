@@ -29,17 +29,17 @@ static const char *get_string_field(const json_t *object, const char *field)
     return text != NULL ? text : "";
 }
 
-static bool has_config_key_name(const struct lease_claims *claims, const char *name)
+static bool is_etcd_key_in_list(const struct lease_claims *claims, const char *name)
 {
     return names_find(NAMES_OF(claims->claim, claims->count), name) >= 0;
 }
 
-/* Adds a key name for the group's configuration, unless `claims` or `unless` (or NULL) has it. */
-static void add_config_key_name(
+/* Adds an etcd key name to the list `claims`, unless that or the list `unless` already has it. */
+static void add_etcd_key_to_list_if_new(
     struct lease_claims *claims, const struct lease_claims *unless, const char *name)
 {
-    if (!has_config_key_name(claims, name) &&
-        (unless == NULL || !has_config_key_name(unless, name))) {
+    if (!is_etcd_key_in_list(claims, name) &&
+        (unless == NULL || !is_etcd_key_in_list(unless, name))) {
         claims->claim =
             memory_resize(claims->claim, (size_t)(claims->count + 1) * sizeof claims->claim[0]);
         text_copy(claims->claim[claims->count++].name, LEASE_CLAIM_MAX, name);
@@ -56,11 +56,11 @@ static void derive_etcd_keys_from_config(
     json_t *address;
 
     snprintf(claim, sizeof claim, "group/%s", get_string_field(configuration, "group"));
-    add_config_key_name(claims, unless, claim);
+    add_etcd_key_to_list_if_new(claims, unless, claim);
     if (ip[0] != '\0') {
         for (; ip[0] != '\0'; ip += strcspn(ip, " "), ip += strspn(ip, " ")) {
             snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/ "), ip);
-            add_config_key_name(claims, unless, claim);
+            add_etcd_key_to_list_if_new(claims, unless, claim);
         }
     } else if (service[0] != '\0') {
         json_object_foreach(json_object_get(configuration, "servers"), server, address)
@@ -71,7 +71,7 @@ static void derive_etcd_keys_from_config(
                     text_hash(TEXT_HASH, service),
                     json_is_string(address) ? json_string_value(address) : ""),
                 server);
-            add_config_key_name(claims, unless, claim);
+            add_etcd_key_to_list_if_new(claims, unless, claim);
         }
     }
 }
@@ -116,7 +116,7 @@ static struct kv_value *ref_kv_value(struct kv_value *value)
     return value;
 }
 
-static void add_config_reads_to_transaction(const struct lease_site *site, struct kv_call *call)
+static void add_peer_and_agreed_config_reads(const struct lease_site *site, struct kv_call *call)
 {
     kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
     for (int i = 0; i < site->claims.count; i++) {
@@ -129,7 +129,7 @@ void agreement_propose_local_config(const struct lease_op *op, struct kv_call *c
     const struct lease_site *site = op->site;
 
     kv_add(call, KV_PUT, op->lease, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
-    add_config_reads_to_transaction(site, call);
+    add_peer_and_agreed_config_reads(site, call);
 }
 
 void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *call)
@@ -137,7 +137,7 @@ void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *
     const struct lease_site *site = op->site;
 
     kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
-    add_config_reads_to_transaction(site, call);
+    add_peer_and_agreed_config_reads(site, call);
 }
 
 /* Deletes the etcd keys of the old configuration. A renamed group must have no owner under its old
@@ -158,7 +158,7 @@ static void delete_old_config_keys(const struct lease_op *op, struct kv_call *ca
     }
 }
 
-void agreement_add_same_config_condition(const struct lease_op *op, struct kv_call *call)
+void agreement_require_or_set_config(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     bool changes = op->agreement.state == LEASE_AGREEABLE;
@@ -176,7 +176,7 @@ void agreement_add_same_config_condition(const struct lease_op *op, struct kv_ca
     }
 }
 
-void agreement_add_target_config_condition(const struct lease_op *op, struct kv_call *call)
+void agreement_require_target_config_match(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     const struct lease_agreement *found = &op->agreement;
@@ -189,11 +189,11 @@ void agreement_add_target_config_condition(const struct lease_op *op, struct kv_
             call, KV_IF_TEXT, 0, ref_kv_value(found->target_offer), AGREED, "group/", site->group);
     } else {
         kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, op->target);
-        agreement_add_same_config_condition(op, call);
+        agreement_require_or_set_config(op, call);
     }
 }
 
-void agreement_add_server_removed_marker(const struct lease_op *op, struct kv_call *call)
+void agreement_mark_server_removed(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_ABSENT, 0, NULL, op->site->keys, "member/", op->target);
     kv_add(call, KV_PUT, 0, kv_value_from_text(REMOVED), OFFERED, op->site->keys, op->target);
@@ -215,7 +215,7 @@ static struct kv_value *find_text_value_by_key(
     return NULL;
 }
 
-static bool is_our_configuration(const struct lease_op *op, const struct kv_value *configuration)
+static bool equals_local_config(const struct lease_op *op, const struct kv_value *configuration)
 {
     return configuration != NULL && strcmp(configuration->bytes, op->site->shared->bytes) == 0;
 }
@@ -284,7 +284,7 @@ static void check_all_servers_have_new_config(
             find_text_value_by_key(answer, OFFERED, op->site->keys, server);
 
         found->target_listed = found->target_listed || strcmp(server, op->target) == 0;
-        if (found->state != LEASE_DIFFERENT && !is_our_configuration(op, offer) &&
+        if (found->state != LEASE_DIFFERENT && !equals_local_config(op, offer) &&
             (offer == NULL || strcmp(offer->bytes, REMOVED) != 0)) {
             found->state = LEASE_DIFFERENT;
             describe_config_difference(
@@ -316,7 +316,7 @@ void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer 
         const struct kv_value *agreed =
             find_text_value_by_key(answer, AGREED, site->claims.claim[i].name, "");
 
-        if (is_our_configuration(op, agreed)) {
+        if (equals_local_config(op, agreed)) {
             found->target_listed = found->target_listed || op->to != GROUP_NOBODY;
             continue;
         }

@@ -11,7 +11,7 @@
 #include <utlist.h>
 
 #define OWN_REQUEST_BIT                                                                            \
-    (UINT64_C(1) << 63) /* set in the ids of requests that this client handles itself */
+    (UINT64_C(1) << 63) /* marks the request ids that the lease client assigns itself */
 #define WATCH_POLL_MS                                                                              \
     1000 /* an etcd watch also polls at this interval, because its stream may hang silently */
 
@@ -113,18 +113,18 @@ static void send_etcd_request(struct operation *operation, enum lease_next next,
 }
 
 /* Ends a lease operation that has timed out or can't reach etcd. */
-static void abort_etcd_operation(
+static void fail_timed_out_etcd_operation(
     struct operation *operation, const struct world_result *last, bool store_replied)
 {
     *get_lease_operation_result(operation) = (struct lease_end){.outcome = WORLD_UNKNOWN};
     if (last->outcome != WORLD_UNKNOWN || operation->watching) {
-        lease_finish_operation(
+        lease_end_etcd_op_with_outcome(
             get_lease_operation_result(operation), WORLD_UNKNOWN, "%s within %.6g s",
             operation->watching ? "no changes" : "not completed",
             (double)operation->timeout_ms / 1000);
     }
     if (!operation->of_pool) {
-        lease_op_fail_if_lease_not_replaced(&operation->op.lease);
+        lease_op_fail_renewal_if_expired(&operation->op.lease);
     }
     complete_etcd_operation(operation, last, store_replied ? 0 : -1);
 }
@@ -138,16 +138,17 @@ static void on_etcd_reply(void *arg, uint64_t request, const struct world_result
 
     (void)request;
     if (operation->watching && (result->outcome == WORLD_OK || now_ms > operation->call_start_ms)) {
-        next = lease_op_continue_etcd_watch(&operation->op.lease, result->outcome == WORLD_OK);
+        next = lease_op_reread_keys_after_etcd_watch(
+            &operation->op.lease, result->outcome == WORLD_OK);
     } else if (result->outcome == WORLD_UNKNOWN) {
-        abort_etcd_operation(
+        fail_timed_out_etcd_operation(
             operation, result,
             late && now_ms - operation->call_start_ms < WATCH_POLL_MS &&
                 operation->timeout_ms > WATCH_POLL_MS);
         return;
     } else if (result->outcome == WORLD_FAIL) {
         get_lease_operation_result(operation)->refused = true;
-        next = lease_finish_operation(
+        next = lease_end_etcd_op_with_outcome(
             get_lease_operation_result(operation), WORLD_FAIL, "etcd refused the request: %.400s",
             result->detail);
     } else {
@@ -157,13 +158,13 @@ static void on_etcd_reply(void *arg, uint64_t request, const struct world_result
     if (next == LEASE_END) {
         complete_etcd_operation(operation, result, -1);
     } else if (late) {
-        abort_etcd_operation(operation, result, true);
+        fail_timed_out_etcd_operation(operation, result, true);
     } else {
         send_etcd_request(operation, next, now_ms);
     }
 }
 
-static void on_deferred_completion_timer(
+static void complete_operation_from_timer(
     void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
@@ -199,7 +200,7 @@ static uint64_t lease_client_start_request(
             : lease_op_begin(&operation->op.lease, &client->site, &client->memory, request, behind);
     if (next == LEASE_END) { /* callbacks must not run from within world_start_io_request */
         operation->call = world_start_io_request(
-            behind, &(struct world_request){.kind = WORLD_SLEEP}, on_deferred_completion_timer,
+            behind, &(struct world_request){.kind = WORLD_SLEEP}, complete_operation_from_timer,
             operation);
     } else {
         send_etcd_request(operation, next, now_ms);
@@ -268,8 +269,8 @@ void lease_client_set_group_config(
     agreement_set_local_config(ours, site, times, service);
 }
 
-/* Hashes, for the simulator, only the progress of each lease operation; its arguments are hashed
- * with its etcd request or with the controller. */
+/* Hashes the lease client's state for the simulator. Of each pending operation only the progress is
+ * included; its arguments are hashed elsewhere. */
 uint64_t lease_client_hash_state(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash)
 {

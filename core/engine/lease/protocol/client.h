@@ -43,8 +43,8 @@ void lease_client_set_group_config(
     struct lease_client *client, const struct site *site, const struct lease_times *times,
     const char *service);
 
-/* Lets the explorer hash the client's state. Lease ids are random and revisions grow without bound,
- * so these callbacks map each to a canonical number. */
+/* Callbacks with which the simulator hashes the lease client's state. They map random lease ids and
+ * ever-growing etcd revisions to canonical numbers, so that equivalent states hash alike. */
 struct lease_names {
     uint64_t (*lease)(const void *arg, int64_t lease);
     uint64_t (*revision)(const void *arg, int64_t revision);

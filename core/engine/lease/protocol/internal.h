@@ -14,7 +14,7 @@
 
 #define LEASE_DETAIL_MAX 512
 #define LEASE_CLAIM_MAX  128
-#define LEASE_TRIES_MAX  6 /* attempts of a transaction that conflicts with other transactions */
+#define LEASE_TRIES_MAX  6 /* maximum attempts of an etcd transaction that has conflicts */
 
 /* The names of the etcd keys that hold the configuration on which a group's peers agreed. */
 struct lease_claims {
@@ -41,7 +41,7 @@ struct lease_site {
 /* State that a lease client keeps between operations. */
 struct lease_memory {
     int64_t lease; /* id of this daemon's lease; 0: none, or expired */
-    bool known;    /* the one search for the previous batond process's lease is done */
+    bool known;    /* etcd was already searched for the previous batond process's lease */
     bool gone;     /* the lease has expired, and the caller has not been notified yet */
     int64_t member_revision, seen_revision;
     uint64_t seen_hash;                  /* hash of the group's etcd keys when last read */
@@ -62,7 +62,7 @@ struct lease_end { /* the result of a lease operation */
 };
 
 /* Sets the outcome and the message of a lease operation. Always returns LEASE_END. */
-enum lease_next lease_finish_operation(
+enum lease_next lease_end_etcd_op_with_outcome(
     struct lease_end *end, enum world_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -77,13 +77,13 @@ struct lease_view {
     uint64_t forwarded_nonce;
     char owner[GROUP_NAME_MAX]; /* node name in etcd's owner key */
     int64_t member_lease[GROUP_NODES_MAX], member_revision[GROUP_NODES_MAX];
-    /* The parsed keys. `mine` is not set; the peers' states point into etcd's reply. */
+    /* The parsed etcd keys, except for `mine`. The nodes' states point into etcd's reply. */
     struct store_snapshot snapshot;
 };
 
-/* Parses a group's keys; without `values`, only their names and revisions. An unreadable value does
- * not affect the others: a member, forwarded command or answer is ignored, an owner becomes
- * GROUP_UNKNOWN_OWNER (so no node acquires the group), and a pause key pauses the group. */
+/* Parses a group's keys; without `values`, only their names and revisions. An unreadable node
+ * state, forwarded command or command result is ignored. An unreadable owner becomes
+ * GROUP_UNKNOWN_OWNER (so no node acquires the group); an unreadable pause key means paused. */
 void lease_view_parse_etcd_keys(
     const struct lease_site *site, const struct kv_answer *answer, bool values,
     struct lease_view *view);
@@ -92,17 +92,17 @@ void lease_view_parse_etcd_keys(
 
 enum lease_stage {
     LEASE_STAGE_ALL = 0, /* read all etcd keys of the group */
-    LEASE_STAGE_CHECK,   /* WATCH: poll all keys, without their values */
-    LEASE_STAGE_KEEP,    /* RENEW: keep the lease alive */
-    LEASE_STAGE_PROOF,   /* RENEW: a quorum read proves that etcd's leader renewed the lease */
+    LEASE_STAGE_CHECK,   /* poll the group's etcd keys for changes, without their values */
+    LEASE_STAGE_KEEP,    /* send etcd a keep-alive for the lease */
+    LEASE_STAGE_PROOF,   /* confirm by a quorum read that etcd's leader renewed the lease */
     LEASE_STAGE_GRANT,
-    LEASE_STAGE_OWNER,  /* RENEW: bind the owner key to the new lease */
-    LEASE_STAGE_MEMBER, /* RENEW: bind this node's state key to the new lease */
+    LEASE_STAGE_OWNER,  /* bind the group's owner key in etcd to a new lease */
+    LEASE_STAGE_MEMBER, /* bind this node's state key in etcd to a new lease */
     LEASE_STAGE_CHANGE, /* run the lease operation's main etcd transaction */
     LEASE_STAGE_OFFER,  /* propose this node's configuration, and read the peers' agreed one */
-    LEASE_STAGE_AGREE,  /* PUBLISH, VERIFY: make this node's configuration the agreed one */
-    LEASE_STAGE_TRY,    /* VERIFY: test that etcd accepts writes, without changing a key */
-    LEASE_STAGE_LATE,   /* ANSWER: the forwarded command has already been deleted */
+    LEASE_STAGE_AGREE,  /* store this node's configuration as the one all peers share */
+    LEASE_STAGE_TRY,    /* test that etcd accepts writes, without changing a key */
+    LEASE_STAGE_LATE,   /* write the result of a forwarded command that was already deleted */
 };
 
 /* The result of comparing this node's configuration with the one that the peers agreed on. */
@@ -110,14 +110,14 @@ struct lease_agreement {
     enum {
         LEASE_UNREAD = 0,
         LEASE_AGREED,
-        LEASE_AGREEABLE, /* no server still has the old configuration */
+        LEASE_AGREEABLE, /* no peer has the old configuration any more, so ours may replace it */
         LEASE_DIFFERENT,
     } state;
-    int64_t revision;                /* revision at which the agreed configuration was read */
-    struct lease_claims old;         /* claims that only the agreed configuration has */
+    int64_t revision;                /* etcd revision at which the configurations were read */
+    struct lease_claims old;         /* etcd keys that only the old configuration uses */
     bool target_listed;              /* the peers' agreed configuration lists the target node */
     struct kv_value *target_offer;   /* the target node's configuration; NULL: none */
-    char difference[GROUP_TEXT_MAX]; /* LEASE_DIFFERENT: description of the difference; else "" */
+    char difference[GROUP_TEXT_MAX]; /* how this node's configuration differs, or "" */
 };
 
 struct lease_op {
@@ -127,13 +127,13 @@ struct lease_op {
     struct lease_memory *memory;
     int tries;
     int64_t ttl_ms, seen, epoch, lease, to_lease, term, answer_revision;
-    uint64_t random; /* RENEW: id for a new lease; FORWARD: the command's nonce */
+    uint64_t random; /* random id for a new lease, or nonce of a forwarded command */
     int to;
     char target[GROUP_NAME_MAX]; /* name of the target node, which need not be configured */
     struct lease_agreement agreement;
     enum group_move_kind how;
     bool rebind;
-    struct kv_value *value; /* the value to write */
+    struct kv_value *value; /* the value that the lease operation writes to etcd */
     struct lease_view view;
     struct lease_end end;
 };
@@ -144,14 +144,14 @@ enum lease_next lease_op_begin(
     const struct world_request *request, struct world *world);
 enum lease_next lease_op_handle_reply(struct lease_op *op, const struct kv_answer *answer);
 /* Continues watching the group's keys after etcd reported a change or the poll interval passed. */
-enum lease_next lease_op_continue_etcd_watch(struct lease_op *op, bool changed);
-/* Handles a lease operation's timeout: stores in `op->end` any result that is already known. */
-void lease_op_fail_if_lease_not_replaced(struct lease_op *op);
+enum lease_next lease_op_reread_keys_after_etcd_watch(struct lease_op *op, bool changed);
+/* On a timeout, reports a lease renewal as failed if the lease is known to have expired. */
+void lease_op_fail_renewal_if_expired(struct lease_op *op);
 void lease_op_fini(struct lease_op *op);
 
 /* ---- transaction.c: each function returns a new call ---- */
 
-struct kv_call *transaction_new_etcd_lease_request(
+struct kv_call *transaction_new_lease_grant_renew_revoke(
     enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
 struct kv_call *transaction_build_watch_request(const struct lease_op *op);
 struct kv_call *lease_op_build_etcd_request(const struct lease_op *op);
@@ -162,30 +162,30 @@ void agreement_set_local_config(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service);
 void agreement_free_local_config(struct lease_site *ours);
-/* Extends a transaction to write this node's configuration, and read all peers' and the agreed. */
+/* Extends an etcd transaction to write this node's configuration and read those of its peers. */
 void agreement_propose_local_config(const struct lease_op *op, struct kv_call *call);
-/* Extends a transaction to read all peers' configurations and the agreed one, without writing. */
+/* Extends an etcd transaction to read the peers' configurations, without writing this node's. */
 void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *call);
 /* Compares the configurations in etcd's reply with this node's, and fills in `op->agreement`. */
 void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer *answer);
 void agreement_fini(struct lease_agreement *agreement);
-/* Extends a transaction to require that this node's configuration is the one that the peers agreed
- * on, or to make it so if it was found LEASE_AGREEABLE. */
-void agreement_add_same_config_condition(const struct lease_op *op, struct kv_call *call);
+/* Extends an etcd transaction to require that this node's configuration is the one that the peers
+ * agreed on, or to store it as such if no peer has the old one any more. */
+void agreement_require_or_set_config(const struct lease_op *op, struct kv_call *call);
 /* Adds transaction conditions that the node `op->target` has the peers' agreed configuration. */
-void agreement_add_target_config_condition(const struct lease_op *op, struct kv_call *call);
+void agreement_require_target_config_match(const struct lease_op *op, struct kv_call *call);
 /* Extends a transaction to mark the node `op->target` as removed for good, if it has no lease. */
-void agreement_add_server_removed_marker(const struct lease_op *op, struct kv_call *call);
+void agreement_mark_server_removed(const struct lease_op *op, struct kv_call *call);
 
 /* ---- pool.c --------------------------------------------------------------------------------- */
 
 enum pool_stage {
-    POOL_STAGE_READ = 0, /* read the controllers, or a group's controller and saved state */
-    POOL_STAGE_GRANT,    /* RENEW: create a lease */
-    POOL_STAGE_JOIN,     /* RENEW: register this controller's name under the lease */
-    POOL_STAGE_ALIVE,    /* RENEW: keep the lease alive */
-    POOL_STAGE_PROOF,    /* RENEW: confirm the renewal by reading the list of controllers */
-    POOL_STAGE_UPDATE,   /* RENEW: write the new hash of this controller's groups */
+    POOL_STAGE_READ = 0, /* read the pool's controllers, or a group's controller and state */
+    POOL_STAGE_GRANT,    /* create an etcd lease for this controller */
+    POOL_STAGE_JOIN,     /* register this controller's name in etcd, under its lease */
+    POOL_STAGE_ALIVE,    /* send etcd a keep-alive for this controller's lease */
+    POOL_STAGE_PROOF,    /* confirm the lease renewal by reading the list of controllers */
+    POOL_STAGE_UPDATE,   /* write the new hash of this controller's groups to etcd */
     POOL_STAGE_CHANGE,   /* run the operation's main etcd transaction */
     POOL_STAGE_REVOKE,
 };

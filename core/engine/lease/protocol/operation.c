@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum lease_next lease_finish_operation(
+enum lease_next lease_end_etcd_op_with_outcome(
     struct lease_end *end, enum world_outcome outcome, const char *format, ...)
 {
     va_list args;
@@ -35,7 +35,7 @@ static enum lease_next set_lease_operation_state(struct lease_op *op, enum lease
 static enum lease_next retry_lease_operation(struct lease_op *op, enum lease_stage stage)
 {
     if (++op->tries >= LEASE_TRIES_MAX) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_UNKNOWN, "the etcd transaction conflicted with others %d times",
             LEASE_TRIES_MAX);
     }
@@ -53,17 +53,17 @@ static bool is_owned_by_our_lease(const struct lease_op *op)
 }
 
 /* Ends a lease operation with a message that names the group's current owner and epoch. */
-static enum lease_next finish_with_message_naming_owner(
+static enum lease_next finish_op_naming_current_owner(
     struct lease_op *op, enum world_outcome outcome, const char *what)
 {
     const struct lease_view *view = &op->view;
 
     if (has_no_owner(view)) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, outcome, "%s: no node owns the group, the last epoch is %" PRId64, what,
             view->snapshot.epoch);
     }
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, outcome, "%s: %s owns the group with epoch %" PRId64 "%s", what,
         view->owner[0] != 0 ? view->owner : "an unknown node", view->snapshot.epoch,
         strcmp(view->owner, op->site->self) == 0 && !is_owned_by_our_lease(op)
@@ -85,13 +85,13 @@ static uint64_t make_lease_id(const struct lease_site *site, uint64_t random)
            ((uint64_t)site->machine << 1 & MACHINE_BITS);
 }
 
-static bool can_reuse_lease(const struct lease_site *site, int64_t lease)
+static bool is_lease_id_from_this_machine(const struct lease_site *site, int64_t lease)
 {
     return lease != 0 && ((lease & 1) != 0 ||
                           (((uint64_t)lease ^ (uint64_t)site->machine << 1) & MACHINE_BITS) == 0);
 }
 
-static enum lease_next begin_renewal(struct lease_op *op)
+static enum lease_next begin_lease_renewal(struct lease_op *op)
 {
     if (!op->memory->known) {
         return set_lease_operation_state(op, LEASE_STAGE_ALL);
@@ -105,10 +105,12 @@ static enum lease_next reuse_or_create_lease(struct lease_op *op)
     const struct lease_view *view = &op->view;
     int self = names_find(NODES_OF(op->site), op->site->self);
 
-    if (strcmp(view->owner, op->site->self) == 0 && can_reuse_lease(op->site, view->owner_lease)) {
+    if (strcmp(view->owner, op->site->self) == 0 &&
+        is_lease_id_from_this_machine(op->site, view->owner_lease)) {
         op->lease = view->owner_lease;
     }
-    if (op->lease == 0 && self >= 0 && can_reuse_lease(op->site, view->member_lease[self])) {
+    if (op->lease == 0 && self >= 0 &&
+        is_lease_id_from_this_machine(op->site, view->member_lease[self])) {
         op->lease = view->member_lease[self];
     }
     return set_lease_operation_state(op, op->lease != 0 ? LEASE_STAGE_KEEP : LEASE_STAGE_GRANT);
@@ -130,14 +132,14 @@ static enum lease_next handle_keepalive_reply(struct lease_op *op, const struct 
     return set_lease_operation_state(op, op->rebind ? LEASE_STAGE_GRANT : LEASE_STAGE_PROOF);
 }
 
-static enum lease_next handle_renewal_confirmation(struct lease_op *op)
+static enum lease_next confirm_renewal_by_raft_term(struct lease_op *op)
 {
     if (op->view.term != op->term) {
         return retry_lease_operation(op, LEASE_STAGE_KEEP);
     }
     op->memory->lease = op->lease;
     op->memory->known = true;
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
 }
 
@@ -157,14 +159,15 @@ static enum lease_next handle_lease_grant_reply(struct lease_op *op)
     memory->known = true;
     memory->gone = false;
     memory->member_revision = 0;
-    return gone ? lease_finish_operation(
+    return gone ? lease_end_etcd_op_with_outcome(
                       &op->end, WORLD_FAIL, "the lease had expired; created the new lease %" PRIx64,
                       (uint64_t)op->lease)
-                : lease_finish_operation(
+                : lease_end_etcd_op_with_outcome(
                       &op->end, WORLD_OK, "lease %" PRIx64 " created", (uint64_t)op->lease);
 }
 
-static enum lease_next handle_renew_reply(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next dispatch_lease_renewal_reply(
+    struct lease_op *op, const struct kv_answer *answer)
 {
     switch (op->stage) {
     case LEASE_STAGE_ALL:
@@ -172,7 +175,7 @@ static enum lease_next handle_renew_reply(struct lease_op *op, const struct kv_a
     case LEASE_STAGE_KEEP:
         return handle_keepalive_reply(op, answer);
     case LEASE_STAGE_PROOF:
-        return handle_renewal_confirmation(op);
+        return confirm_renewal_by_raft_term(op);
     default:
         return handle_lease_grant_reply(op);
     }
@@ -203,10 +206,11 @@ static enum lease_next handle_etcd_watch_reply(struct lease_op *op)
     memory->seen_hash = op->view.keys_hash;
     memcpy(memory->seen_lease, op->view.member_lease, sizeof memory->seen_lease);
     /* Before the first renewal, the lease that this daemon is going to reuse counts as its own. */
-    snapshot->mine = memory->known ? memory->lease != 0 && op->view.owner_lease == memory->lease
-                                   : can_reuse_lease(op->site, op->view.owner_lease) &&
-                                         strcmp(op->view.owner, op->site->self) == 0;
-    return lease_finish_operation(
+    snapshot->mine = memory->known
+                         ? memory->lease != 0 && op->view.owner_lease == memory->lease
+                         : is_lease_id_from_this_machine(op->site, op->view.owner_lease) &&
+                               strcmp(op->view.owner, op->site->self) == 0;
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_OK, "revision %" PRId64 "%s%s", snapshot->revision,
         op->view.snapshot.left_out[0] != 0 ? "; unreadable: " : "", op->view.snapshot.left_out);
 }
@@ -218,7 +222,7 @@ static enum lease_next handle_configuration_mismatch(struct lease_op *op, const 
         (op->agreement.state == LEASE_AGREEABLE && op->tries < 3)) {
         return retry_lease_operation(op, LEASE_STAGE_OFFER);
     }
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_FAIL, "%s: %s", what,
         op->op == WORLD_LEASE_PASS
             ? "the target server's configuration differs from the one agreed in etcd"
@@ -232,7 +236,7 @@ static enum lease_next handle_config_proposal_reply(
 {
     agreement_compare_peer_configs(op, answer);
     if (op->op == WORLD_LEASE_STRIKE_OUT && !op->agreement.target_listed) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL, "%s is not on the agreed list of servers", op->target);
     }
     return set_lease_operation_state(op, LEASE_STAGE_CHANGE);
@@ -241,17 +245,17 @@ static enum lease_next handle_config_proposal_reply(
 static enum lease_next handle_ownership_acquire_reply(struct lease_op *op)
 {
     if (op->view.done) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership acquired with epoch %" PRId64, op->epoch);
     }
     if (is_owned_by_our_lease(op) && op->view.snapshot.epoch == op->epoch) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership acquired with epoch %" PRId64 " already", op->epoch);
     }
     if (has_no_owner(&op->view) && op->view.snapshot.epoch == op->epoch - 1) {
         return handle_configuration_mismatch(op, "ownership not acquired");
     }
-    return finish_with_message_naming_owner(op, WORLD_FAIL, "ownership not acquired");
+    return finish_op_naming_current_owner(op, WORLD_FAIL, "ownership not acquired");
 }
 
 /* Determines whether a transfer has happened, can be tried or is impossible. If this node is no
@@ -263,17 +267,17 @@ static enum lease_next handle_ownership_transfer_reply(struct lease_op *op)
     const char *to = op->target;
 
     if (view->done) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership transferred to %s with epoch %" PRId64, to, op->epoch);
     }
     if (strcmp(view->owner, to) == 0 && view->snapshot.passed &&
         view->snapshot.epoch == op->epoch) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership transferred to %s with epoch %" PRId64 " already", to,
             op->epoch);
     }
     if (!is_owned_by_our_lease(op) || view->snapshot.epoch != op->epoch - 1) {
-        return finish_with_message_naming_owner(
+        return finish_op_naming_current_owner(
             op, view->snapshot.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL,
             "ownership not transferred");
     }
@@ -283,7 +287,7 @@ static enum lease_next handle_ownership_transfer_reply(struct lease_op *op)
     }
     op->to_lease = view->member_lease[op->to];
     if (op->to_lease == 0) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL,
             "ownership not transferred: %s has no live lease; is batond running there?", to);
     }
@@ -293,14 +297,14 @@ static enum lease_next handle_ownership_transfer_reply(struct lease_op *op)
 static enum lease_next handle_ownership_release_reply(struct lease_op *op)
 {
     if (op->view.done) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership released with epoch %" PRId64, op->epoch);
     }
     if (has_no_owner(&op->view) && op->view.snapshot.epoch == op->epoch) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "ownership was already released, epoch %" PRId64, op->epoch);
     }
-    return finish_with_message_naming_owner(op, WORLD_FAIL, "ownership not released");
+    return finish_op_naming_current_owner(op, WORLD_FAIL, "ownership not released");
 }
 
 static enum lease_next handle_node_state_write_reply(
@@ -317,7 +321,7 @@ static enum lease_next handle_node_state_write_reply(
         }
     }
     if (op->stage == LEASE_STAGE_AGREE || op->view.done) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_OK, "published at revision %" PRId64, op->memory->member_revision);
     }
     op->memory->member_revision = self != GROUP_NOBODY ? op->view.member_revision[self] : 0;
@@ -331,7 +335,7 @@ static enum lease_next handle_node_state_verify_reply(
         return set_lease_operation_state(op, LEASE_STAGE_CHANGE);
     }
     if (op->stage == LEASE_STAGE_CHANGE && !op->view.done) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL, "etcd no longer has the state that this node published");
     }
     if (op->stage == LEASE_STAGE_CHANGE) {
@@ -340,7 +344,7 @@ static enum lease_next handle_node_state_verify_reply(
             return set_lease_operation_state(op, LEASE_STAGE_AGREE);
         }
     }
-    return lease_finish_operation(&op->end, WORLD_OK, "unchanged");
+    return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "unchanged");
 }
 
 static enum lease_next handle_pause_reply(struct lease_op *op)
@@ -352,7 +356,7 @@ static enum lease_next handle_pause_reply(struct lease_op *op)
                            (pause->paused && strcmp(snapshot->paused_why, pause->why) != 0))) {
         return retry_lease_operation(op, LEASE_STAGE_CHANGE);
     }
-    return lease_finish_operation(&op->end, WORLD_OK, pause->paused ? "paused" : "resumed");
+    return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, pause->paused ? "paused" : "resumed");
 }
 
 static enum lease_next handle_command_forwarding_reply(struct lease_op *op)
@@ -361,12 +365,13 @@ static enum lease_next handle_command_forwarding_reply(struct lease_op *op)
 
     if (view->done || (view->snapshot.forwarded.id != 0 && view->forwarded_nonce == op->random)) {
         op->end.value = view->done ? view->snapshot.revision : view->forwarded_revision;
-        return lease_finish_operation(&op->end, WORLD_OK, "command %" PRId64, op->end.value);
+        return lease_end_etcd_op_with_outcome(
+            &op->end, WORLD_OK, "command %" PRId64, op->end.value);
     }
     if (op->stage == LEASE_STAGE_ALL) {
         op->answer_revision = view->answer_revision;
     } else if (view->answer_revision != op->answer_revision) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_UNKNOWN,
             "a command, possibly this one, was answered in the meantime: \"%.200s\"; check its "
             "result before you repeat the command",
@@ -381,12 +386,12 @@ static enum lease_next handle_command_result_reply(struct lease_op *op)
                               *ours = kv_value_get_if_kind(op->value, KV_ANSWER);
     int64_t id = ours->id;
 
-    /* An accepted command can still be refused later, if its move is cancelled. */
+    /* An accepted forwarded command can still be refused later, if its move is cancelled. */
     if (op->view.done || (stored->id == id && (stored->refused || !ours->refused))) {
-        return lease_finish_operation(&op->end, WORLD_OK, "answered command %" PRId64, id);
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "answered command %" PRId64, id);
     }
     if (stored->id > id) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL,
             "command %" PRId64 " is obsolete: command %" PRId64 " is answered already", id,
             stored->id);
@@ -439,13 +444,13 @@ static enum lease_next choose_first_etcd_request(
 {
     switch (op->op) {
     case WORLD_LEASE_RENEW:
-        return begin_renewal(op);
-    case WORLD_LEASE_WATCH: /* the revision that was read last need not be read again */
+        return begin_lease_renewal(op);
+    case WORLD_LEASE_WATCH: /* if etcd's revision `seen` was already read, just wait for a change */
         op->stage = LEASE_STAGE_ALL;
         return op->seen > 0 && op->seen == op->memory->seen_revision ? LEASE_WAIT : LEASE_CALL;
     case WORLD_LEASE_PASS:
         if (op->to == GROUP_NOBODY) {
-            return lease_finish_operation(
+            return lease_end_etcd_op_with_outcome(
                 &op->end, WORLD_UNKNOWN, "can't transfer ownership: no such node");
         }
         op->to_lease = op->memory->seen_lease[op->to];
@@ -484,7 +489,7 @@ enum lease_next lease_op_begin(
     }
     op->value = build_etcd_value_to_write(op, request);
     if (operation_needs_lease(op->op) && op->lease == 0) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_UNKNOWN, "this node has no lease in etcd yet");
     }
     return choose_first_etcd_request(op, request);
@@ -494,7 +499,7 @@ static enum lease_next dispatch_etcd_reply(struct lease_op *op, const struct kv_
 {
     switch (op->op) {
     case WORLD_LEASE_RENEW:
-        return handle_renew_reply(op, answer);
+        return dispatch_lease_renewal_reply(op, answer);
     case WORLD_LEASE_WATCH:
         return handle_etcd_watch_reply(op);
     case WORLD_LEASE_ACQUIRE:
@@ -509,9 +514,9 @@ static enum lease_next dispatch_etcd_reply(struct lease_op *op, const struct kv_
         return handle_node_state_verify_reply(op, answer);
     case WORLD_LEASE_STRIKE_OUT:
         return op->view.done
-                   ? lease_finish_operation(
+                   ? lease_end_etcd_op_with_outcome(
                          &op->end, WORLD_OK, "%s is marked as permanently removed", op->target)
-                   : lease_finish_operation(
+                   : lease_end_etcd_op_with_outcome(
                          &op->end, WORLD_FAIL, "batond is still running on %s", op->target);
     case WORLD_LEASE_PAUSE:
         return handle_pause_reply(op);
@@ -523,12 +528,13 @@ static enum lease_next dispatch_etcd_reply(struct lease_op *op, const struct kv_
 }
 
 /* Ends an operation that tried to bind a key to an expired lease. */
-static enum lease_next finish_with_lease_expired(struct lease_op *op)
+static enum lease_next fail_op_as_lease_expired(struct lease_op *op)
 {
     if (op->op == WORLD_LEASE_RENEW) {
-        return lease_finish_operation(&op->end, WORLD_UNKNOWN, "the new lease expired immediately");
+        return lease_end_etcd_op_with_outcome(
+            &op->end, WORLD_UNKNOWN, "the new lease expired immediately");
     }
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_FAIL, "the lease of %s has expired",
         op->op == WORLD_LEASE_PASS && op->stage != LEASE_STAGE_OFFER ? op->target : "this node");
 }
@@ -537,7 +543,7 @@ enum lease_next lease_op_handle_reply(struct lease_op *op, const struct kv_answe
 {
     if (op->stage != LEASE_STAGE_KEEP && op->stage != LEASE_STAGE_GRANT) {
         if (answer->no_lease) {
-            return finish_with_lease_expired(op);
+            return fail_op_as_lease_expired(op);
         }
         lease_view_parse_etcd_keys(
             op->site, answer, op->stage != LEASE_STAGE_CHECK && op->stage != LEASE_STAGE_PROOF,
@@ -547,16 +553,16 @@ enum lease_next lease_op_handle_reply(struct lease_op *op, const struct kv_answe
                                           : dispatch_etcd_reply(op, answer);
 }
 
-enum lease_next lease_op_continue_etcd_watch(struct lease_op *op, bool changed)
+enum lease_next lease_op_reread_keys_after_etcd_watch(struct lease_op *op, bool changed)
 {
     return set_lease_operation_state(op, changed ? LEASE_STAGE_ALL : LEASE_STAGE_CHECK);
 }
 
-void lease_op_fail_if_lease_not_replaced(struct lease_op *op)
+void lease_op_fail_renewal_if_expired(struct lease_op *op)
 {
     if (op->op == WORLD_LEASE_RENEW && op->memory->gone) {
         op->memory->gone = false;
-        lease_finish_operation(
+        lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL, "the lease has expired, and a new one could not be created yet");
     }
 }

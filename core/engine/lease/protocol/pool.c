@@ -17,7 +17,7 @@ static enum lease_next set_etcd_operation_state(struct pool_op *op, enum pool_st
     return LEASE_CALL;
 }
 
-static struct kv_call *add_read_of_controllers_or_group(
+static struct kv_call *add_pool_key_reads_to_request(
     const struct pool_op *op, struct kv_call *call, enum kv_op read)
 {
     if (op->op == WORLD_POOL_RENEW) {
@@ -38,7 +38,7 @@ static struct kv_call *build_controller_pool_transaction(const struct pool_op *o
             call, op->stage == POOL_STAGE_JOIN ? KV_IF_ABSENT : KV_IF_LEASE,
             op->stage == POOL_STAGE_JOIN ? 0 : op->lease, NULL, CONTROLLERS, op->self);
         kv_add(call, KV_PUT, op->lease, kv_value_from_text(op->text), CONTROLLERS, op->self);
-        return add_read_of_controllers_or_group(op, call, KV_ELSE_GET_ALL);
+        return add_pool_key_reads_to_request(op, call, KV_ELSE_GET_ALL);
     }
     kv_add(
         call, op->op == WORLD_POOL_ACQUIRE ? KV_IF_ABSENT : KV_IF_LEASE, op->lease, NULL, GROUPS,
@@ -53,7 +53,7 @@ static struct kv_call *build_controller_pool_transaction(const struct pool_op *o
     } else {
         kv_add(call, KV_DELETE, 0, NULL, GROUPS, op->group, "/controller");
     }
-    return add_read_of_controllers_or_group(op, call, KV_ELSE_GET_ALL);
+    return add_pool_key_reads_to_request(op, call, KV_ELSE_GET_ALL);
 }
 
 struct kv_call *pool_op_build_etcd_request(const struct pool_op *op)
@@ -61,13 +61,13 @@ struct kv_call *pool_op_build_etcd_request(const struct pool_op *op)
     switch (op->stage) {
     case POOL_STAGE_READ:
     case POOL_STAGE_PROOF:
-        return add_read_of_controllers_or_group(op, kv_call_new(KV_READ), KV_GET_ALL);
+        return add_pool_key_reads_to_request(op, kv_call_new(KV_READ), KV_GET_ALL);
     case POOL_STAGE_GRANT:
-        return transaction_new_etcd_lease_request(KV_GRANT, op->lease, op->ttl_ms);
+        return transaction_new_lease_grant_renew_revoke(KV_GRANT, op->lease, op->ttl_ms);
     case POOL_STAGE_ALIVE:
-        return transaction_new_etcd_lease_request(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_new_lease_grant_renew_revoke(KV_KEEP_ALIVE, op->lease, 0);
     case POOL_STAGE_REVOKE:
-        return transaction_new_etcd_lease_request(KV_REVOKE, op->lease, 0);
+        return transaction_new_lease_grant_renew_revoke(KV_REVOKE, op->lease, 0);
     default:
         return build_controller_pool_transaction(op);
     }
@@ -78,7 +78,7 @@ struct keys { /* the controller pool's parsed etcd keys; the strings point into 
     const char *controller;  /* name of the controller that has the group; NULL: none */
     const char *saved;       /* the group's saved state; NULL: none */
     const char *groups_hash; /* stored hash of this controller's groups; NULL: not registered */
-    int64_t lease;           /* lease of the group's controller, or of our registration; 0: none */
+    int64_t lease;           /* lease id of the controller's etcd key; 0: no such key */
     int64_t saved_revision;
 };
 
@@ -121,34 +121,35 @@ static void append_to_heap_string(char **text, const char *more)
     memcpy(*text + len, more != NULL ? more : "", size);
 }
 
-static enum lease_next fail_controller_name_in_use(struct pool_op *op)
+static enum lease_next fail_op_as_controller_name_taken(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_FAIL,
         "a controller named %s is already registered: if that is this controller's previous run, "
         "wait a moment; otherwise set self=\"NAME\" in <controllers>",
         op->self);
 }
 
-static enum lease_next fail_controller_lease_lost(struct pool_op *op)
+static enum lease_next fail_op_as_controller_lease_lost(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_FAIL, "the lease of %s has expired, so it has lost its groups", op->self);
 }
 
-/* Confirms a renewal by a quorum read: the same Raft term proves that the leader made it. */
-static enum lease_next confirm_controller_lease_renewal(struct pool_op *op, const struct keys *keys)
+/* Confirms a lease renewal by a quorum read: the same Raft term shows that etcd's leader did it. */
+static enum lease_next verify_lease_renewal_by_raft_term(
+    struct pool_op *op, const struct keys *keys)
 {
     if (keys->answer->term != op->term) {
         return ++op->tries < LEASE_TRIES_MAX
                    ? set_etcd_operation_state(op, POOL_STAGE_ALIVE)
-                   : lease_finish_operation(
+                   : lease_end_etcd_op_with_outcome(
                          &op->end, WORLD_UNKNOWN, "etcd keeps changing its leader");
     }
     if (keys->lease != op->lease) {
-        return fail_controller_lease_lost(op);
+        return fail_op_as_controller_lease_lost(op);
     }
     if (keys->groups_hash != NULL && strcmp(keys->groups_hash, op->text) != 0 && op->tries++ == 0) {
         return set_etcd_operation_state(op, POOL_STAGE_UPDATE);
@@ -159,7 +160,7 @@ static enum lease_next confirm_controller_lease_renewal(struct pool_op *op, cons
         append_to_heap_string(&op->out, keys->answer->pair[i]->value->bytes);
         append_to_heap_string(&op->out, "\n");
     }
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
 }
 
@@ -167,45 +168,45 @@ static enum lease_next handle_controller_lease_reply(struct pool_op *op, const s
 {
     switch (op->stage) {
     case POOL_STAGE_READ:
-        return keys->lease != 0 ? fail_controller_name_in_use(op)
+        return keys->lease != 0 ? fail_op_as_controller_name_taken(op)
                                 : set_etcd_operation_state(op, POOL_STAGE_GRANT);
     case POOL_STAGE_GRANT:
         return set_etcd_operation_state(op, POOL_STAGE_JOIN);
     case POOL_STAGE_JOIN:
         if (!keys->answer->done && keys->lease != op->lease) {
-            return fail_controller_name_in_use(op);
+            return fail_op_as_controller_name_taken(op);
         }
         op->memory->lease = op->lease;
         return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
     case POOL_STAGE_UPDATE:
         return set_etcd_operation_state(op, POOL_STAGE_PROOF);
     case POOL_STAGE_PROOF:
-        return confirm_controller_lease_renewal(op, keys);
+        return verify_lease_renewal_by_raft_term(op, keys);
     default:
         op->term = keys->answer->term;
         return keys->answer->ttl_s > 0 ? set_etcd_operation_state(op, POOL_STAGE_PROOF)
-                                       : fail_controller_lease_lost(op);
+                                       : fail_op_as_controller_lease_lost(op);
     }
 }
 
 static enum lease_next handle_group_acquire_reply(struct pool_op *op, const struct keys *keys)
 {
     if (keys->answer->done) {
-        return lease_finish_operation(
-            &op->end, WORLD_OK, "taken"); /* the preceding read has set the group's saved state */
+        return lease_end_etcd_op_with_outcome(
+            &op->end, WORLD_OK, "taken"); /* `op->out` already holds the group's saved state */
     }
     if (keys->controller != NULL && keys->lease == op->lease) {
         memory_replace_string(&op->out, keys->saved != NULL ? keys->saved : "");
         op->end.value = keys->saved_revision;
-        return lease_finish_operation(&op->end, WORLD_OK, "taken");
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "taken");
     }
     if (keys->controller != NULL) {
         memory_replace_string(&op->out, keys->controller);
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_FAIL, "controller %s controls the group", op->out);
     }
     if (++op->tries > LEASE_TRIES_MAX) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, WORLD_UNKNOWN, "the etcd transaction conflicted with others %d times",
             LEASE_TRIES_MAX);
     }
@@ -221,17 +222,17 @@ static enum lease_next handle_group_save_or_release_reply(
 
     if (keys->answer->done) {
         op->end.value = keys->answer->revision;
-        return lease_finish_operation(&op->end, WORLD_OK, "done");
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "done");
     }
     if (op->op == WORLD_POOL_RELEASE && !ours) {
-        return lease_finish_operation(&op->end, WORLD_OK, "the group was already released");
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "the group was already released");
     }
     if (ours && op->op == WORLD_POOL_SAVE && keys->saved != NULL &&
-        strcmp(keys->saved, op->text) == 0) { /* a duplicate of this request wrote it */
+        strcmp(keys->saved, op->text) == 0) { /* a duplicate of this request saved the state */
         op->end.value = keys->saved_revision;
-        return lease_finish_operation(&op->end, WORLD_OK, "done");
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "done");
     }
-    return lease_finish_operation(
+    return lease_end_etcd_op_with_outcome(
         &op->end, WORLD_FAIL, "%s controls the group now",
         ours                       ? "another batond process with this controller's name"
         : keys->controller != NULL ? keys->controller
@@ -258,7 +259,7 @@ enum lease_next pool_begin_etcd_operation(
         return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
     }
     if (op->lease == 0) {
-        return lease_finish_operation(
+        return lease_end_etcd_op_with_outcome(
             &op->end, op->op == WORLD_POOL_END ? WORLD_OK : WORLD_FAIL, "%s has no lease",
             op->self);
     }
@@ -275,10 +276,10 @@ enum lease_next pool_op_handle_etcd_reply(struct pool_op *op, const struct kv_an
     struct keys keys = parse_controller_pool_keys(op, answer);
 
     if (op->op == WORLD_POOL_END) {
-        return lease_finish_operation(&op->end, WORLD_OK, "ended");
+        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "ended");
     }
     if (answer->no_lease) {
-        return fail_controller_lease_lost(op);
+        return fail_op_as_controller_lease_lost(op);
     }
     return op->op == WORLD_POOL_RENEW     ? handle_controller_lease_reply(op, &keys)
            : op->op == WORLD_POOL_ACQUIRE ? handle_group_acquire_reply(op, &keys)

@@ -14,7 +14,7 @@ static struct kv_call *new_etcd_request_for_group(
     return call;
 }
 
-struct kv_call *transaction_new_etcd_lease_request(
+struct kv_call *transaction_new_lease_grant_renew_revoke(
     enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
 {
     struct kv_call *call = kv_call_new(kind);
@@ -61,7 +61,7 @@ static struct kv_value *make_kv_value_from_epoch(int64_t epoch)
     return kv_value_from_text(text);
 }
 
-/* Adds the condition that the last granted epoch is `epoch`; 0: none was granted yet. */
+/* Adds the etcd transaction condition that the group's epoch is `epoch`; 0: it has none yet. */
 static void add_epoch_condition(struct kv_call *call, int64_t epoch)
 {
     if (epoch == 0) {
@@ -71,7 +71,7 @@ static void add_epoch_condition(struct kv_call *call, int64_t epoch)
     }
 }
 
-static void add_key_write(
+static void add_key_write_to_transaction(
     const struct lease_op *op, struct kv_call *call, int64_t lease, const char *key,
     const char *name)
 {
@@ -83,14 +83,14 @@ static void add_owner_and_epoch_writes(
     const struct lease_op *op, struct kv_call *call, int64_t lease)
 {
     add_epoch_condition(call, op->epoch - 1);
-    add_key_write(op, call, lease, "owner", "");
+    add_key_write_to_transaction(op, call, lease, "owner", "");
     kv_add(call, KV_PUT, 0, make_kv_value_from_epoch(op->epoch), call->group, "epoch");
 }
 
 static void add_group_pause_writes(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_REVISION, op->view.pause_revision, NULL, call->group, "pause");
-    add_key_write(op, call, 0, "pause", "");
+    add_key_write_to_transaction(op, call, 0, "pause", "");
     if (op->epoch > op->view.snapshot.epoch) {
         add_epoch_condition(call, op->view.snapshot.epoch);
         kv_add(call, KV_PUT, 0, make_kv_value_from_epoch(op->epoch), call->group, "epoch");
@@ -101,7 +101,7 @@ static void add_command_result_writes(const struct lease_op *op, struct kv_call 
 {
     const struct lease_answer *answer = kv_value_get_if_kind(op->value, KV_ANSWER);
 
-    add_key_write(op, call, 0, "answer", "");
+    add_key_write_to_transaction(op, call, 0, "answer", "");
     if (op->stage == LEASE_STAGE_LATE) {
         kv_add(call, KV_IF_REVISION, op->view.answer_revision, NULL, call->group, "answer");
     } else {
@@ -120,7 +120,7 @@ static void add_rebind_key_to_new_lease(const struct lease_op *op, struct kv_cal
     kv_add(call, KV_REBIND, (int64_t)op->random, NULL, call->group, key, name);
 }
 
-static void add_conditions_and_writes(const struct lease_op *op, struct kv_call *call)
+static void add_lease_op_steps_to_transaction(const struct lease_op *op, struct kv_call *call)
 {
     const char *keys = call->group, *self = op->site->self;
 
@@ -128,13 +128,13 @@ static void add_conditions_and_writes(const struct lease_op *op, struct kv_call 
     case WORLD_LEASE_ACQUIRE:
         kv_add(call, KV_IF_ABSENT, 0, NULL, keys, "owner");
         add_owner_and_epoch_writes(op, call, op->lease);
-        agreement_add_same_config_condition(op, call);
+        agreement_require_or_set_config(op, call);
         break;
     case WORLD_LEASE_PASS:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "owner");
         kv_add(call, KV_IF_LEASE, op->to_lease, NULL, keys, "member/", op->target);
         add_owner_and_epoch_writes(op, call, op->to_lease);
-        agreement_add_target_config_condition(op, call);
+        agreement_require_target_config_match(op, call);
         break;
     case WORLD_LEASE_RELEASE:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "owner");
@@ -143,7 +143,7 @@ static void add_conditions_and_writes(const struct lease_op *op, struct kv_call 
         break;
     case WORLD_LEASE_PUBLISH:
         kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
-        add_key_write(op, call, op->lease, "member/", self);
+        add_key_write_to_transaction(op, call, op->lease, "member/", self);
         agreement_propose_local_config(op, call);
         break;
     case WORLD_LEASE_VERIFY:
@@ -157,13 +157,13 @@ static void add_conditions_and_writes(const struct lease_op *op, struct kv_call 
     case WORLD_LEASE_FORWARD:
         kv_add(call, KV_IF_REVISION, op->view.forwarded_revision, NULL, keys, "command");
         kv_add(call, KV_IF_REVISION, op->answer_revision, NULL, keys, "answer");
-        add_key_write(op, call, 0, "command", "");
+        add_key_write_to_transaction(op, call, 0, "command", "");
         break;
     case WORLD_LEASE_ANSWER:
         add_command_result_writes(op, call);
         break;
     case WORLD_LEASE_STRIKE_OUT:
-        agreement_add_server_removed_marker(op, call);
+        agreement_mark_server_removed(op, call);
         break;
     case WORLD_LEASE_RENEW:
         add_rebind_key_to_new_lease(op, call);
@@ -185,7 +185,7 @@ static struct kv_call *build_etcd_write_test_request(const struct lease_site *si
     return call;
 }
 
-/* Builds a lease operation's next etcd transaction. If a condition fails, that reads all keys. */
+/* Builds a lease operation's next etcd transaction, which reads all keys if a condition fails. */
 static struct kv_call *transaction_build_for_lease_op(const struct lease_op *op)
 {
     struct kv_call *call = new_etcd_request_for_group(op->site, KV_TRANSACTION);
@@ -193,13 +193,13 @@ static struct kv_call *transaction_build_for_lease_op(const struct lease_op *op)
     if (op->stage == LEASE_STAGE_OFFER) {
         agreement_propose_local_config(op, call);
     } else if (op->stage == LEASE_STAGE_AGREE) {
-        agreement_add_same_config_condition(op, call);
+        agreement_require_or_set_config(op, call);
     } else {
-        add_conditions_and_writes(op, call);
+        add_lease_op_steps_to_transaction(op, call);
     }
     kv_add(call, KV_ELSE_GET_ALL, 0, NULL, call->group);
-    /* Retry a refused release or command result: this node still owns the group, or owes the
-     * result. */
+    /* If etcd refuses the request, retry only a release of ownership or the write of a command's
+     * result, because other nodes wait for those. */
     call->refusal_is_final = (op->stage == LEASE_STAGE_CHANGE || op->stage == LEASE_STAGE_OFFER) &&
                              op->op != WORLD_LEASE_RELEASE && op->op != WORLD_LEASE_ANSWER;
     return call;
@@ -216,9 +216,9 @@ struct kv_call *lease_op_build_etcd_request(const struct lease_op *op)
     case LEASE_STAGE_TRY:
         return build_etcd_write_test_request(op->site);
     case LEASE_STAGE_KEEP:
-        return transaction_new_etcd_lease_request(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_new_lease_grant_renew_revoke(KV_KEEP_ALIVE, op->lease, 0);
     case LEASE_STAGE_GRANT:
-        return transaction_new_etcd_lease_request(KV_GRANT, (int64_t)op->random, op->ttl_ms);
+        return transaction_new_lease_grant_renew_revoke(KV_GRANT, (int64_t)op->random, op->ttl_ms);
     default:
         return transaction_build_for_lease_op(op);
     }

@@ -16,7 +16,7 @@ static void record_unreadable_key(struct lease_view *view, const char *key, cons
 }
 
 /* Returns a key's value. If the value is unreadable, records the error and returns NULL. */
-static const void *get_key_value(
+static const void *get_etcd_value_or_record_error(
     struct lease_view *view, const char *key, const struct kv_pair *pair, enum kv_kind kind)
 {
     const char *why = kv_value_get_if_kind(pair->value, KV_UNREADABLE);
@@ -31,7 +31,7 @@ static const void *get_key_value(
 static void parse_etcd_owner_key(
     const struct lease_site *site, struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_owner *stored = get_key_value(view, "owner", pair, KV_OWNER);
+    const struct kv_owner *stored = get_etcd_value_or_record_error(view, "owner", pair, KV_OWNER);
     struct store_snapshot *snapshot = &view->snapshot;
     char why[GROUP_TEXT_MAX];
 
@@ -55,8 +55,8 @@ static void parse_etcd_owner_key(
     }
 }
 
-/* Parses the epoch key. If it is unreadable, the next epoch is unknown, so no node may acquire the
- * group. The owner key has already been parsed, because keys arrive sorted by name. */
+/* Parses the etcd key with the group's epoch. If it is unreadable, the next epoch is unknown, so
+ * the owner is set to unknown, which keeps all nodes from acquiring the group. */
 static void parse_etcd_epoch_key(struct lease_view *view, const struct kv_pair *pair)
 {
     const char *text = kv_value_get_if_kind(pair->value, KV_TEXT);
@@ -88,13 +88,13 @@ static void parse_etcd_node_state_key(
     if (pair->lease == 0) {
         record_unreadable_key(view, key, "the etcd key is not bound to a lease");
     } else {
-        view->snapshot.member[node] = get_key_value(view, key, pair, KV_MEMBER);
+        view->snapshot.member[node] = get_etcd_value_or_record_error(view, key, pair, KV_MEMBER);
     }
 }
 
 static void parse_etcd_pause_key(struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_pause *pause = get_key_value(view, "pause", pair, KV_PAUSE);
+    const struct kv_pause *pause = get_etcd_value_or_record_error(view, "pause", pair, KV_PAUSE);
 
     view->pause_revision = pair->revision;
     view->snapshot.paused = pause == NULL || pause->paused;
@@ -106,7 +106,8 @@ static void parse_etcd_pause_key(struct lease_view *view, const struct kv_pair *
 static void parse_etcd_command_key(
     const struct lease_site *site, struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_command *wanted = get_key_value(view, "command", pair, KV_COMMAND);
+    const struct kv_command *wanted =
+        get_etcd_value_or_record_error(view, "command", pair, KV_COMMAND);
     int node = wanted != NULL ? names_find(NODES_OF(site), wanted->node) : GROUP_NOBODY;
 
     view->forwarded_revision = pair->revision;
@@ -123,7 +124,8 @@ static void parse_etcd_command_key(
 
 static void parse_etcd_command_result_key(struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct lease_answer *answer = get_key_value(view, "answer", pair, KV_ANSWER);
+    const struct lease_answer *answer =
+        get_etcd_value_or_record_error(view, "answer", pair, KV_ANSWER);
 
     view->answer_revision = pair->revision;
     if (answer != NULL) {
@@ -171,7 +173,7 @@ void lease_view_parse_etcd_keys(
         }
     }
     if (view->snapshot.owner == GROUP_NOBODY) {
-        /* without an owner, the epoch key's revision identifies no ownership change */
+        /* The group has no owner, so there is no revision at which the owner got it. */
         view->snapshot.granted_at = 0;
     }
 }

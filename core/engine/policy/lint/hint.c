@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define HINT_INSTRUCTIONS_MAX 500000
-#define HINT_SOURCE_MAX       ((size_t)64 << 10) /* bytes; a longer policy gets no line hints */
+#define HINT_SOURCE_MAX       ((size_t)64 << 10) /* bytes; longer policies are not searched */
 #define HINT_NAMES_MAX        10000
 
 EMBED_TEXT(hint_rules, BATON_HINT_RULES);
@@ -48,7 +48,7 @@ static void copy_table_keys_between_states(lua_State *from, lua_State *L, bool n
     lua_pop(from, 1);
 }
 
-/* Runs hint.lua. The arguments are the context and the error text, as light userdata. */
+/* Runs hint.lua, which explains a Lua error. Arguments (light userdata): context, error text. */
 static int run_error_hint_script(lua_State *L)
 {
     const struct hint_context *context = lua_touserdata(L, 1);

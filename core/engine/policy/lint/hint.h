@@ -9,7 +9,7 @@
 #include <lua.h>
 
 struct hint_context {
-    const char *source; /* text of the user's file */
+    const char *source; /* text of the Lua file that has the error */
     size_t len;
     /* The other fields are zero for a syntax error. */
     const char *file; /* name of the policy file */

@@ -6,7 +6,7 @@ local where, line, message, traceback = text:match "^([^\n]-):(%d+): ([^\n]*)(.*
 if not where or message:find "%(Lua: " then return end
 line = tonumber(line)
 
--- `lines` is the source without comments, and with "" for every string.
+-- Split the source into `lines`, with comments removed and every string literal replaced by "".
 local lines, parts, at, unescaped = {}, {}, 1, source:gsub("\\[^\n]", "")
 while at <= #unescaped do
     local level = unescaped:match("^%-?%-?%[(=*)%[", at)
@@ -19,7 +19,7 @@ end
 for code in table.concat(parts):gmatch "([^\n]*)\n?" do lines[#lines + 1] = code:sub(1, 300) end
 
 -- `rules` has pairs of a pattern and a cause. Returns the cause of the first match, with %1 … replaced by the captures.
-local function match_error_pattern(subject, rules)
+local function explain_by_patterns(subject, rules)
     for i = 1, #rules, 2 do
         local captures = { subject:match(rules[i]) }
         if captures[1] then return (rules[i + 1]:gsub("%%(%d)", function(n) return captures[tonumber(n)] end)) end
@@ -27,7 +27,7 @@ local function match_error_pattern(subject, rules)
 end
 
 -- Returns "did you mean …?" if a word in `choices` is close to `name`. Two swapped letters count as one edit.
-local function suggest_name(name, choices, edits_max)
+local function suggest_similar_name(name, choices, edits_max)
     local least, best, typed = 1 + (edits_max or 1 + #name // 4), nil, name:lower():sub(1, 64)
     for choice in choices:gmatch "[%w_-]+" do
         local distance = edit_distance(typed, choice:lower())
@@ -48,7 +48,7 @@ end
 
 -- Syntax errors ------------------------------------------------------------------------------------------------------
 
-local FOREIGN_SYNTAX = { -- patterns for a line of the source
+local FOREIGN_SYNTAX = { -- syntax of other languages, and its explanation
     "^%s*#", "# does not begin a comment; a comment begins with --",
     "^%s*/[/*]", "// and /* do not begin a comment; a comment begins with --",
     "\226\128[\152-\158]", "this line has a typographic quote; write a straight quote, \" or '",
@@ -112,7 +112,7 @@ local PARSER_MESSAGES = { -- explanations of Lua parser errors, used if all brac
 local BLOCKS = { { "end", { ["function"] = true, ["if"] = true, ["do"] = true } }, { "}", { ["{"] = true } },
     { ")", { ["("] = true } } }
 
--- Returns the cause and line if `closer` occurs too rarely or too often. The indentation shows which block is open.
+-- Returns an explanation and a line if the bracket or `end` in `closer` is unbalanced, located by indentation.
 local function check_bracket_balance(closer, openers)
     local open, suspect = {}, nil
     for n, code in ipairs(lines) do
@@ -133,12 +133,12 @@ local KEYWORDS = " and do else elseif end for function if in local not or return
 
 -- Explains a syntax error on a line that has another language's syntax, or a misspelt Lua keyword.
 local function find_syntax_mistake_in_line(code)
-    local cause, first = match_error_pattern(code, FOREIGN_SYNTAX), code:match "^%s*(%a+) +[%w_]+ *=[^=]"
+    local cause, first = explain_by_patterns(code, FOREIGN_SYNTAX), code:match "^%s*(%a+) +[%w_]+ *=[^=]"
     for word, after in code:gmatch "%f[%w_.:]([%a_][%w_]*)%s*()" do
         local is_keyword, following = KEYWORDS:find(" " .. word:lower() .. " "), code:sub(after, after)
         local is_suspect = is_keyword and word:find "%u" or not is_keyword and #word > (following == "(" and 3 or 2)
             and not following:find "[=.,)]"
-        local suggestion = is_suspect and suggest_name(word, KEYWORDS, 1)
+        local suggestion = is_suspect and suggest_similar_name(word, KEYWORDS, 1)
         cause = cause or suggestion and ("%s is not a Lua keyword; %s"):format(word, suggestion)
         first = not (word == first and is_keyword) and first
     end
@@ -157,14 +157,14 @@ local function explain_syntax_error()
     if cause then return cause, line end
     cause = find_syntax_mistake_in_line(lines[previous] or "")
     if cause and before then return cause, previous end
-    cause = match_error_pattern(message, SYNTAX_MESSAGES)
+    cause = explain_by_patterns(message, SYNTAX_MESSAGES)
     if cause then return cause, before and message:find "^'" and previous or line end
     for _, block in ipairs(BLOCKS) do
         local unbalanced, n = check_bracket_balance(block[1], block[2])
         if unbalanced and (lines[n] or ""):find "else%s+if" then return "else if needs its own end; write elseif", n end
         if unbalanced then return unbalanced, n end
     end
-    return match_error_pattern(message, PARSER_MESSAGES),
+    return explain_by_patterns(message, PARSER_MESSAGES),
         before and (message:find "^'[})]'" or message:find "^syntax") and previous or line
 end
 
@@ -173,7 +173,7 @@ end
 local PUBLIC_MODULES = "address commands damping defaults dovecot drbd fence guards health iis nlb ocf postfix "
     .. "remediation resource settings smartermail systemd windows "
 
-local UNAVAILABLE = { -- patterns for an undefined global, followed by its field
+local UNAVAILABLE = { -- explanations of globals that policies don't have
     "^(os%.[tdc][ial][mto]%a*)", "%1 is not available in a policy; use wall(), now() or the guard within_hours",
     "^os%.getenv", "os.getenv is not available in a policy; read a <set> of the configuration as param.NAME",
     "^([io][os]%f[%W][%w.]*)", '%1 is not available in a policy; run a command with node:exec { command = { "…" } }',
@@ -214,7 +214,7 @@ local function get_module_fields(name)
     return type(fields) == "table" and fields or {}
 end
 
-local function find_in_source(pattern, first)
+local function find_first_line_matching(pattern, first)
     for n = first, #lines do
         if lines[n]:find(pattern) then return n end
     end
@@ -224,7 +224,7 @@ end
 local function find_missing_call_or_comma()
     for n, code in ipairs(lines) do
         for owner, name in (code .. ","):gmatch "%f[%w_.]([%w_]*)%.?%f[%w_]([%w_]+)%s*[,})]" do
-            local fields = owner == "" and not find_in_source("local " .. name, 1) and modules.guards
+            local fields = owner == "" and not find_first_line_matching("local " .. name, 1) and modules.guards
                 or get_module_fields(owner)
             if fields[name] == "function" and not code:find "^%s*local " then
                 return ("%s is not called; add its arguments in ( ) or { }"):format(name), n
@@ -243,14 +243,15 @@ local function explain_undefined_global(name, code)
     if PUBLIC_MODULES:find("%f[%w]" .. name .. " ") then
         return ('the module %s is not loaded; add local %s = require "%s" at the top'):format(name, name, name)
     end
-    return match_error_pattern(usage, UNAVAILABLE) or ("%s is not defined; %s"):format(name,
-        suggest_name(name, table.concat(declared, " ") .. " true false nil " .. join_sorted_keys(globals))
+    return explain_by_patterns(usage, UNAVAILABLE) or ("%s is not defined; %s"):format(name,
+        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil " .. join_sorted_keys(globals))
         or ('if it is text, write it in quotes, "%s"; otherwise define it before this line'):format(name))
 end
 
 local function explain_runtime_error()
     local in_library = where ~= file
-    local n = not in_library and line or call_line > 0 and call_line or find_in_source("%f[%w_]policy%s*[{(]", 1) or 1
+    local n = not in_library and line or call_line > 0 and call_line
+        or find_first_line_matching("%f[%w_]policy%s*[{(]", 1) or 1
     local code = lines[n] or ""
     for owner, name in code:gmatch "%f[%w_]([%w_]+):([%w_]+)" do
         if get_module_fields(owner)[name] then return ("a colon is wrong here; write %s.%s"):format(owner, name), n end
@@ -265,7 +266,7 @@ local function explain_runtime_error()
         local cause, found = find_missing_call_or_comma()
         if cause then return cause, found end
     end
-    if in_library and match_error_pattern(message, RUNTIME_MESSAGES) then
+    if in_library and explain_by_patterns(message, RUNTIME_MESSAGES) then
         local name = call_line > 0 and (traceback:match "'([%w_]+)'\n[^\n]*$" or "this call") or "the policy"
         return ("an argument of %s is missing or has the wrong type; most functions take one table, { key = value }: "
             .. "see baton-lua(7)"):format(name), n
@@ -278,33 +279,33 @@ local function explain_runtime_error()
         return nil, n, ("%s has no '%s'; there are: %s"):format(owner, name, join_sorted_keys(get_module_fields(owner)))
     end
     local variable = name and ("(%s%s%s)"):format(owner or "", separator or "", name)
-    local cause = match_error_pattern(name and message:gsub("%(%a+ '[%w_]+'%)$", variable) or message, RUNTIME_MESSAGES)
+    local cause = explain_by_patterns(name and message:gsub("%(%a+ '[%w_]+'%)$", variable) or message, RUNTIME_MESSAGES)
     local module = message:match '^module "([%w_]+)": .*No such file'
     if module then
         cause = ('there is no module "%s"; %s'):format(module,
-            suggest_name(module, PUBLIC_MODULES) or "see baton-lua(7) for the modules")
+            suggest_similar_name(module, PUBLIC_MODULES) or "see baton-lua(7) for the modules")
     end
     -- An error in a table has the line at which the table begins, so look for the key that the message names.
     local key = message:match "has no key '([%w_]+)'" or not message:find "%f[%w]nil$"
-        and match_error_pattern(message, { "%f[%w_]([%w_]+) must ", "%1", "^([%w_]+) = ", "%1" })
+        and explain_by_patterns(message, { "%f[%w_]([%w_]+) must ", "%1", "^([%w_]+) = ", "%1" })
     local start = message:find "^policy" and "^%s*" or "%f[%w_]"
-    return cause, message:find "^the file must return" and find_in_source("%f[%w_]policy%s*[{(]", 1)
-        or key and not globals[key] and find_in_source(start .. key .. "%s*=[^=]", n) or n
+    return cause, message:find "^the file must return" and find_first_line_matching("%f[%w_]policy%s*[{(]", 1)
+        or key and not globals[key] and find_first_line_matching(start .. key .. "%s*=[^=]", n) or n
 end
 
 -- Inserts a suggestion into Baton's own message about an unknown name, which ends in the list of valid names.
-local function add_suggestion(sentence)
+local function add_did_you_mean_suggestion(sentence)
     local unknown, intro, choices = sentence:match "^([^;]*); (the[%a ]* are:? )(.*)"
     local name = unknown and (unknown:match "= ([%w_-]+): there is no" or unknown:match "%f[%w_]([%w_-]+)['\"]?$")
-    local suggestion = name and suggest_name(name, choices)
+    local suggestion = name and suggest_similar_name(name, choices)
     return suggestion and ("%s; %s T%s%s"):format(unknown, suggestion, intro:sub(2), choices) or sentence
 end
 
-if file and message:find "^[^%s:]+%.xml:%d+: " then return add_suggestion(message) end
+if file and message:find "^[^%s:]+%.xml:%d+: " then return add_did_you_mean_suggestion(message) end
 local cause, n, sentence = (file and explain_runtime_error or explain_syntax_error)()
-cause = cause or sentence and add_suggestion(sentence)
+cause = cause or sentence and add_did_you_mean_suggestion(sentence)
 if cause then
     local origin = file and where ~= file and ("%s:%d: "):format(where, line) or ""
     message = ("%s%s (Lua: %s%s)"):format(cause, cause:find "?$" and "" or ".", origin, message)
 end
-return ("%s:%d: %s%s"):format(file or where, n, cause and message or add_suggestion(message), traceback)
+return ("%s:%d: %s%s"):format(file or where, n, cause and message or add_did_you_mean_suggestion(message), traceback)

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define LINT_DAY_MS       (24 * 3600 * INT64_C(1000))
-#define LINT_COMMANDS_MAX 8 /* commands of a status check that are made to time out in turn */
+#define LINT_COMMANDS_MAX 8 /* most commands of a status check that lint times out */
 
 void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
 {
@@ -44,8 +44,8 @@ static void apply_group_event(struct lint *lint, const struct group_event *event
     }
 }
 
-/* Reports one probe result for every node. One suffices: lint sets all probe thresholds to 1. */
-static void set_probe_outcome(struct lint *lint, int probe, enum group_outcome outcome)
+/* Feeds one probe result for every node to lint's temporary group, whose thresholds are all 1. */
+static void set_probe_result_on_all_nodes(struct lint *lint, int probe, enum group_outcome outcome)
 {
     int node;
 
@@ -100,7 +100,7 @@ static void warn_if_probe_used_as_boolean(
     }
 }
 
-/* Records the kinds of result that `health` returns. nil is legitimate while a probe is unknown. */
+/* Records if `health` returned true, nil or nothing. nil is legitimate while a probe is unknown. */
 static void record_health_return_value_kind(
     struct lint *lint, int node, const struct policy_verdict *verdict)
 {
@@ -123,7 +123,7 @@ static void record_health_return_value_kind(
 static void warn_if_health_returns_nil(struct lint *lint)
 {
     struct host_location place = {
-        .line = run_find_function_line(lint->policy, lint->policy->health_ref)};
+        .line = find_function_definition_line(lint->policy, lint->policy->health_ref)};
 
     if (lint->health_had_no_result) {
         lint_report_warning(
@@ -167,7 +167,7 @@ static void evaluate_health_of_all_nodes(struct lint *lint)
     lint->read |= lint->read_by_health;
 }
 
-static void evaluate_policy_conditions(struct lint *lint)
+static void evaluate_guards_and_remediations(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     struct policy_verdict verdict;
@@ -226,7 +226,7 @@ static void create_scratch_group(struct lint *lint, int owner)
         apply_group_event(lint, &event);
     }
     for (i = 0; i < rules.n_probes; i++) {
-        set_probe_outcome(lint, i, GROUP_OK);
+        set_probe_result_on_all_nodes(lint, i, GROUP_OK);
     }
     evaluate_health_of_all_nodes(lint);
 }
@@ -249,46 +249,47 @@ static bool did_policy_read_all_probes(const struct lint *lint)
 static void evaluate_health_and_conditions(struct lint *lint)
 {
     evaluate_health_of_all_nodes(lint);
-    evaluate_policy_conditions(lint);
+    evaluate_guards_and_remediations(lint);
 }
 
 /* Evaluates the policy with all probe results set to `most`, then each in turn set to `one`. */
-static void try_probe_outcomes(struct lint *lint, enum group_outcome most, enum group_outcome one)
+static void evaluate_with_each_probe_flipped(
+    struct lint *lint, enum group_outcome most, enum group_outcome one)
 {
     int n = lint->policy->table.rules.n_probes, i;
 
     for (i = 0; i < n; i++) {
-        set_probe_outcome(lint, i, most);
+        set_probe_result_on_all_nodes(lint, i, most);
     }
     evaluate_health_and_conditions(lint);
     for (i = 0; i < n; i++) {
-        set_probe_outcome(lint, i, one);
+        set_probe_result_on_all_nodes(lint, i, one);
         evaluate_health_and_conditions(lint);
-        set_probe_outcome(lint, i, most);
+        set_probe_result_on_all_nodes(lint, i, most);
     }
 }
 
 /* Tries combinations of probe results and times, to find probes that are only rarely read. */
-static void try_all_probe_outcomes(struct lint *lint, int owner)
+static void evaluate_probe_result_combinations(struct lint *lint, int owner)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};
 
     create_scratch_group(lint, owner);
-    try_probe_outcomes(lint, GROUP_OK, GROUP_FAIL);
-    try_probe_outcomes(lint, GROUP_FAIL, GROUP_OK);
-    try_probe_outcomes(lint, GROUP_UNKNOWN, GROUP_OK);
+    evaluate_with_each_probe_flipped(lint, GROUP_OK, GROUP_FAIL);
+    evaluate_with_each_probe_flipped(lint, GROUP_FAIL, GROUP_OK);
+    evaluate_with_each_probe_flipped(lint, GROUP_UNKNOWN, GROUP_OK);
     tick.now_ms = lint->group->now_ms + LINT_DAY_MS / 2;
     apply_group_event(lint, &tick);
-    try_probe_outcomes(lint, GROUP_FAIL, GROUP_OK);
-    try_probe_outcomes(lint, GROUP_OK, GROUP_FAIL);
+    evaluate_with_each_probe_flipped(lint, GROUP_FAIL, GROUP_OK);
+    evaluate_with_each_probe_flipped(lint, GROUP_OK, GROUP_FAIL);
     tick.now_ms += LINT_DAY_MS / 4;
     apply_group_event(lint, &tick);
     evaluate_health_and_conditions(lint);
     free_scratch_group(lint);
 }
 
-/* Warns of guards that request a move while the last node is active and healthy, and the first node
- * has only just become healthy. */
+/* Warns of guards that would move the service too eagerly: away from a healthy active node, or back
+ * to a preferred node that has only just become healthy. */
 static void warn_of_too_eager_move_guards(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
@@ -337,12 +338,12 @@ static void simulate_unreachable_nodes(struct lint *lint)
         bool command = probe->scripted || probe->request.kind == WORLD_EXEC ||
                        probe->request.kind == WORLD_ADDRESS;
 
-        set_probe_outcome(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
+        set_probe_result_on_all_nodes(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
     }
 }
 
 /* Returns true if the status check reports "stopped" when one or all of its requests time out. */
-static bool treats_timeout_as_stopped(struct lint *lint, int *line)
+static bool does_status_treat_timeout_as_stopped(struct lint *lint, int *line)
 {
     struct host_dry dry = {0};
     int commands;
@@ -369,7 +370,7 @@ static void warn_of_unproven_stopped_status(struct lint *lint)
     int line = 0;
 
     create_scratch_group(lint, 0);
-    if (treats_timeout_as_stopped(lint, &line)) {
+    if (does_status_treat_timeout_as_stopped(lint, &line)) {
         lint_report_warning(
             lint, (struct host_location){.line = line},
             "a status function treats \"no answer\" as \"stopped\": an unreachable server would "
@@ -424,14 +425,14 @@ static void dry_run_all_scripts(struct lint *lint)
     free_scratch_group(lint);
 }
 
-static void try_policy_with_each_active_node(struct lint *lint)
+static void evaluate_with_varied_active_node(struct lint *lint)
 {
-    try_all_probe_outcomes(lint, 0);
+    evaluate_probe_result_combinations(lint, 0);
     if (!did_policy_read_all_probes(lint)) {
-        try_all_probe_outcomes(lint, lint->policy->site->n_nodes - 1);
+        evaluate_probe_result_combinations(lint, lint->policy->site->n_nodes - 1);
     }
     if (!did_policy_read_all_probes(lint)) {
-        try_all_probe_outcomes(lint, GROUP_NOBODY);
+        evaluate_probe_result_combinations(lint, GROUP_NOBODY);
     }
 }
 
@@ -441,7 +442,7 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
 
     assert(policy->group == NULL);
     lint.fx = memory_calloc(1, sizeof *lint.fx);
-    try_policy_with_each_active_node(&lint);
+    evaluate_with_varied_active_node(&lint);
     warn_if_health_returns_nil(&lint);
     lint_rules_and_probes(&lint);
     warn_of_too_eager_move_guards(&lint);

@@ -27,17 +27,16 @@ struct lint {
 void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Lints settings, address and probes. Evaluate the policy first: this needs the probes it read. */
+/* Warns of bad policy settings and unused probes. The policy's functions must have run before. */
 void lint_rules_and_probes(struct lint *lint);
 
-/* Checks the time limits of each remediation. */
 void lint_check_remediation_time_limits(struct lint *lint);
 
 /* Warns of settings that look like misspellings of a `param.NAME` in the policy's text `source`,
  * because direct use of `param` is not validated. */
 void setting_warn_of_typos(struct lint *lint, const char *source);
 
-/* Warns of each suspicious duration, at its line in `source` or in the configuration. */
+/* Warns of each duration that looks like milliseconds, at its line in policy or configuration. */
 void time_units_warn_of_likely_ms(struct lint *lint, const char *source);
 
 #endif

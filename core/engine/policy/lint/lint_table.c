@@ -17,7 +17,7 @@ static const char *format_ms_as_seconds(int64_t ms, char text[32])
     return text;
 }
 
-static void check_probe_settings(struct lint *lint, int i)
+static void warn_of_bad_probe_settings(struct lint *lint, int i)
 {
     const struct policy_probe *probe = &lint->policy->table.probe[i];
     const struct group_probe_rules *rules = &lint->policy->table.rules.probe[i];
@@ -44,7 +44,7 @@ static void check_probe_settings(struct lint *lint, int i)
             "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",
             rules->name);
     }
-    /* In peer mode the library's guards do not read some library probes, such as the uplink. */
+    /* Don't report an unused built-in probe in peer mode, where some (the uplink) go unread. */
     if (!in_policy_file && lint->policy->site->self != NULL) {
         return;
     }
@@ -105,7 +105,7 @@ void lint_rules_and_probes(struct lint *lint)
     }
     warn_if_floating_ip_is_unmanaged(lint);
     for (i = 0; i < rules->n_probes; i++) {
-        check_probe_settings(lint, i);
+        warn_of_bad_probe_settings(lint, i);
     }
 }
 

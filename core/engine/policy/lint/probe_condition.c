@@ -7,7 +7,7 @@
 
 bool probe_condition_log_probe_access(lua_State *L, int probe)
 {
-    struct host_fetches *fetches = host_policy(L)->fetches;
+    struct host_fetches *fetches = host_get_policy(L)->fetches;
     int at = fetches->count;
 
     if (at == HOST_FETCHES_MAX) {
@@ -19,7 +19,7 @@ bool probe_condition_log_probe_access(lua_State *L, int probe)
     if (at != fetches->replaced) {
         return false;
     }
-    fetches->line = run_find_policy_line(L);
+    fetches->line = find_current_policy_file_line(L);
     if (fetches->stand_in == GROUP_UNSURE) {
         lua_pushnil(L);
     } else {
@@ -28,14 +28,14 @@ bool probe_condition_log_probe_access(lua_State *L, int probe)
     return true;
 }
 
-void probe_condition_log_field_read(struct host_fetches *fetches, int probe)
+void probe_condition_mark_not_used_as_boolean(struct host_fetches *fetches, int probe)
 {
     if (fetches->count > 0 && fetches->fetch[fetches->count - 1].probe == probe) {
         fetches->fetch[fetches->count - 1].read = true;
     }
 }
 
-/* Evaluates a policy function without the cache. Returns its answer, or -1 on an error. */
+/* Evaluates a policy function, logging its probe accesses. Returns its answer, or -1 on error. */
 static int evaluate_logging_probe_accesses(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct host_fetches *fetches)
@@ -45,8 +45,8 @@ static int evaluate_logging_probe_accesses(
 
     policy->fetches = fetches;
     policy->memo_generation++;
-    err = verdict_evaluate_cached(policy, kind, index, node, &verdict, NULL);
-    policy->memo_generation++; /* a result that used a substitute must not stay in the cache */
+    err = verdict_evaluate_or_use_cache(policy, kind, index, node, &verdict, NULL);
+    policy->memo_generation++; /* don't cache a result that was computed with a faked probe */
     policy->fetches = NULL;
     return err == BATON_OK ? (int)verdict.answer : -1;
 }

@@ -62,7 +62,7 @@ int time_units_record_lua_arg_if_ms(lua_State *L)
 
     if (seconds > 0 && seconds < 1e9) {
         time_units_record_if_likely_ms(
-            host_policy(L), key, (int64_t)(seconds * 1000), run_find_policy_line(L));
+            host_get_policy(L), key, (int64_t)(seconds * 1000), find_current_policy_file_line(L));
     }
     return 0;
 }
@@ -98,7 +98,7 @@ static int find_duration_line(const char *source, const char *key, int64_t ms, i
     return 0;
 }
 
-/* Returns the index of a <set> with this value, preferring a name that contains `key`; or -1. */
+/* Returns the index of a policy setting with this duration, preferably named like `key`; or -1. */
 static int find_setting_with_duration_value(const struct site *site, const char *key, int64_t ms)
 {
     int found = -1;
@@ -125,7 +125,7 @@ static bool find_duration_source_location(
 
     time->place.line = line > 0 ? line : time->place.line;
     if (line > 0 || time->of_request) {
-        /* Modules use long deadlines as request timeouts on purpose. */
+        /* Don't warn without a policy line: library modules use long timeouts on purpose. */
         return time->place.line > 0;
     }
     setting = find_setting_with_duration_value(policy->site, time->key, time->ms);

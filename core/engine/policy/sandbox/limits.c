@@ -74,7 +74,8 @@ static void record_table_source_line(struct policy *policy, const void *table)
 
 /* Corrects the lines of new tables. Lua attributes the instruction that creates a table to the
  * token before the brace, but the next instruction to the line of the first field. */
-static void correct_new_table_source_lines(struct policy *policy, lua_State *L, lua_Debug *ar)
+static void correct_recorded_table_creation_lines(
+    struct policy *policy, lua_State *L, lua_Debug *ar)
 {
     for (int i = policy->n_origins - 1; i >= 0 && policy->origins[i].pending; i--) {
         lua_getinfo(L, "l", ar);
@@ -144,7 +145,7 @@ static bool is_allocation_allowed(
 
 static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar);
 
-void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
+void *limits_alloc_capped_lua_memory(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct policy *policy = arg;
     struct host_limits *limits = &policy->limits;
@@ -204,32 +205,32 @@ static int abort_coroutine_by_yield_or_error(lua_State *L)
 /* Records the first limit that the current Lua call has exceeded, and where. [-0, +0] */
 static void mark_limit_exceeded(lua_State *L, const char *why)
 {
-    struct host_limits *limits = &host_policy(L)->limits;
+    struct host_limits *limits = &host_get_policy(L)->limits;
     char where[HOST_FILE_MAX + 16];
 
     if (!limits->broken) {
         limits->broken = true;
-        run_format_location(L, false, where, sizeof where);
+        format_lua_file_and_line(L, false, where, sizeof where);
         snprintf(limits->why, sizeof limits->why, "%s: %s", where, why);
     }
 }
 
 /* Aborts a script that has exceeded its budget. [-0, +0] MAY_THROW; returns only in the hook */
-static int abort_over_budget(lua_State *L)
+static int abort_script_over_budget(lua_State *L)
 {
     char why[80];
 
     snprintf(
         why, sizeof why, "the policy used up its budget of %d instructions",
-        host_policy(L)->limits.instructions_max);
+        host_get_policy(L)->limits.instructions_max);
     mark_limit_exceeded(L, why);
     return abort_coroutine_by_yield_or_error(L);
 }
 
 /* Marks the current Lua call as over its limit if it has used too much CPU time. [-0, +0] */
-static void check_cpu_time(lua_State *L)
+static void flag_if_cpu_time_exceeded(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
     int64_t now_ms = world_now_ms(policy->world), now_ns;
 
@@ -256,7 +257,7 @@ static void check_cpu_time(lua_State *L)
 
 void limits_adjust_hook_interval(lua_State *L)
 {
-    const struct host_limits *limits = &host_policy(L)->limits;
+    const struct host_limits *limits = &host_get_policy(L)->limits;
     int step = limits->slow && limits->step > STEP_SLOW ? STEP_SLOW : limits->step;
     int long_step = limits->longest > 0 ? (int)(STEP_BYTES / limits->longest) : step;
 
@@ -270,27 +271,27 @@ void limits_adjust_hook_interval(lua_State *L)
 
 static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
     int step = lua_gethookcount(L);
 
     if (policy->loading) {
-        correct_new_table_source_lines(policy, L, ar);
+        correct_recorded_table_creation_lines(policy, L, ar);
     }
     limits->left -= step;
     limits->instructions += step;
     if (!policy->loading || limits->left % LOADING_CHECK_STEP == 0) {
-        check_cpu_time(L);
+        flag_if_cpu_time_exceeded(L);
     }
     limits_adjust_hook_interval(L);
     if (limits->left < 0 || limits->broken) {
-        abort_over_budget(L);
+        abort_script_over_budget(L);
     }
 }
 
 void limits_install_hook(lua_State *L)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
 
     limits->step = limits->instructions_max / 8;
@@ -319,11 +320,11 @@ void limits_reset_budget(struct policy *policy)
 
 void limits_charge_instructions(lua_State *L, lua_Integer n)
 {
-    struct host_limits *limits = &host_policy(L)->limits;
+    struct host_limits *limits = &host_get_policy(L)->limits;
 
-    check_cpu_time(L);
+    flag_if_cpu_time_exceeded(L);
     if (n > limits->left || limits->broken) {
-        abort_over_budget(L);
+        abort_script_over_budget(L);
     }
     if (n > 0) {
         limits->left -= n;
@@ -363,7 +364,7 @@ void limits_format_memory_error(const struct host_limits *limits, char *text, si
 
 void limits_rethrow_if_exceeded(lua_State *L, int status)
 {
-    const struct host_limits *limits = &host_policy(L)->limits;
+    const struct host_limits *limits = &host_get_policy(L)->limits;
     char cap[80];
 
     if (status == LUA_ERRMEM) {
@@ -389,7 +390,7 @@ static const struct host_table_origin *find_table_source_line(
 
 struct host_location limits_find_table_location(lua_State *L, int index)
 {
-    const struct policy *policy = host_policy(L);
+    const struct policy *policy = host_get_policy(L);
     const struct host_table_origin *origin =
         find_table_source_line(policy, lua_topointer(L, index));
 
@@ -398,7 +399,7 @@ struct host_location limits_find_table_location(lua_State *L, int index)
 
 void limits_copy_table_source_line(lua_State *L, int index, int copy)
 {
-    struct policy *policy = host_policy(L);
+    struct policy *policy = host_get_policy(L);
     const struct host_table_origin *origin =
         find_table_source_line(policy, lua_topointer(L, index));
 

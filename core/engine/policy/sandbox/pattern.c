@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MEMBER_COST 32 /* instructions charged for a class or a range in a set */
+#define MEMBER_COST                                                                                \
+    32 /* CPU cost, in Lua instructions, of a class or range in a pattern's [set]                  \
+        */
 
 /* ---- Character classes --------------------------------------------------------------------- */
 

@@ -16,7 +16,7 @@
 #define PATTERN_CAPTURES_MAX 32
 
 enum pattern_kind {
-    ITEM_BYTE, /* BYTE, ANY, CLASS and SET match one byte, and may be repeated */
+    ITEM_BYTE, /* this and the next three kinds of pattern item match one byte */
     ITEM_ANY,
     ITEM_CLASS,
     ITEM_SET,
@@ -42,7 +42,7 @@ enum pattern_repeat {
 
 struct pattern_item {
     uint8_t kind, repeat;
-    uint8_t byte, closer; /* byte of a BYTE, delimiters of a BALANCE, letter of a CLASS */
+    uint8_t byte, closer; /* literal byte, letter of a %class, or the delimiters of %bxy */
     uint32_t index;       /* index of the item's set or capture */
 };
 

@@ -10,7 +10,7 @@
 
 /* ---- Errors ------------------------------------------------------------------------ */
 
-static int sandbox_error(lua_State *L)
+static int raise_error_from_script(lua_State *L)
 {
     int level = (int)luaL_optinteger(L, 2, 1);
 
@@ -32,7 +32,7 @@ static int sandbox_assert(lua_State *L)
     lua_remove(L, 1);
     lua_pushliteral(L, "assertion failed!");
     lua_settop(L, 1);
-    return sandbox_error(L);
+    return raise_error_from_script(L);
 }
 
 bool sandbox_is_from_error_or_assert(lua_State *L, int level)
@@ -46,8 +46,8 @@ bool sandbox_is_from_error_or_assert(lua_State *L, int level)
     lua_getinfo(L, "f", &ar);
     function = lua_tocfunction(L, -1);
     lua_pop(L, 1);
-    return function == sandbox_error || function == sandbox_assert ||
-           (function != NULL && wait_is_rethrowing_script_error(L, function));
+    return function == raise_error_from_script || function == sandbox_assert ||
+           (function != NULL && wait_is_rethrowing_child_error(L, function));
 }
 
 /* Finishes pcall like Lua's own library, but does not catch the error for an exceeded limit. */
@@ -73,9 +73,9 @@ static int sandbox_pcall(lua_State *L)
 
 /* Calls the policy's xpcall message handler (the upvalue), unless a limit was exceeded. Hooks are
  * disabled while the count hook throws, so a script that ran then could not be stopped. */
-static int call_message_handler(lua_State *L)
+static int call_xpcall_message_handler(lua_State *L)
 {
-    if (!host_policy(L)->limits.broken) {
+    if (!host_get_policy(L)->limits.broken) {
         lua_pushvalue(L, lua_upvalueindex(1));
         lua_insert(L, 1);
         lua_call(L, lua_gettop(L) - 1, 1);
@@ -89,7 +89,7 @@ static int sandbox_xpcall(lua_State *L)
 
     luaL_checktype(L, 2, LUA_TFUNCTION);
     lua_pushvalue(L, 2);
-    lua_pushcclosure(L, call_message_handler, 1);
+    lua_pushcclosure(L, call_xpcall_message_handler, 1);
     lua_replace(L, 2);
     lua_pushboolean(L, 1);
     lua_pushvalue(L, 1);
@@ -101,7 +101,7 @@ static int sandbox_xpcall(lua_State *L)
 static int push_is_from_error_or_assert(lua_State *L)
 {
     lua_pushboolean(
-        L, sandbox_is_from_error_or_assert(L, 3)); /* skip this and both handler frames */
+        L, sandbox_is_from_error_or_assert(L, 3)); /* level 3: above this call and two handlers */
     return 1;
 }
 
@@ -122,7 +122,7 @@ struct key {
 };
 
 /* Converts the table key at `index` for sorting. MAY_THROW if keys of its type can't be sorted. */
-static struct key read_table_key(lua_State *L, int index)
+static struct key make_sortable_table_key(lua_State *L, int index)
 {
     struct key key = {.kind = KEY_NUMBER};
 
@@ -188,7 +188,7 @@ static void push_table_key(lua_State *L, const struct key *key)
         lua_pushboolean(L, (int)key->integer);
         break;
     case KEY_NODE:
-        lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->node_ref[key->integer]);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->node_ref[key->integer]);
         break;
     }
 }
@@ -217,7 +217,7 @@ static int iterate_sorted_pairs(lua_State *L)
  * does not expose their number, so the estimate uses the policy's total memory. */
 static lua_Integer estimate_sparse_table_scan_cost(lua_State *L)
 {
-    return (lua_Integer)(host_policy(L)->limits.memory / 16384);
+    return (lua_Integer)(host_get_policy(L)->limits.memory / 16384);
 }
 
 static int sandbox_pairs(lua_State *L)
@@ -237,7 +237,7 @@ static int sandbox_pairs(lua_State *L)
     limits_charge_instructions(L, count + estimate_sparse_table_scan_cost(L));
     keys = lua_newuserdatauv(L, (size_t)(count + 1) * sizeof *keys, 0);
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        keys[i++] = read_table_key(L, -2);
+        keys[i++] = make_sortable_table_key(L, -2);
     }
     qsort(keys, (size_t)count, sizeof *keys, compare_table_keys);
     lua_pushvalue(L, 1);
@@ -264,10 +264,10 @@ static int sandbox_next(lua_State *L)
     memset(&last, 0, sizeof last);
     memset(&best, 0, sizeof best);
     if (!first) {
-        last = read_table_key(L, 2);
+        last = make_sortable_table_key(L, 2);
     }
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        struct key key = read_table_key(L, -2);
+        struct key key = make_sortable_table_key(L, -2);
 
         limits_charge_instructions(L, 1);
         if ((first || compare_table_keys(&key, &last) > 0) &&
@@ -325,7 +325,7 @@ static int push_value_as_string(lua_State *L)
  * address of this variable. */
 static const char original_key;
 
-static int get_metatable(lua_State *L)
+static int sandbox_getmetatable(lua_State *L)
 {
     if (lua_type(L, 1) != LUA_TTABLE || !lua_getmetatable(L, 1)) {
         return 0;
@@ -361,7 +361,7 @@ static void copy_metatable(lua_State *L, int index)
     lua_rawsetp(L, -2, &original_key);
 }
 
-static int set_metatable(lua_State *L)
+static int sandbox_setmetatable(lua_State *L)
 {
     static const char *const refused[] = {"__gc", "__mode", "__close", NULL};
 
@@ -424,14 +424,19 @@ static void remove_table_fields(lua_State *L, int index, const char *const *name
     }
 }
 
-void sandbox_open(lua_State *L)
+void sandbox_create_lua_globals(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"error", sandbox_error},           {"assert", sandbox_assert},
-        {"pcall", sandbox_pcall},           {"xpcall", sandbox_xpcall},
-        {"pairs", sandbox_pairs},           {"next", sandbox_next},
-        {"tostring", push_value_as_string}, {"getmetatable", get_metatable},
-        {"setmetatable", set_metatable},    {NULL, NULL},
+        {"error", raise_error_from_script},
+        {"assert", sandbox_assert},
+        {"pcall", sandbox_pcall},
+        {"xpcall", sandbox_xpcall},
+        {"pairs", sandbox_pairs},
+        {"next", sandbox_next},
+        {"tostring", push_value_as_string},
+        {"getmetatable", sandbox_getmetatable},
+        {"setmetatable", sandbox_setmetatable},
+        {NULL, NULL},
     };
     static const char *const base[] = {
         "collectgarbage", "dofile", "load", "loadfile", "print",
@@ -457,8 +462,8 @@ void sandbox_open(lua_State *L)
     luaL_requiref(L, LUA_UTF8LIBNAME, luaopen_utf8, 1);
     sandbox_wrap_with_cpu_accounting(L, charged_utf8);
     lua_pop(L, 1);
-    table_library_open(L);
-    string_library_open(L);
+    table_library_install_sandboxed(L);
+    string_library_install_sandboxed(L);
     lua_pushnil(L);
     lua_setfield(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
 }
@@ -477,7 +482,7 @@ static int count_results_after_yield(lua_State *L, int status, lua_KContext cont
     return lua_gettop(L);
 }
 
-static int call_upvalue(lua_State *L)
+static int call_function_in_upvalue(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
@@ -489,11 +494,11 @@ static int call_upvalue(lua_State *L)
  * stack frame, so that an error in f can name the caller's line. */
 static int wrap_to_prevent_tail_call(lua_State *L)
 {
-    lua_pushcclosure(L, call_upvalue, 1);
+    lua_pushcclosure(L, call_function_in_upvalue, 1);
     return 1;
 }
 
-void sandbox_register_functions(lua_State *L)
+void sandbox_register_lua_error_helpers(lua_State *L)
 {
     lua_pushcfunction(L, wrap_to_prevent_tail_call);
     lua_setfield(L, -2, "keep_caller");

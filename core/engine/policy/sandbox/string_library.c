@@ -81,7 +81,7 @@ static int wrap_string_format(lua_State *L)
     return sandbox_call_wrapped_builtin(L);
 }
 
-void string_library_open(lua_State *L)
+void string_library_install_sandboxed(lua_State *L)
 {
     static const char *const names[] = {"char", "upper", "lower", "reverse", NULL};
     static const luaL_Reg wrapped[] = {
@@ -101,7 +101,7 @@ void string_library_open(lua_State *L)
     lua_getmetatable(L, -1);
     sandbox_wrap_with_cpu_accounting(L, arithmetic);
     lua_pop(L, 2);
-    string_match_open(L);
+    string_match_register_functions(L);
     lua_pushcfunction(L, repeat_string);
     lua_setfield(L, -2, "rep");
     for (size_t i = 0; i < sizeof wrapped / sizeof wrapped[0]; i++) {

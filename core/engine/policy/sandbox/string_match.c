@@ -3,7 +3,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
-/* Converts the `init` argument to a 0-based offset. Returns false if it is beyond the end. */
+/* Converts string.find's start position to a 0-based offset. Returns false if beyond the end. */
 static bool read_start_offset(lua_State *L, int index, size_t len, size_t *start)
 {
     lua_Integer init = luaL_optinteger(L, index, 1), end = (lua_Integer)len;
@@ -138,7 +138,7 @@ static void append_replacement_string(
 
     for (const char *mark; (mark = memchr(text + done, '%', len - done)) != NULL;) {
         size_t at = (size_t)(mark - text);
-        char what = mark[1]; /* may be the terminating zero */
+        char what = mark[1]; /* the character after '%'; may be the terminating zero */
 
         limits_charge_instructions(L, 1);
         charge_budget_and_append_text(L, buffer, text + done, at - done);
@@ -222,7 +222,7 @@ static int sandbox_string_gsub(lua_State *L)
     return 2;
 }
 
-void string_match_open(lua_State *L)
+void string_match_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"find", sandbox_string_find},

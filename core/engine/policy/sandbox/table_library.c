@@ -10,7 +10,7 @@
 #define METAMETHOD_COST 16 /* instructions for an element that may go through a metamethod */
 
 /* Reads a position argument as the table library does, which also accepts 1e15 and "7". */
-static lua_Integer get_position_arg(lua_State *L, int index, lua_Integer otherwise)
+static lua_Integer get_integer_arg_or_default(lua_State *L, int index, lua_Integer otherwise)
 {
     int is_number;
     lua_Integer value = lua_tointegerx(L, index, &is_number);
@@ -53,8 +53,8 @@ static void charge_budget_for_elements(
 static int wrap_table_concat(lua_State *L)
 {
     charge_budget_for_elements(
-        L, get_position_arg(L, 3, 1), get_position_arg(L, 4, get_list_length(L)),
-        get_cpu_cost_per_element(L, 1));
+        L, get_integer_arg_or_default(L, 3, 1),
+        get_integer_arg_or_default(L, 4, get_list_length(L)), get_cpu_cost_per_element(L, 1));
     return sandbox_call_wrapped_builtin(L);
 }
 
@@ -64,7 +64,7 @@ static int wrap_table_insert(lua_State *L)
     lua_Integer end = get_list_length(L) + 1;
 
     charge_budget_for_elements(
-        L, lua_gettop(L) > 2 ? get_position_arg(L, 2, end) : end, end,
+        L, lua_gettop(L) > 2 ? get_integer_arg_or_default(L, 2, end) : end, end,
         get_cpu_cost_per_element(L, 1));
     return sandbox_call_wrapped_builtin(L);
 }
@@ -73,7 +73,8 @@ static int wrap_table_remove(lua_State *L)
 {
     lua_Integer end = get_list_length(L);
 
-    charge_budget_for_elements(L, get_position_arg(L, 2, end), end, get_cpu_cost_per_element(L, 1));
+    charge_budget_for_elements(
+        L, get_integer_arg_or_default(L, 2, end), end, get_cpu_cost_per_element(L, 1));
     return sandbox_call_wrapped_builtin(L);
 }
 
@@ -83,15 +84,16 @@ static int wrap_table_move(lua_State *L)
                 to = lua_isnoneornil(L, 5) ? from : get_cpu_cost_per_element(L, 5);
 
     charge_budget_for_elements(
-        L, get_position_arg(L, 2, 1), get_position_arg(L, 3, 0), from > to ? from : to);
+        L, get_integer_arg_or_default(L, 2, 1), get_integer_arg_or_default(L, 3, 0),
+        from > to ? from : to);
     return sandbox_call_wrapped_builtin(L);
 }
 
 static int wrap_table_unpack(lua_State *L)
 {
     charge_budget_for_elements(
-        L, get_position_arg(L, 2, 1), get_position_arg(L, 3, get_list_length(L)),
-        get_cpu_cost_per_element(L, 1));
+        L, get_integer_arg_or_default(L, 2, 1),
+        get_integer_arg_or_default(L, 3, get_list_length(L)), get_cpu_cost_per_element(L, 1));
     return sandbox_call_wrapped_builtin(L);
 }
 
@@ -129,7 +131,7 @@ static int wrap_table_sort(lua_State *L)
     return sandbox_call_wrapped_builtin(L);
 }
 
-void table_library_open(lua_State *L)
+void table_library_install_sandboxed(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"concat", wrap_table_concat}, {"insert", wrap_table_insert}, {"move", wrap_table_move},

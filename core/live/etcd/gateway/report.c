@@ -56,7 +56,8 @@ void etcd_parse_status_alarms(const char *body, struct etcd_report *report)
     json_decref(answer);
 }
 
-/* Returns the Prometheus metric that follows `line` ("\nNAME "); 0 if missing or not positive. */
+/* Returns the value of a Prometheus metric, where `line` is "\nNAME "; 0 if missing or not
+ * positive. */
 static int64_t parse_prometheus_metric(const char *body, const char *line)
 {
     const char *found = strstr(body, line);
@@ -65,7 +66,7 @@ static int64_t parse_prometheus_metric(const char *body, const char *line)
     return value > 0 && value < 1e18 ? (int64_t)value : 0;
 }
 
-void etcd_parse_metrics(const char *body, struct etcd_server *server)
+void etcd_parse_db_size_metrics(const char *body, struct etcd_server *server)
 {
     server->size_bytes = parse_prometheus_metric(body, "\netcd_mvcc_db_total_size_in_bytes ");
     server->quota_bytes = parse_prometheus_metric(body, "\netcd_server_quota_backend_bytes ");
@@ -73,7 +74,7 @@ void etcd_parse_metrics(const char *body, struct etcd_server *server)
     server->compacted = parse_prometheus_metric(body, "\netcd_debugging_mvcc_compact_revision ");
 }
 
-void etcd_parse_debug_vars(const char *body, struct etcd_server *server)
+void etcd_parse_auto_compaction_flag(const char *body, struct etcd_server *server)
 {
     json_t *vars = json_loads(body, 0, NULL), *words = json_object_get(vars, "cmdline"), *word;
     size_t i;
@@ -88,7 +89,7 @@ void etcd_parse_debug_vars(const char *body, struct etcd_server *server)
             const char *value =
                 *rest == '=' ? rest : get_json_string_or_empty(json_array_get(words, i + 1));
 
-            /* a retention of 0 disables it */
+            /* A retention of 0 disables etcd's automatic compaction. */
             server->auto_compaction = strpbrk(value, "123456789") != NULL;
         }
     }

@@ -55,7 +55,8 @@ static json_t *merge_json_objects(json_t *keys, json_t *fields)
     return keys;
 }
 
-/* Returns the fields of a transaction's condition, without its key. */
+/* Returns the JSON fields of one comparison in an etcd transaction, except for the key that it
+ * tests. */
 static json_t *build_etcd_txn_condition(const struct kv_step *step)
 {
     switch (step->op) {

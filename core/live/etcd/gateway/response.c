@@ -262,7 +262,7 @@ bool etcd_parse_response(
 
     answer->no_lease = meaning == ETCD_NO_LEASE;
     if (call->kind == KV_GRANT || call->kind == KV_REVOKE) {
-        return true; /* a lease error is harmless: a duplicate request may have succeeded first */
+        return true; /* ignore errors: a resent copy may have granted or revoked the lease */
     }
     if (meaning != ETCD_GOOD) {
         snprintf(why, size, "etcd answered about a different lease");

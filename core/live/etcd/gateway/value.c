@@ -303,7 +303,7 @@ static bool parse_peer_state_and_health(
         return false;
     }
     if (strcmp(words->state, fsm_state_name(FSM_UNKNOWN)) == 0) {
-        member->state = FSM_UNKNOWN; /* the startup value, not a state of the state machine */
+        member->state = FSM_UNKNOWN; /* the state at startup; fsm_state_parse rejects it */
     } else if (fsm_state_parse(words->state, &member->state, &error) != BATON_OK) {
         snprintf(why, size, "%.150s", error.text);
         return false;

@@ -13,7 +13,7 @@
 
 /* Writes `text` with escapes such as "_x000D_" decoded (MS-PSRP 2.2.5.3.2), and without ANSI colour
  * sequences. */
-static void write_unescaped(FILE *out, const char *text)
+static void write_decoded_clixml_text(FILE *out, const char *text)
 {
     bool colour = false;
 
@@ -82,7 +82,7 @@ static void write_clixml_errors(FILE *out, const char *xml, size_t len)
         xmlChar *stream = xmlGetNoNsProp(node, BAD_CAST "S"), *text = xmlNodeGetContent(node);
 
         if (xmlStrcasecmp(stream, BAD_CAST "Error") == 0 && text != NULL) {
-            write_unescaped(all, (const char *)text);
+            write_decoded_clixml_text(all, (const char *)text);
         }
         xmlFree(stream);
         xmlFree(text);

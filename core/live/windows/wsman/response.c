@@ -47,7 +47,7 @@ static const struct {
     {2150858778u, WSMAN_FAULT_OTHER, "the host rejects the request as invalid"},
 };
 
-static bool is_element(const xmlNode *node, const char *ns, const char *name)
+static bool is_xml_element_named(const xmlNode *node, const char *ns, const char *name)
 {
     return node->type == XML_ELEMENT_NODE && node->ns != NULL && node->ns->href != NULL &&
            strcmp((const char *)node->ns->href, ns) == 0 &&
@@ -58,7 +58,7 @@ static xmlNode *find_child_element(const xmlNode *parent, const char *ns, const 
 {
     for (xmlNode *node = parent != NULL ? parent->children : NULL; node != NULL;
          node = node->next) {
-        if (is_element(node, ns, name)) {
+        if (is_xml_element_named(node, ns, name)) {
             return node;
         }
     }
@@ -66,10 +66,11 @@ static xmlNode *find_child_element(const xmlNode *parent, const char *ns, const 
 }
 
 /* Returns the first descendant with the given name. libxml2's depth limit bounds the recursion. */
-static xmlNode *find_descendant(xmlNode *node, const char *ns, const char *name)
+static xmlNode *find_xml_descendant(xmlNode *node, const char *ns, const char *name)
 {
     for (xmlNode *at = node != NULL ? node->children : NULL; at != NULL; at = at->next) {
-        xmlNode *found = is_element(at, ns, name) ? at : find_descendant(at, ns, name);
+        xmlNode *found =
+            is_xml_element_named(at, ns, name) ? at : find_xml_descendant(at, ns, name);
 
         if (found != NULL) {
             return found;
@@ -95,7 +96,7 @@ static bool read_element_text(const xmlNode *node, char *out, size_t size)
     return len > 0 && len < size;
 }
 
-static bool read_attribute(xmlNode *node, const char *name, char *out, size_t size)
+static bool copy_xml_attribute(xmlNode *node, const char *name, char *out, size_t size)
 {
     xmlChar *text = xmlGetNoNsProp(node, BAD_CAST name);
     bool fits = text != NULL && strlen((const char *)text) < size;
@@ -106,14 +107,14 @@ static bool read_attribute(xmlNode *node, const char *name, char *out, size_t si
 }
 
 /* Reads a SOAP fault (SOAP 1.2 part 1, 5.4), whose Detail holds the WSManFault of MS-WSMV. */
-static void read_fault(xmlNode *fault, struct wsman_response *answer)
+static void parse_soap_fault(xmlNode *fault, struct wsman_response *answer)
 {
-    xmlNode *detail = find_descendant(fault, NS_FAULT, "WSManFault");
+    xmlNode *detail = find_xml_descendant(fault, NS_FAULT, "WSManFault");
     char text[256], number[16];
     uint32_t code = 0;
 
     answer->faulty = true;
-    if (detail != NULL && read_attribute(detail, "Code", number, sizeof number)) {
+    if (detail != NULL && copy_xml_attribute(detail, "Code", number, sizeof number)) {
         code = (uint32_t)strtoul(number, NULL, 10);
     }
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
@@ -123,8 +124,8 @@ static void read_fault(xmlNode *fault, struct wsman_response *answer)
             return;
         }
     }
-    if (!read_element_text(find_descendant(fault, NS_FAULT, "Message"), text, sizeof text)) {
-        read_element_text(find_descendant(fault, NS_SOAP, "Text"), text, sizeof text);
+    if (!read_element_text(find_xml_descendant(fault, NS_FAULT, "Message"), text, sizeof text)) {
+        read_element_text(find_xml_descendant(fault, NS_SOAP, "Text"), text, sizeof text);
     }
     for (char *at = text; *at != '\0'; at++) {
         if ((unsigned char)*at < 32) {
@@ -166,7 +167,7 @@ static enum baton_err append_base64_decoded_output(
 }
 
 /* Reads the Stream and CommandState elements of a ReceiveResponse (MS-WSMV). */
-static enum baton_err read_receive_response(
+static enum baton_err parse_shell_output_and_exit_code(
     const struct wsman_message *message, xmlNode *body, struct wsman_response *answer,
     struct baton_error *error)
 {
@@ -179,18 +180,19 @@ static enum baton_err read_receive_response(
     for (xmlNode *node = response->children; node != NULL; node = node->next) {
         enum baton_err err = BATON_OK;
 
-        if (!is_element(node, NS_SHELL, "Stream") && !is_element(node, NS_SHELL, "CommandState")) {
+        if (!is_xml_element_named(node, NS_SHELL, "Stream") &&
+            !is_xml_element_named(node, NS_SHELL, "CommandState")) {
             continue;
         }
-        if (read_attribute(node, "CommandId", text, sizeof text) &&
+        if (copy_xml_attribute(node, "CommandId", text, sizeof text) &&
             strcasecmp(text, message->command) != 0) {
             return baton_fail(error, BATON_INVALID, "the response is for another command");
         }
-        if (is_element(node, NS_SHELL, "Stream")) {
-            read_attribute(node, "Name", text, sizeof text);
+        if (is_xml_element_named(node, NS_SHELL, "Stream")) {
+            copy_xml_attribute(node, "Name", text, sizeof text);
             err = append_base64_decoded_output(
                 strcmp(text, "stderr") == 0 ? &answer->err : &answer->out, node, error);
-        } else if (read_attribute(node, "State", text, sizeof text)) {
+        } else if (copy_xml_attribute(node, "State", text, sizeof text)) {
             answer->done = strcmp(text, STATE_DONE) == 0;
             answer->has_exit = read_element_text(
                 find_child_element(node, NS_SHELL, "ExitCode"), text, sizeof text);
@@ -208,16 +210,16 @@ static enum baton_err read_receive_response(
     return BATON_OK;
 }
 
-static enum baton_err read_create_response(
+static enum baton_err parse_created_shell_id(
     xmlNode *body, struct wsman_response *answer, struct baton_error *error)
 {
-    xmlNode *id = find_descendant(body, NS_SHELL, "ShellId");
+    xmlNode *id = find_xml_descendant(body, NS_SHELL, "ShellId");
     char name[32];
 
     if (id == NULL) { /* some hosts send the ID only as a selector of ResourceCreated */
-        id = find_descendant(body, NS_WSMAN, "Selector");
+        id = find_xml_descendant(body, NS_WSMAN, "Selector");
         if (id != NULL &&
-            (!read_attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
+            (!copy_xml_attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
             id = NULL;
         }
     }
@@ -234,7 +236,7 @@ static enum baton_err read_soap_body(
 
     switch (message->action) {
     case WSMAN_CREATE:
-        return read_create_response(body, answer, error);
+        return parse_created_shell_id(body, answer, error);
     case WSMAN_COMMAND:
         response = find_child_element(body, NS_SHELL, "CommandResponse");
         if (!read_element_text(
@@ -244,7 +246,7 @@ static enum baton_err read_soap_body(
         }
         break;
     case WSMAN_RECEIVE:
-        return read_receive_response(message, body, answer, error);
+        return parse_shell_output_and_exit_code(message, body, answer, error);
     case WSMAN_SEND:
     case WSMAN_SIGNAL:
     case WSMAN_DELETE:
@@ -253,7 +255,7 @@ static enum baton_err read_soap_body(
     return BATON_OK;
 }
 
-static enum baton_err read_envelope(
+static enum baton_err parse_soap_envelope(
     const struct wsman_message *message, const xmlDoc *doc, struct wsman_response *answer,
     struct baton_error *error)
 {
@@ -265,7 +267,7 @@ static enum baton_err read_envelope(
             error, BATON_INVALID,
             "the response has a document type declaration, which is not allowed");
     }
-    if (root == NULL || !is_element(root, NS_SOAP, "Envelope")) {
+    if (root == NULL || !is_xml_element_named(root, NS_SOAP, "Envelope")) {
         return baton_fail(error, BATON_INVALID, "the response is not a SOAP envelope");
     }
     header = find_child_element(root, NS_SOAP, "Header");
@@ -280,7 +282,7 @@ static enum baton_err read_envelope(
         return baton_fail(error, BATON_INVALID, "the response relates to another message");
     }
     if (fault != NULL) {
-        read_fault(fault, answer);
+        parse_soap_fault(fault, answer);
         return BATON_OK;
     }
     return read_soap_body(message, body, answer, error);
@@ -303,7 +305,7 @@ enum baton_err wsman_parse_response(
     if (doc == NULL) {
         return baton_fail(error, BATON_INVALID, "the response is not XML, or is cut off");
     }
-    err = read_envelope(message, doc, answer, error);
+    err = parse_soap_envelope(message, doc, answer, error);
     xmlFreeDoc(doc);
     return err;
 }

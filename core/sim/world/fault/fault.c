@@ -95,7 +95,7 @@ bool sim_fault_affects_etcd(enum sim_fault_kind kind)
 
 /* ---- Validation ---- */
 
-static bool is_node_location(const struct sim *sim, int place)
+static bool is_host_a_node(const struct sim *sim, int place)
 {
     return place >= SIM_NODE && place < SIM_NODE + sim->n_nodes;
 }
@@ -108,7 +108,7 @@ static enum baton_err check_fault_node(
                       fault->kind == SIM_JUMP_CLOCK || fault->kind == SIM_DRIFT_CLOCK;
     char nodes[512];
 
-    if (is_node_location(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
+    if (is_host_a_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
         (controller && sim->shared && fault->place == SIM_CONTROLLER2)) {
         return BATON_OK;
     }
@@ -126,7 +126,7 @@ static enum baton_err check_fault_link(
     int place[2] = {fault->place, fault->other}, i;
 
     for (i = 0; i < 2; i++) {
-        if ((place[i] < 0 || place[i] >= SIM_NODE) && !is_node_location(sim, place[i])) {
+        if ((place[i] < 0 || place[i] >= SIM_NODE) && !is_host_a_node(sim, place[i])) {
             names_join_with_commas(NODES_OF(sim), nodes, sizeof nodes);
             return baton_fail(
                 error, BATON_INVALID,
@@ -170,7 +170,7 @@ static enum baton_err check_fault_argument_range(
     return BATON_OK;
 }
 
-static enum baton_err check_action_fault(
+static enum baton_err validate_command_fault(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const char *name = sim_fault_definition(fault->kind)->name;
@@ -182,7 +182,7 @@ static enum baton_err check_action_fault(
             error, BATON_INVALID, "%s needs an action name like \"service.start\", not \"%s\"",
             name, fault->what);
     }
-    if (fault->place != SIM_NOWHERE && !is_node_location(sim, fault->place)) {
+    if (fault->place != SIM_NOWHERE && !is_host_a_node(sim, fault->place)) {
         return check_fault_node(sim, fault, error);
     }
     if (fault->kind != SIM_ACTION_WORKS && sim->n_injected == SIM_INJECTED_FAULTS_MAX) {
@@ -193,7 +193,7 @@ static enum baton_err check_action_fault(
     }
     return fault_targets_is_declared_command(sim, fault->what)
                ? BATON_OK
-               : fault_targets_check_resource(sim, "the policy has", resource, error);
+               : validate_fault_resource_name(sim, "the policy has", resource, error);
 }
 
 void fault_resolve_resource_name(
@@ -235,9 +235,9 @@ static enum baton_err check_fault_resource(
             node->on ? "hangs" : "is off");
     }
     snprintf(where, sizeof where, "%s has", node->name);
-    err = fault_targets_check_resource(sim, where, name, error);
+    err = validate_fault_resource_name(sim, where, name, error);
     if (err == BATON_OK && node->n_resources == SIM_RESOURCES_MAX &&
-        !fault_targets_has_resource(node, name)) {
+        !node_has_matching_resource(node, name)) {
         return baton_fail(
             error, BATON_INVALID,
             "%s already has the maximum of %d resources, so %s can't be added", node->name,
@@ -283,9 +283,9 @@ static enum baton_err validate_fault(
         return check_fault_link(sim, fault, error);
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        return check_action_fault(sim, fault, error);
+        return validate_command_fault(sim, fault, error);
     case SIM_SHAPE_TIME:
-        if (sim_response_find_next_due(sim) == NULL) {
+        if (sim_find_next_due_request(sim) == NULL) {
             return baton_fail(
                 error, BATON_INVALID, "can't postpone a response: no request is pending");
         }
@@ -299,7 +299,7 @@ static enum baton_err validate_fault(
         }
         return fault->place < SIM_NODE ? BATON_OK : check_fault_node(sim, fault, error);
     case SIM_SHAPE_ADDRESS:
-        return fault->what[0] != '\0' ? fault_targets_check_address(sim, fault->what, error)
+        return fault->what[0] != '\0' ? validate_fault_floating_ip(sim, fault->what, error)
                                       : BATON_OK;
     case SIM_SHAPE_NONE:
         if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
@@ -315,9 +315,9 @@ static enum baton_err validate_fault(
 
 /* ---- Injection ---- */
 
-/* True if the fault counts as a manual start. A crashed service that comes back by itself does,
- * because it was seen stopped and Baton could not know. That does not apply to a group with an
- * address: an address that was left behind is Baton's fault. */
+/* True if the fault counts as a manual start of a service, for which Baton is not blamed. So does a
+ * crashed service that comes back by itself, but only in a group without a floating address: Baton
+ * should have removed the address. */
 static bool is_manual_start(const struct sim *sim, const struct sim_fault *fault)
 {
     return fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT ||
@@ -333,10 +333,11 @@ enum baton_err sim_inject_fault(
     if (err != BATON_OK) {
         return err;
     }
-    trace.node = is_node_location(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
+    trace.node = is_host_a_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
     sim_emit_trace(sim, &trace);
     fault_apply(sim, fault);
     sim_store_update_quorum(sim);
-    availability_update(sim, is_manual_start(sim, fault) ? SERVE_BY_MANUAL_START : SERVE_BY_FAULT);
+    update_serving_nodes_and_outage(
+        sim, is_manual_start(sim, fault) ? SERVE_BY_MANUAL_START : SERVE_BY_FAULT);
     return BATON_OK;
 }

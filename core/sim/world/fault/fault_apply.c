@@ -36,15 +36,15 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].reboots = sim->node[node].shuts_down;
     }
     if (fault->kind == SIM_CRASH) {
-        model_power_off(sim, node);
+        model_power_off_node(sim, node);
     } else if (fault->kind == SIM_REPLACE) {
         model_replace_machine(sim, node);
     } else if (fault->kind == SIM_DELAY_WRITES) {
         sim->node[node].delays_writes = true;
     } else if (fault->kind == SIM_SHUT_DOWN) {
-        lifecycle_shut_down(sim, node);
+        lifecycle_begin_node_shutdown(sim, node);
     } else if (fault->kind == SIM_HANG_WATCHER) {
-        self_fencing_hang_watcher(sim, node);
+        inject_self_fencing_watcher_hang(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -59,9 +59,9 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].hung = sim->node[node].on;
         set_daemons_hung(sim, SIM_NODE + node, sim->node[node].on);
     } else if (sim->node[node].old.exists) {
-        model_restore_machine(sim, node);
+        model_undo_machine_replacement(sim, node);
     } else if (!sim->node[node].on) {
-        model_boot(sim, node);
+        model_boot_node(sim, node);
     } else if (
         self_fencing_expired_while_hung(sim, node) && sim->node[node].system != SIM_WINDOWS) {
         self_fencing_on_lease_expiry(sim, node);
@@ -72,7 +72,7 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim_guardian_on_node_resume(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
-        sim_response_resume_requests(sim, NULL, node);
+        sim_resume_requests_after_hang(sim, NULL, node);
         set_daemons_hung(sim, SIM_NODE + node, false);
     }
 }
@@ -104,12 +104,12 @@ static void apply_resource_fault(
         break;
     case SIM_RECOVER_SERVICE:
         resource->hung = resource->slow = resource->broken = resource->jammed = false;
-        sim_request_close_dead_connections(sim, node);
+        close_connections_to_dead_services(sim, node);
         if (crashed && sim->node[node].on) {
             model_set_resource_state(sim, node, resource, true);
             resource->manual = SIM_MANUAL_UNSEEN;
         }
-        lifecycle_apply_fault(sim, node, resource, fault);
+        apply_systemd_unit_fault(sim, node, resource, fault);
         break;
     case SIM_REFUSE_STOP:
         resource->keeps_up = true;
@@ -119,7 +119,7 @@ static void apply_resource_fault(
         break;
     case SIM_ALLOW_START_STOP:
         resource->keeps_up = resource->keeps_down = false;
-        lifecycle_apply_fault(sim, node, resource, fault);
+        apply_systemd_unit_fault(sim, node, resource, fault);
         break;
     case SIM_BRING_UP:
         model_set_resource_state(sim, node, resource, true);
@@ -131,7 +131,7 @@ static void apply_resource_fault(
         model_set_resource_state(sim, node, resource, false);
         break;
     default:
-        lifecycle_apply_fault(sim, node, resource, fault);
+        apply_systemd_unit_fault(sim, node, resource, fault);
     }
 }
 
@@ -144,7 +144,7 @@ static void apply_fault_to_resources(struct sim *sim, const struct sim_fault *fa
 
     fault_resolve_resource_name(sim, fault, name);
     if (strcmp(name, "service") == 0) { /* all services, including those not created yet */
-        fault_targets_create_services(sim, at);
+        create_policy_services_on_node(sim, at);
     }
     for (i = 0; i < node->n_resources; i++) {
         if (model_resource_name_matches(name, node->resource[i].name)) {
@@ -159,7 +159,7 @@ static void apply_fault_to_resources(struct sim *sim, const struct sim_fault *fa
 
 /* ---- Links, share, clocks -------------------------------------------------------------------- */
 
-static void apply_one_way_link_fault(struct sim_link *link, const struct sim_fault *fault)
+static void set_link_cut_loss_or_delay(struct sim_link *link, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_CUT) {
         link->cut = true;
@@ -177,9 +177,9 @@ static void apply_link_fault(struct sim *sim, const struct sim_fault *fault)
     int from = model_resolve_controller_host(sim, fault->place),
         to = model_resolve_controller_host(sim, fault->other);
 
-    apply_one_way_link_fault(&sim->link[from][to], fault);
+    set_link_cut_loss_or_delay(&sim->link[from][to], fault);
     if (!fault->one_way) {
-        apply_one_way_link_fault(&sim->link[to][from], fault);
+        set_link_cut_loss_or_delay(&sim->link[to][from], fault);
     }
 }
 
@@ -220,13 +220,13 @@ static void apply_clock_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].clock_at_ms = sim->now_ms;
         sim->node[node].drift_ppm = ppm;
         sim->node[node].jumped_ms += fault->kind == SIM_JUMP_CLOCK ? fault->ms : 0;
-        sim_daemon_on_clock_change(sim, node, &before);
+        sim_reschedule_timers_after_clock_change(sim, node, &before);
     }
 }
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static void remove_injected_faults(struct sim *sim, const struct sim_fault *fault)
+static void remove_matching_command_faults(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place == SIM_NOWHERE ? GROUP_NOBODY : fault->place - SIM_NODE;
     int i, kept = 0;
@@ -247,7 +247,7 @@ static void add_or_remove_command_fault(struct sim *sim, const struct sim_fault 
     struct sim_injected_fault *injected;
 
     if (fault->kind == SIM_ACTION_WORKS) {
-        remove_injected_faults(sim, fault);
+        remove_matching_command_faults(sim, fault);
         return;
     }
     sim->injected_faults =
@@ -274,7 +274,7 @@ static void set_journal_disk_full(struct sim *sim, const struct sim_fault *fault
     }
 }
 
-static void apply_peer_fault(struct sim *sim, const struct sim_fault *fault)
+static void hang_daemon_kill_guardian_or_erase_token(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
     struct sim_instance *instance = &sim->instance[1 + node];
@@ -327,7 +327,7 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_HANG_DAEMON || fault->kind == SIM_RECOVER_DAEMON ||
         fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_LOSE_FENCING_TOKEN) {
-        apply_peer_fault(sim, fault);
+        hang_daemon_kill_guardian_or_erase_token(sim, fault);
         return;
     }
     switch (sim_fault_definition(fault->kind)->shape) {
@@ -364,7 +364,7 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
         set_journal_disk_full(sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        sim_response_postpone(sim, sim_response_find_next_due(sim), fault->ms);
+        sim_response_postpone(sim, sim_find_next_due_request(sim), fault->ms);
         break;
     }
 }

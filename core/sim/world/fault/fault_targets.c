@@ -29,7 +29,7 @@ void sim_declare_command_name(struct sim *sim, const char *effect)
     }
 }
 
-const char *fault_targets_get_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX])
+const char *get_nth_declared_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX])
 {
     const struct sim_inside *inside = sim->inside;
 
@@ -43,7 +43,7 @@ const char *fault_targets_get_resource_name(const struct sim *sim, int i, char n
     return exec_split_resource_and_verb(inside->known[i], name) != NULL ? name : inside->known[i];
 }
 
-void fault_targets_create_services(struct sim *sim, int node)
+void create_policy_services_on_node(struct sim *sim, int node)
 {
     char name[SIM_NAME_MAX];
     const char *resource;
@@ -51,7 +51,7 @@ void fault_targets_create_services(struct sim *sim, int node)
 
     /* The resources that fail over already exist on each node, so skip them. */
     for (i = sim->inside->n_moves;
-         (resource = fault_targets_get_resource_name(sim, i, name)) != NULL; i++) {
+         (resource = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
         if (strncmp(resource, SERVICE, strlen(SERVICE)) == 0) {
             model_get_or_create_resource(sim, node, resource);
         }
@@ -76,7 +76,7 @@ bool sim_is_required_resource_down(const struct sim *sim, int node)
     return false;
 }
 
-bool fault_targets_has_resource(const struct sim_node *node, const char *resource)
+bool node_has_matching_resource(const struct sim_node *node, const char *resource)
 {
     int i;
 
@@ -96,13 +96,13 @@ static bool is_known_resource(const struct sim *sim, const char *resource)
     const char *known;
     int i;
 
-    for (i = 0; (known = fault_targets_get_resource_name(sim, i, name)) != NULL; i++) {
+    for (i = 0; (known = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
         if (model_resource_name_matches(resource, known)) {
             return true;
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        if (fault_targets_has_resource(&sim->node[i], resource)) {
+        if (node_has_matching_resource(&sim->node[i], resource)) {
             return true;
         }
     }
@@ -115,7 +115,7 @@ static bool is_duplicate_name(const struct sim *sim, int n, const char *resource
     int i;
 
     for (i = 0; i < n; i++) {
-        if (strcmp(fault_targets_get_resource_name(sim, i, name), resource) == 0) {
+        if (strcmp(get_nth_declared_resource_name(sim, i, name), resource) == 0) {
             return true;
         }
     }
@@ -123,14 +123,14 @@ static bool is_duplicate_name(const struct sim *sim, int n, const char *resource
 }
 
 /* Formats the service names as "postfix, dovecot"; empty if the services have no names. */
-static void list_services(const struct sim *sim, char *text, size_t size)
+static void format_service_name_list(const struct sim *sim, char *text, size_t size)
 {
     char name[SIM_NAME_MAX];
     const char *known;
     int i;
 
     text[0] = '\0';
-    for (i = 0; (known = fault_targets_get_resource_name(sim, i, name)) != NULL; i++) {
+    for (i = 0; (known = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
         if (strncmp(known, SERVICE, strlen(SERVICE)) == 0 && !is_duplicate_name(sim, i, known)) {
             names_append_with_comma(text, size, known + strlen(SERVICE));
         }
@@ -145,7 +145,7 @@ static const char *find_similar_name(
     const char *known;
 
     name[0] = '\0';
-    for (i = 0; (known = fault_targets_get_resource_name(sim, i, other)) != NULL; i++) {
+    for (i = 0; (known = get_nth_declared_resource_name(sim, i, other)) != NULL; i++) {
         off = names_edit_distance(resource, known);
         if (off < least) {
             least = off;
@@ -157,7 +157,7 @@ static const char *find_similar_name(
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
-enum baton_err fault_targets_check_address(
+enum baton_err validate_fault_floating_ip(
     const struct sim *sim, const char *ip, struct baton_error *error)
 {
     char list[SITE_ADDRESSES_TEXT_MAX] = "";
@@ -173,10 +173,10 @@ enum baton_err fault_targets_check_address(
         sim->n_addresses > 0 ? list : "none");
 }
 
-/* Checks a resource name. If services have names, only those are valid. Other resources are not
- * known until the policy queries them, so their names are rejected only if they look like a
- * typo. */
-enum baton_err fault_targets_check_resource(
+/* Checks the resource name in a fault. A service name must be one that the policy declares, if it
+ * declares any. Other resources are unknown until the policy queries them, so only a likely typo is
+ * rejected. */
+enum baton_err validate_fault_resource_name(
     const struct sim *sim, const char *where, const char *resource, struct baton_error *error)
 {
     char text[512], name[SIM_NAME_MAX];
@@ -186,12 +186,12 @@ enum baton_err fault_targets_check_resource(
         return BATON_OK;
     }
     if (sim->n_addresses > 0 && strncmp(resource, ADDRESS, strlen(ADDRESS)) == 0) {
-        return fault_targets_check_address(sim, resource + strlen(ADDRESS), error) != BATON_OK
+        return validate_fault_floating_ip(sim, resource + strlen(ADDRESS), error) != BATON_OK
                    ? BATON_INVALID
                    : baton_fail(
                          error, BATON_INVALID, "%s no \"%s\"; write \"address\"", where, resource);
     }
-    list_services(sim, text, sizeof text);
+    format_service_name_list(sim, text, sizeof text);
     if (strncmp(resource, SERVICE, strlen(SERVICE)) == 0 && text[0] != '\0') {
         return baton_fail(
             error, BATON_INVALID, "%s no service %s; there are: %s", where,

@@ -8,22 +8,22 @@
 /* Appends `before`, and then `text` as a Lua string. */
 static void append_quoted_string(struct text_buffer *out, const char *before, const char *text)
 {
-    text_append(out, "%s\"", before);
+    text_appendf_truncating(out, "%s\"", before);
     for (; *text != '\0'; text++) {
         if (*text == '"' || *text == '\\') {
-            text_append(out, "\\%c", *text);
+            text_appendf_truncating(out, "\\%c", *text);
         } else if ((unsigned char)*text < ' ' || *text == 127) {
-            text_append(out, "\\%03d", *text);
+            text_appendf_truncating(out, "\\%03d", *text);
         } else {
-            text_append(out, "%c", *text);
+            text_appendf_truncating(out, "%c", *text);
         }
     }
-    text_append(out, "\"");
+    text_appendf_truncating(out, "\"");
 }
 
 /* Appends `before`, and then the fault's numeric argument times `factor`, without trailing zeros
  * and regardless of the locale. Appends nothing if the fault has no such argument. */
-static void append_number(
+static void append_fault_magnitude(
     struct text_buffer *out, const char *before, const struct sim_fault *fault, int factor)
 {
     const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
@@ -34,13 +34,13 @@ static void append_number(
     if (row->least == row->most) {
         return;
     }
-    text_append(out, "%s%s%lld", before, micro < 0 ? "-" : "", magnitude / 1000000);
+    text_appendf_truncating(out, "%s%s%lld", before, micro < 0 ? "-" : "", magnitude / 1000000);
     while (part != 0 && part % 10 == 0) {
         part /= 10;
         digits--;
     }
     if (part != 0) {
-        text_append(out, ".%0*lld", digits, part);
+        text_appendf_truncating(out, ".%0*lld", digits, part);
     }
 }
 
@@ -53,7 +53,7 @@ static const char *get_service_name(const struct sim_fault *fault)
 
 /* ---- Scenario syntax ---- */
 
-static void append_options(
+static void append_command_fault_options(
     struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
     bool on = fault->place != SIM_NOWHERE, times = fault->times > 0;
@@ -62,12 +62,12 @@ static void append_options(
         append_quoted_string(out, ", { on = ", sim_host_name(sim, fault->place));
     }
     if (times) {
-        text_append(out, "%stimes = %d", on ? ", " : ", { ", fault->times);
+        text_appendf_truncating(out, "%stimes = %d", on ? ", " : ", { ", fault->times);
     }
-    text_append(out, "%s", on || times ? " }" : "");
+    text_appendf_truncating(out, "%s", on || times ? " }" : "");
 }
 
-static void append_arguments(
+static void append_fault_arguments_as_lua(
     struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
     const char *place = sim_host_name(sim, fault->place);
@@ -86,7 +86,7 @@ static void append_arguments(
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
         append_quoted_string(out, "", place);
-        append_number(out, ", ", fault, 1);
+        append_fault_magnitude(out, ", ", fault, 1);
         if (get_service_name(fault)[0] != '\0') {
             append_quoted_string(out, ", ", get_service_name(fault));
         }
@@ -99,21 +99,21 @@ static void append_arguments(
     case SIM_SHAPE_LINK_VALUE:
         append_quoted_string(out, "", place);
         append_quoted_string(out, ", ", sim_host_name(sim, fault->other));
-        append_number(out, ", ", fault, 1);
-        text_append(out, "%s", fault->one_way ? ", { one_way = true }" : "");
+        append_fault_magnitude(out, ", ", fault, 1);
+        text_appendf_truncating(out, "%s", fault->one_way ? ", { one_way = true }" : "");
         break;
     case SIM_SHAPE_CLOCK:
         append_quoted_string(out, "", place);
-        append_number(out, ", ", fault, 1);
+        append_fault_magnitude(out, ", ", fault, 1);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
         append_quoted_string(out, "", fault->what);
-        append_number(out, ", ", fault, 1);
-        append_options(out, sim, fault);
+        append_fault_magnitude(out, ", ", fault, 1);
+        append_command_fault_options(out, sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        append_number(out, "", fault, 1);
+        append_fault_magnitude(out, "", fault, 1);
         break;
     }
 }
@@ -128,13 +128,13 @@ void sim_fault_format_as_lua(
         (row->shape == SIM_SHAPE_SHARE && fault->place != SIM_NOWHERE) ||
         (row->shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
         (row->shape == SIM_SHAPE_SERVICE && get_service_name(fault)[0] == '\0')) {
-        text_append(&out, "%s", row->name);
+        text_appendf_truncating(&out, "%s", row->name);
         append_quoted_string(&out, " ", sim_host_name(sim, fault->place));
         return;
     }
-    text_append(&out, "%s(", row->name);
-    append_arguments(&out, sim, fault);
-    text_append(&out, ")");
+    text_appendf_truncating(&out, "%s(", row->name);
+    append_fault_arguments_as_lua(&out, sim, fault);
+    text_appendf_truncating(&out, ")");
 }
 
 /* ---- Sentences ---- */
@@ -207,7 +207,8 @@ static const struct {
     [SIM_STEAL_ADDRESS] = {"another machine answers for ", "", NULL},
     [SIM_RELEASE_ADDRESS] = {"no other machine answers for ", " any more", NULL},
     [SIM_MISS_ADDRESS] =
-        {"the network's ARP caches miss the next move of ", " until it is announced again", NULL},
+        {"the network's ARP caches miss the next move of ", " until the address is announced again",
+         NULL},
     [SIM_FILL_DISK] = {"the journal's disk is full", "", NULL},
     [SIM_FREE_DISK] = {"the journal's disk has room again", "", NULL},
     [SIM_POSTPONE] = {"the next response arrives ", " s later", NULL},
@@ -251,34 +252,35 @@ void sim_fault_describe(
     struct text_buffer out = {text, size, 0};
 
     if (shape == SIM_SHAPE_NODE) {
-        text_append(&out, "%s", fault->place == SIM_CONTROLLER ? "the " : "");
+        text_appendf_truncating(&out, "%s", fault->place == SIM_CONTROLLER ? "the " : "");
         argument = place;
     } else if (shape == SIM_SHAPE_SERVICE || shape == SIM_SHAPE_SERVICE_TIME) {
-        text_append(&out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
+        text_appendf_truncating(
+            &out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
         before = service[0] != '\0' ? before : phrases[fault->kind].plural;
     } else if (shape == SIM_SHAPE_RESOURCE) {
         argument = fault->what;
     } else if (shape == SIM_SHAPE_ADDRESS) {
         argument = fault->what[0] != '\0' ? fault->what : "the floating address";
     } else if (shape == SIM_SHAPE_LINK || shape == SIM_SHAPE_LINK_VALUE) {
-        text_append(
+        text_appendf_truncating(
             &out, "the link %s %s %s %s ", fault->one_way ? "from" : "between", place,
             fault->one_way ? "to" : "and", sim_host_name(sim, fault->other));
     } else if (shape == SIM_SHAPE_CLOCK) {
-        text_append(&out, "the clock of %s ", place);
+        text_appendf_truncating(&out, "the clock of %s ", place);
     } else if (of_action) {
-        text_append(&out, "%s ", fault->what);
+        text_appendf_truncating(&out, "%s ", fault->what);
     }
-    text_append(&out, "%s%s", before, argument);
-    append_number(&out, "", fault, fault->kind == SIM_LOSSY ? 100 : 1);
-    text_append(&out, "%s", get_fault_description_suffix(sim, fault));
+    text_appendf_truncating(&out, "%s%s", before, argument);
+    append_fault_magnitude(&out, "", fault, fault->kind == SIM_LOSSY ? 100 : 1);
+    text_appendf_truncating(&out, "%s", get_fault_description_suffix(sim, fault));
     if (shape == SIM_SHAPE_RESOURCE || (shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
         ((shape == SIM_SHAPE_SHARE || of_action) && fault->place != SIM_NOWHERE)) {
-        text_append(&out, " on %s", place);
+        text_appendf_truncating(&out, " on %s", place);
     } else if (shape == SIM_SHAPE_SHARE) {
-        text_append(&out, " everywhere");
+        text_appendf_truncating(&out, " everywhere");
     }
     if (of_action && fault->times > 0) {
-        text_append(&out, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
+        text_appendf_truncating(&out, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
     }
 }

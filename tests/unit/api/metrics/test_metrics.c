@@ -37,7 +37,7 @@ const struct policy *controller_policy(const struct controller *controller)
     return NULL;
 }
 
-struct policy_usage policy_usage(const struct policy *policy)
+struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy)
 {
     (void)policy;
     return (struct policy_usage){
@@ -69,7 +69,8 @@ void controller_assess_service_health(
     out->level = controller->serves == GROUP_NO ? SERVICE_DOWN : SERVICE_UP;
 }
 
-const char *controller_resource_detail(const struct controller *controller, int node, int resource)
+const char *controller_resource_status_text(
+    const struct controller *controller, int node, int resource)
 {
     return controller->resource[node][resource].status.detail;
 }

@@ -46,7 +46,7 @@ static void end_scenario(void)
 static void run_until(int64_t second)
 {
     for (bool more = true; more;) {
-        if (run_step(run, second * 1000, &more, &error) != BATON_OK) {
+        if (run_simulate_next_event(run, second * 1000, &more, &error) != BATON_OK) {
             ck_abort_msg("%s", error.text);
         }
     }
@@ -57,7 +57,7 @@ static const char *read_status(void)
 {
     static char text[1 << 15];
     struct world *world = sim_daemon_io_interface(run_get_simulator(run), SIM_CONTROLLER);
-    json_t *group = control_json_group(run_find_first_live_controller(run), world);
+    json_t *group = control_group_status_to_json(run_find_first_live_controller(run), world);
     char *headline = control_format_headline(run_find_first_live_controller(run), world);
     char *json = json_dumps(group, JSON_COMPACT);
 
@@ -147,8 +147,8 @@ static void compare_with_client(const char *file)
         bool served;
 
         run_until(second);
-        served = run_statistics(run).outage_ms == outage_ms;
-        outage_ms = run_statistics(run).outage_ms;
+        served = run_get_statistics(run).outage_ms == outage_ms;
+        outage_ms = run_get_statistics(run).outage_ms;
         if (run_find_first_live_controller(run) != NULL) {
             controller_assess_service_health(run_find_first_live_controller(run), &service);
         }

@@ -174,7 +174,7 @@ static void tear_down(void)
     controller = NULL;
     shadow_free(shadow);
     shadow = NULL;
-    sim_run(sim, sim->now_ms + 1000); /* flushes the pending journal records */
+    sim_run_until(sim, sim->now_ms + 1000); /* flushes the pending journal records */
     ck_assert_msg(
         sim->count.split_brain_ms == 0, "two nodes served for %lld ms\n%s",
         (long long)sim->count.split_brain_ms, sim->trace);
@@ -204,7 +204,7 @@ static void start_with_server01_active(void)
     set_up();
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_STANDBY);
     sim->trace_len = 0;
@@ -228,7 +228,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
 {
     start_with_server01_active();
     kill_service(0);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     assert_trace_equals(
         "  10.05 down: On server01, service is stopped\n"
         "  13.01 probe: smtp ok → fail: connection refused\n"
@@ -264,7 +264,7 @@ static void start_with_tripwire(void)
     site.n_params = 1;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10500); /* between two probe intervals */
+    sim_run_until(sim, 10500); /* between two probe intervals */
     sim->trace_len = 0;
     sim->trace[0] = '\0';
     memset(&captured, 0, sizeof captured);
@@ -286,12 +286,12 @@ TEST(closed_tripwire_repeats_the_probe_at_once_until_it_is_conclusive)
 {
     start_with_tripwire();
     bring_down_resource("service", true);
-    sim_run(sim, 10600);
+    sim_run_until(sim, 10600);
     assert_trace_equals(
         "  10.52 probe: smtp ok → fail: connection refused\n"
         "  10.52 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n");
     ck_assert_int_le(captured.observations, 4);
-    sim_run(sim, 11900); /* from now on, one probe per interval */
+    sim_run_until(sim, 11900); /* from now on, one probe per interval */
     ck_assert_int_le(captured.observations, 4 + 2 * 3);
     tear_down();
 }
@@ -300,12 +300,12 @@ TEST(one_closed_connection_is_no_failure)
 {
     start_with_tripwire();
     bring_down_resource("service", false);
-    sim_run(sim, 10900);
+    sim_run_until(sim, 10900);
     ck_assert_str_eq(sim->trace, "");
     ck_assert_int_eq(captured.observations, 1);
-    sim_run(sim, 12500); /* the probes at 11 s and 12 s rearm the tripwire */
+    sim_run_until(sim, 12500); /* the probes at 11 s and 12 s rearm the tripwire */
     bring_down_resource("service", true);
-    sim_run(sim, 12600);
+    sim_run_until(sim, 12600);
     assert_traced("server01 Active → Degraded: smtp failed 3/3");
     tear_down();
 }
@@ -337,9 +337,9 @@ TEST(tripwire_is_closed_before_a_stop)
         if (step->kind == GROUP_STEP_STOP && step->status == GROUP_STEP_RUNNING) {
             ck_assert_int_eq(count_tripwires(), 0);
         }
-        sim_run(sim, sim->now_ms + 10);
+        sim_run_until(sim, sim->now_ms + 10);
     }
-    sim_run(sim, sim->now_ms + 3000);
+    sim_run_until(sim, sim->now_ms + 3000);
     ck_assert_int_gt(count_tripwires(), 0);
     tear_down();
 }
@@ -351,13 +351,13 @@ TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
     site.n_params = 1;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     inject_fault(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
-    sim_run(sim, 40000);
+    sim_run_until(sim, 40000);
     assert_traced("fence");
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     inject_fault(SIM_RECOVER, SIM_NODE, SIM_NOWHERE); /* boots with nothing running */
-    sim_run(sim, 120000);
+    sim_run_until(sim, 120000);
     assert_traced("server01 FailingBack → Active");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->epoch, 3);
@@ -369,13 +369,13 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     start_with_server01_active();
     sim->on_trace = on_sim_trace;
     inject_fault(SIM_CUT, SIM_CONTROLLER, SIM_NODE); /* server01 is unreachable but keeps serving */
-    sim_run(sim, 120000);
+    sim_run_until(sim, 120000);
     assert_traced("server01 is not confirmed stopped");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_UNCONFIRMED);
     ck_assert_str_eq(captured.blocked, "unconfirmed");
     inject_fault(SIM_RESTORE_LINK, SIM_CONTROLLER, SIM_NODE);
-    sim_run(sim, 180000);
+    sim_run_until(sim, 180000);
     ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_NONE);
     ck_assert_str_eq(captured.blocked, "");
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
@@ -389,9 +389,9 @@ TEST(a_remediation_is_tried_before_the_owner_is_given_up)
     site.n_params = 1;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     kill_service(0);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     assert_traced("service on server01 begins: smtp failed, ssh works");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
@@ -404,11 +404,11 @@ TEST(a_full_disk_touches_nothing_and_loses_no_record)
     start_with_server01_active();
     sim->instance[0].disk_full = true;
     kill_service(0);
-    sim_run(sim, 40000);
+    sim_run_until(sim, 40000);
     assert_traced("the journal can't be written, so nothing is moved");
     ck_assert(sim_node_find_or_add_resource(&sim->node[0], "address")->up);
     sim->instance[0].disk_full = false;
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_eq(sim->instance[0].records, controller_group(controller)->seq);
     tear_down();
@@ -421,12 +421,12 @@ TEST(a_controller_that_ends_in_mid_write_loses_no_record)
     start_with_server01_active();
     kill_service(0);
     sim->record_ms = 500;
-    sim_run(sim, 15200); /* the failover's records are being written */
+    sim_run_until(sim, 15200); /* the failover's records are being written */
     seq = controller_group(controller)->seq;
     ck_assert_int_lt(controller_group(controller)->recorded_seq, seq);
     controller_free(controller);
     controller = NULL;
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert_int_eq(sim->instance[0].records, seq);
     tear_down();
 }
@@ -437,7 +437,7 @@ TEST(only_a_start_waits_for_the_disk)
     sim->exec_ms = 1;
     sim->record_ms = 500;
     kill_service(0);
-    sim_run(sim, 25000);
+    sim_run_until(sim, 25000);
     assert_traced("  15.01 grant: epoch 2 to server02\n"
                   "  15.01 transition: server01 Degraded → Degraded: confirmed stopped\n"
                   "  15.01 transition: server01 Degraded → Standby: all probes ok\n"
@@ -459,9 +459,9 @@ static void check_runaway_policy(const char *how, const char *what)
     site.n_params = 1;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     kill_service(0);
-    sim_run(sim, 30000);
+    sim_run_until(sim, 30000);
     assert_traced("blocked: ");
     assert_traced("mail.lua:");
     assert_traced(what);
@@ -473,10 +473,10 @@ static void check_runaway_policy(const char *how, const char *what)
     site.n_params = 0;
     good = load_policy(mail_lua, &error);
     ck_assert_msg(good != NULL, "%s", error.text);
-    ck_assert_int_eq(controller_reload(controller, good, &error), BATON_OK);
+    ck_assert_int_eq(controller_reload_policy(controller, good, &error), BATON_OK);
     assert_traced("restore done"); /* A broken policy does not leave the service down. */
     kill_service(0);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_msg(controller_group(controller)->owner == 1, "%s", sim->trace);
     tear_down();
 }
@@ -501,7 +501,7 @@ TEST(a_hook_vetoes_a_planned_move)
         controller_run_operator_command(
             controller, GROUP_CMD_FAILOVER, 1, false, "root", "patch day", &error),
         BATON_OK);
-    sim_run(sim, 12000);
+    sim_run_until(sim, 12000);
     assert_traced("vetoed by a before-move hook: 10-backup: a backup is running");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     tear_down();
@@ -533,7 +533,7 @@ TEST(unreachable_active_node_fires_the_down_hook)
 {
     start_with_server01_active();
     inject_fault(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     assert_traced("down: server01 does not answer");
     tear_down();
 }
@@ -546,7 +546,7 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
     memset(&captured, 0, sizeof captured);
     sim->on_trace = on_sim_trace;
     kill_service(0);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert_str_eq(captured.hooks, "down: failover:failover completed:failover up: ");
     ck_assert_str_eq(
         captured.nodes, "down:server01> failover:server01>server02 completed:server01>server02 "
@@ -557,7 +557,7 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
         controller_run_operator_command(
             controller, GROUP_CMD_FAILBACK, 0, true, "root", "patch day", &error),
         BATON_OK);
-    sim_run(sim, sim->now_ms + 1000);
+    sim_run_until(sim, sim->now_ms + 1000);
     ck_assert_str_eq(captured.hooks, "before-move:failback failback:failback cancelled:failback ");
     tear_down();
 }
@@ -573,7 +573,7 @@ TEST(a_failover_by_command_fires_failover_and_is_no_outage)
         controller_run_operator_command(
             controller, GROUP_CMD_FAILOVER, 1, false, "root", "patch day", &error),
         BATON_OK);
-    sim_run(sim, sim->now_ms + 5000);
+    sim_run_until(sim, sim->now_ms + 5000);
     ck_assert_str_eq(
         captured.nodes,
         "before-move:server01>server02 failover:server01>server02 completed:server01>server02 ");
@@ -605,10 +605,10 @@ TEST(a_policy_is_reloaded_without_losing_state)
     start_with_server01_active();
     policy = load_policy(mail_lua, &error);
     ck_assert(policy != NULL);
-    ck_assert_int_eq(controller_reload(controller, policy, &error), BATON_OK);
+    ck_assert_int_eq(controller_reload_policy(controller, policy, &error), BATON_OK);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(controller_group(controller)->epoch, 1);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     ck_assert_msg(sim->trace_len == 0, "%s", sim->trace);
     tear_down();
@@ -652,7 +652,7 @@ TEST(reply_to_an_ignored_alarm_explains_how_to_enable_moves)
 {
     set_up_with_alerts("ignore");
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     send_alert(true, 0);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_NOTED);
     ck_assert_ptr_nonnull(strstr(answer.text, "<set name=\"alerts\" value=\"command\"/>"));
@@ -667,7 +667,7 @@ TEST(alarm_acts_as_a_probe_result_until_it_expires)
 
     set_up_with_alerts("observe");
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_UNKNOWN);
     send_alert(true, 1);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_OBSERVED);
@@ -677,11 +677,11 @@ TEST(alarm_acts_as_a_probe_result_until_it_expires)
         controller_group(controller)->node[1].health_why,
         "down, says prometheus: MailDown: silent");
     policy = load_policy(mail_lua, &error);
-    ck_assert_int_eq(controller_reload(controller, policy, &error), BATON_OK);
+    ck_assert_int_eq(controller_reload_policy(controller, policy, &error), BATON_OK);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_FAIL);
-    sim_run(sim, 65000);
+    sim_run_until(sim, 65000);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_FAIL); /* a reload restarts the expiry time */
-    sim_run(sim, 75000);
+    sim_run_until(sim, 75000);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_UNKNOWN);
     send_alert(false, 1);
     ck_assert_int_eq(get_alert_probe_status(0), GROUP_UNKNOWN);
@@ -695,11 +695,11 @@ TEST(alarm_without_a_node_applies_to_the_owner)
 {
     set_up_with_alerts("observe");
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     send_alert(true, GROUP_NOBODY);
     ck_assert_int_eq(get_alert_probe_status(0), GROUP_FAIL);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_UNKNOWN);
-    sim_run(sim, 30000);
+    sim_run_until(sim, 30000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     tear_down();
 }
@@ -713,7 +713,7 @@ TEST(an_alarm_from_before_the_restart_is_known_after_it)
     world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
     memory.alert_wall_ms[1] = world->ops->wall_ms(world) - 5000;
     start_with_memory(memory);
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_FAIL);
     tear_down();
 }
@@ -722,10 +722,10 @@ TEST(reply_to_a_commanding_alarm_states_its_effect)
 {
     set_up_with_alerts("command");
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     kill_service(1);
     inject_fault(SIM_CRASH, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     send_alert(true, 0);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_WAITS);
     ck_assert_msg(
@@ -733,12 +733,12 @@ TEST(reply_to_a_commanding_alarm_states_its_effect)
             answer.text, "a failover to server02 is pending, for 15 minutes at most: server02 is"),
         "%s", answer.text);
     inject_fault(SIM_RECOVER, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     send_alert(false, 0);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_MOVES);
     ck_assert_str_eq(answer.text, "a failback from server02 to server01 begins");
-    sim_run(sim, 70000);
+    sim_run_until(sim, 70000);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     tear_down();
 }
@@ -748,11 +748,11 @@ TEST(in_shadow_an_alarm_moves_nothing)
     set_up_with_alerts("command");
     shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     send_alert(true, 0);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_MOVES);
     ck_assert_ptr_nonnull(strstr(answer.text, "but shadow mode only logs it"));
-    sim_run(sim, 30000);
+    sim_run_until(sim, 30000);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_ptr_nonnull(
         strstr(controller_group(controller)->would->text, "would have failed over from server01"));
@@ -767,10 +767,10 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
     shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_STANDBY);
     kill_service(0);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     assert_traced(
         "would have failed over from server01 to server02, epoch 2: server01 unhealthy for 2 s");
     assert_traced("would run on server01 (address.down): ip del");
@@ -782,7 +782,7 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
     sim_node_find_or_add_resource(&sim->node[1], "address")->up =
         sim_node_find_or_add_resource(&sim->node[1], "service")->up = true;
     sim_recompute_availability(sim);
-    sim_run(sim, 70000);
+    sim_run_until(sim, 70000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(captured.acting, 0);
@@ -796,12 +796,12 @@ TEST(status_is_journalled_only_when_it_changes)
     sim->on_trace = on_sim_trace;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 59000);
+    sim_run_until(sim, 59000);
     ck_assert_int_eq(captured.status_checks, 2); /* once for each node */
-    sim_run(sim, 299000);
+    sim_run_until(sim, 299000);
     ck_assert_int_eq(captured.status_checks, 2);
     inject_fault(SIM_CRASH, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 310000);
+    sim_run_until(sim, 310000);
     ck_assert_int_eq(captured.status_checks, 3); /* server02's status is now unknown */
     tear_down();
 }
@@ -811,11 +811,11 @@ TEST(unknown_status_and_its_recovery_are_each_reported_once)
 {
     start_with_server01_active();
     inject_fault(SIM_HANG, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 30000);
+    sim_run_until(sim, 30000);
     assert_traced(" probe: status no → unsure: ");
     ck_assert_ptr_null(strstr(strstr(sim->trace, "status") + 1, "status"));
     inject_fault(SIM_RECOVER, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     assert_traced(" probe: status unsure → no: service is stopped; address is stopped");
     tear_down();
 }
@@ -827,7 +827,7 @@ TEST(each_observation_is_reported_after_the_health_is_updated)
     sim->on_trace = on_sim_trace;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert_int_ge(captured.observations, 20); /* per second: two ssh probes and one smtp probe */
     ck_assert_int_eq(captured.stale, 0);
     tear_down();
@@ -839,12 +839,12 @@ TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds)
     sim->on_trace = on_sim_trace;
     set_serving_at_start(0);
     start_controller();
-    sim_run(sim, 13000);
+    sim_run_until(sim, 13000);
     captured.probes = 0;
-    sim_run(sim, 73000);
+    sim_run_until(sim, 73000);
     ck_assert_int_eq(captured.probes, 3 * 6); /* ssh on two nodes, and smtp */
     inject_fault(SIM_CRASH, SIM_NODE + 1, SIM_NOWHERE);
-    sim_run(sim, 79000);
+    sim_run_until(sim, 79000);
     ck_assert_int_eq(captured.probes, 3 * 6 + 1);
     tear_down();
 }
@@ -855,12 +855,12 @@ TEST(same_scenario_gives_the_same_trace)
 
     start_with_server01_active();
     inject_fault(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     first = strdup(sim->trace);
     tear_down();
     start_with_server01_active();
     inject_fault(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_str_eq(sim->trace, first);
     free(first);
     tear_down();

@@ -108,7 +108,7 @@ static void start_controller(void)
 
 static void advance_time(int64_t ms)
 {
-    sim_run(sim, sim->now_ms + ms);
+    sim_run_until(sim, sim->now_ms + ms);
 }
 
 static void kill_controller(void)
@@ -402,9 +402,10 @@ TEST(cancelled_drill_is_not_run)
 {
     start_controller();
     advance_time(30000);
-    ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        controller_cancel_scheduled_drill(controller, "test", NULL, &error), BATON_REFUSED);
     schedule_drill(60000);
-    ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_OK);
+    ck_assert_int_eq(controller_cancel_scheduled_drill(controller, "test", NULL, &error), BATON_OK);
     advance_time(120000);
     ck_assert_str_eq(notices, "");
     ck_assert_int_eq(get_owner(), 0);

@@ -35,7 +35,7 @@ static void run_until(struct run *run, int64_t until_ms)
     enum baton_err err = BATON_OK;
 
     for (bool more = true; more && err == BATON_OK;) {
-        err = run_step(run, until_ms, &more, &error);
+        err = run_simulate_next_event(run, until_ms, &more, &error);
     }
     ck_assert_msg(err == BATON_OK, "%s", error.text);
 }

@@ -60,7 +60,7 @@ static const struct readiness_item *find_item(const char *name, int node)
 {
     int i;
 
-    for (i = 0; i < readiness_count_checks(readiness); i++) {
+    for (i = 0; i < readiness_get_total_check_count(readiness); i++) {
         const struct readiness_item *item = readiness_get_check_result(readiness, i);
 
         if (strcmp(item->name, name) == 0 && item->node == node) {
@@ -86,7 +86,7 @@ TEST(checks_run_for_each_node_and_for_the_group)
     const struct readiness_item *item;
 
     create_readiness(CHECKS, GROUP_NOBODY, false);
-    ck_assert_int_eq(readiness_count_checks(readiness), 3);
+    ck_assert_int_eq(readiness_get_total_check_count(readiness), 3);
     sum = readiness_summary(readiness);
     ck_assert(sum.count == 3 && sum.asked == 0 && sum.ok == 0 && sum.first == -1);
     readiness_run_all_checks(readiness, 4);
@@ -138,7 +138,7 @@ TEST(since_changes_only_with_the_outcome)
 TEST(peer_checks_only_its_own_node)
 {
     create_readiness(CHECKS, 1, false);
-    ck_assert_int_eq(readiness_count_checks(readiness), 2);
+    ck_assert_int_eq(readiness_get_total_check_count(readiness), 2);
     readiness_run_all_checks(readiness, 4);
     fake_run_until_idle();
     ck_assert_str_eq(results, "a@2 fail, b@0 unknown");

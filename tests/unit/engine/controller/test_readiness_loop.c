@@ -113,13 +113,13 @@ static void tear_down(void)
 {
     controller_free(controller);
     controller = NULL;
-    sim_run(sim, sim->now_ms + 1000);
+    sim_run_until(sim, sim->now_ms + 1000);
     sim_free(sim);
 }
 
 static void advance_time(int64_t ms)
 {
-    sim_run(sim, sim->now_ms + ms);
+    sim_run_until(sim, sim->now_ms + ms);
 }
 
 static void assert_notices(const char *wanted)
@@ -294,7 +294,7 @@ TEST(reload_restarts_the_checks)
     start_controller(EVERY_MS);
     advance_time(15000);
     ck_assert_msg(
-        controller_reload(controller, load_policy(), &error) == BATON_OK, "%s", error.text);
+        controller_reload_policy(controller, load_policy(), &error) == BATON_OK, "%s", error.text);
     ck_assert_int_eq(get_summary().asked, 0);
     advance_time(15000);
     ck_assert_int_eq(get_summary().ok, 7);

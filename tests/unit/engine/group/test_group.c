@@ -310,8 +310,8 @@ TEST(node_last_seen_serving_is_not_cleared_by_the_journal)
     s.node[0].up = true;
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
-    ck_assert(!group_is_confirmed_stopped(&s.group->node[1]));
-    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[1]));
+    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(fixture_propose(&s, 2, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");

@@ -41,7 +41,7 @@ static const char blocked[] =
 TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
 {
     set_up_with_tokens();
-    group_update_node_endpoint(
+    group_store_node_address_hash(
         /* the next start of batond has another endpoint */
         s.group, 0, &(struct site){.node[0].endpoint_hash = 4711});
     s.memory.has_token[0] = true;
@@ -61,7 +61,7 @@ TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
 static void restart_with_another_directory(uint32_t old_endpoint)
 {
     set_up_with_tokens();
-    group_update_node_endpoint(
+    group_store_node_address_hash(
         s.group, 0,
         &(struct site){.node[0].endpoint_hash = old_endpoint, .token_directory[0] = 4711});
     report_token(0, GROUP_OK, 1, 1);
@@ -108,11 +108,12 @@ TEST(node_that_cannot_store_its_token_is_the_last_choice)
         &(struct group_event){.kind = GROUP_EV_VERDICT,
                               .u.verdict = {.node = 0, .healthy = GROUP_NO, .why = "smtp failed"}},
         NULL);
-    ck_assert_int_eq(group_check_takeover_allowed(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 could not store its fencing token, so server03 is preferred");
     report_token(2, GROUP_UNKNOWN, 1, 0);
-    ck_assert_int_eq(group_check_takeover_allowed(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
+    ck_assert_int_eq(group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
     fixture_end(&s);
 }
 
@@ -326,8 +327,8 @@ TEST_EACH(a_new_boot_clears_a_node_only_if_it_still_has_its_token, 2)
     fixture_power_off(&s, 0);
     s.node[0].up = true;
     fixture_advance(&s, 5000);
-    ck_assert(!group_is_confirmed_stopped(&s.group->node[0]));
+    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[0]));
     report_token(0, GROUP_OK, 0, _i);
-    ck_assert_int_eq(group_is_confirmed_stopped(&s.group->node[0]), _i);
+    ck_assert_int_eq(group_is_node_confirmed_stopped(&s.group->node[0]), _i);
     fixture_end(&s);
 }

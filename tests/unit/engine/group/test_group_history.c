@@ -354,7 +354,7 @@ TEST_EACH(maintenance_ends_on_time_or_causes_reminders_if_it_has_no_end, 2)
     begin_maintenance_until(0);
     advance_clock(HOUR_MS);
     restart_and_advance_clock(3 * HOUR_MS - 50, _i);
-    ck_assert(!group_is_maintenance_overdue(get_node(1), s.now_ms));
+    ck_assert(!group_is_open_ended_maintenance_too_long(get_node(1), s.now_ms));
     for (int i = 0; i < 2; i++) {
         ck_assert_int_eq(fixture_count_in_trace(&s, "[maintenance-reminder]"), i);
         advance_clock(50);

@@ -140,7 +140,7 @@ TEST(a_peer_that_may_run_blocks_a_start_until_its_lease_runs_out)
     fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "");
     report_peer(2, NULL);
-    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
     ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
 }
 
@@ -317,7 +317,7 @@ TEST(backoff_doubles_for_a_target_that_refuses_the_move)
         fixture_run_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
         fixture_advance(&s, 100);
         ck_assert_int_eq(
-            group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+            group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
         ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
     }
     run_command(GROUP_CMD_FAILOVER, GROUP_NOBODY);
@@ -332,7 +332,7 @@ TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
     fixture_advance(&s, 2000);
     ck_contains(s.steps, "grant 1, start mail 2, start address 2");
     fixture_set_health(&s, SELF, GROUP_NO, "slow");
-    ck_assert_int_eq(group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
+    ck_assert_int_eq(group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
 }
 
 TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
@@ -458,7 +458,8 @@ TEST_EACH(possibly_owned_service_keeps_running_while_waiting_for_the_store, 3)
     fixture_check_status(&s, SELF);
     ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
     ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
-    ck_assert_int_eq(group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_contains(error.text, "etcd has not answered yet");
     report_lease(0, false);
     ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
@@ -616,14 +617,14 @@ TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
     start_group(0);
     member.belief_scope = s.group->node[SELF].belief_scope;
     report_peer(2, &member);
-    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
     longer = s.rules;
     add_resource(&longer);
     ck_assert_int_eq(group_set_rules(s.group, &longer, NULL), BATON_OK);
-    ck_assert(!group_is_confirmed_stopped(&s.group->node[2]));
-    ck_assert(!group_is_confirmed_stopped(&s.group->node[SELF]));
+    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[2]));
+    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[SELF]));
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
-    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
 }
 
 TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)

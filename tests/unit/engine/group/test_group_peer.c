@@ -51,7 +51,7 @@ static bool step_until(int64_t until_ms)
 {
     bool more;
 
-    if (run_step(run, until_ms, &more, &error) != BATON_OK) {
+    if (run_simulate_next_event(run, until_ms, &more, &error) != BATON_OK) {
         ck_abort_msg("%s", error.text);
     }
     return more;
@@ -136,14 +136,16 @@ static void start_with_server02_active(void)
 static void run_until_grant_requested(void)
 {
     start_with_server01_active("at(21, crash 'server01')");
-    until(grant_is_changing_owner(get_controller(1)) && !get_controller(1)->keeper->grant.arming);
+    until(
+        grant_step_is_changing_owner(get_controller(1)) &&
+        !get_controller(1)->keeper->grant.arming);
 }
 
 /* Runs until server01 has requested the store to pass the lease on, and awaits the response. */
 static void run_until_pass_requested(void)
 {
     start_with_server01_active("at(21, failover { to = 'server02' })");
-    until(grant_is_changing_owner(get_controller(0)));
+    until(grant_step_is_changing_owner(get_controller(0)));
 }
 
 /* ---- Events fed directly into a group ---- */
@@ -268,7 +270,7 @@ TEST(running_service_continues_while_the_free_lease_cannot_be_acquired)
     set_guardians_enabled(true);
     run_until_ms(80000);
     ck_logged(0, "server01 owns the group with epoch 1");
-    ck_assert_int_eq(run_statistics(run).outage_ms, 0);
+    ck_assert_int_eq(run_get_statistics(run).outage_ms, 0);
 }
 
 TEST(best_node_goes_first_when_an_instance_without_the_lease_stops)
@@ -291,7 +293,7 @@ TEST(instance_without_the_lease_stops_before_its_peer_report_expires)
     run_until_ms(20000);
     set_guardians_enabled(true);
     until(is_serving(1));
-    ck_assert_int_eq(run_statistics(run).split_brain_ms + is_serving(0), 0);
+    ck_assert_int_eq(run_get_statistics(run).split_brain_ms + is_serving(0), 0);
     ck_logged(0, "server01 runs an unexpected instance: the active node might still serve");
 }
 
@@ -307,7 +309,7 @@ TEST(no_start_before_a_serving_peer_had_time_to_report)
     ck_assert(!is_serving(1));
     ck_assert_int_eq(run_command(1, GROUP_CMD_FAILOVER, 1), BATON_OK);
     until(is_serving(1));
-    ck_assert_int_eq(run_statistics(run).split_brain_ms + is_serving(0), 0);
+    ck_assert_int_eq(run_get_statistics(run).split_brain_ms + is_serving(0), 0);
 }
 
 TEST(unexpected_instance_on_a_peer_is_reported_and_left_to_its_batond)
@@ -328,7 +330,7 @@ TEST(lease_of_an_unknown_node_is_not_taken)
     start_with_server01_active("");
     feed_store_snapshot(1, 2, GROUP_UNKNOWN_OWNER, false);
     ck_refused(
-        group_check_takeover_allowed(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_node_may_take_over(group_of(1), 1, FSM_PROMOTE, &error),
         "the group is owned by a node that is not in this configuration: its own batond decides");
 }
 
@@ -349,7 +351,7 @@ TEST(command_for_another_batond_is_refused_with_its_name)
 {
     start_with_server02_active();
     ck_refused(
-        group_check_takeover_allowed(group_of(0), 0, FSM_RECLAIM, &error),
+        group_check_node_may_take_over(group_of(0), 0, FSM_RECLAIM, &error),
         "server02 owns the group: its own");
     ck_refused(
         run_command(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
@@ -370,7 +372,7 @@ TEST(operator_move_from_an_unhealthy_owner_is_not_a_failover)
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_assert_int_eq(run_command(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    ck_assert_int_eq(group_get_move_kind_for_new_owner(group_of(0)), GROUP_MOVE_MANUAL);
+    ck_assert_int_eq(group_get_move_kind_to_store_in_etcd(group_of(0)), GROUP_MOVE_MANUAL);
 }
 
 TEST(lease_is_not_passed_on_while_the_store_is_unreachable)
@@ -455,7 +457,7 @@ TEST(probe_results_of_a_peer_are_shown)
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_refused(
-        group_check_takeover_allowed(group_of(0), 1, FSM_PROMOTE, &error),
+        group_check_node_may_take_over(group_of(0), 1, FSM_PROMOTE, &error),
         "server02 is skipped as a target");
 }
 
@@ -478,7 +480,7 @@ TEST(consent_delays_taking_a_free_lease)
     ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
     run_until_ms(35500);
     ck_refused(
-        group_check_takeover_allowed(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_node_may_take_over(group_of(1), 1, FSM_PROMOTE, &error),
         "server02 waits 1 s more, because another node may still own the group");
     run_until_ms(38500);
     ck_assert(is_serving(1));
@@ -677,7 +679,7 @@ TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
         group_of(1)->operation.step.status == GROUP_STEP_RECORDING);
     group_of(1)->now_ms = group_of(1)->peers->stop_at_ms;
     group_of(1)->recorded_seq = group_of(1)->operation.step.record_seq;
-    ck_assert(step_advance(group_of(1), &fx));
+    ck_assert(step_begin_run_or_time_out_if_due(group_of(1), &fx));
     ck_assert_str_eq(
         fx.effect[0].u.record.text, "start skipped: the etcd lease could not be renewed");
 }

@@ -56,7 +56,7 @@ static void abort_with_trace(const char *what)
             &s, "%s %s: serves %d, seen %s %d times, healthy %s, clear %d\n", n->name,
             fsm_state_name(n->state), fixture_is_running(&s, i),
             group_yes_no_unsure_name(n->running), n->status_run,
-            group_yes_no_unsure_name(n->healthy), group_is_confirmed_stopped(n));
+            group_yes_no_unsure_name(n->healthy), group_is_node_confirmed_stopped(n));
     }
     puts(s.trace); /* the trace is too long for a Check message */
     fflush(stdout);

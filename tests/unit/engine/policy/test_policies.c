@@ -145,7 +145,7 @@ static void start_controller(const char *name)
     setup.policy = load_shipped_policy(name, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
     controller = controller_new(&setup);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
     ck_assert_msg(controller_group(controller)->node[1].state == FSM_STANDBY, "%s", sim->trace);
     sim->trace_len = 0;
@@ -197,7 +197,7 @@ TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
     set_up();
     start_postfix_hot_standby();
     set_resource_up(0, "service", false);
-    sim_run(sim, 120000);
+    sim_run_until(sim, 120000);
     assert_traced("restart in place on server01");
     assert_not_traced("FailingOver");
     assert_owner(0);
@@ -210,16 +210,16 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     start_postfix_hot_standby();
     set_resource_up(0, "service", false);
     inject_fault(SIM_REFUSE_START, 0);
-    sim_run(sim, 100000);
+    sim_run_until(sim, 100000);
     assert_traced("server02 Standby → FailingOver: server01 unhealthy for");
     assert_traced("imap failed 3 times: connection refused");
     assert_traced("server02 FailingOver → Active");
     assert_owner(1);
     inject_fault(SIM_ALLOW_START_STOP, 0);
     set_resource_up(0, "service", true);
-    sim_run(sim, 600000);
+    sim_run_until(sim, 600000);
     assert_verdict_reason("server01 healthy for");
-    sim_run(sim, 800000);
+    sim_run_until(sim, 800000);
     assert_traced("server01 FailingBack → Active");
     assert_owner(0);
     tear_down();
@@ -233,10 +233,12 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
 
     set_up();
     start_postfix_hot_standby();
-    before = policy_usage(controller_policy(controller)).entries;
-    sim_run(sim, 120000);
-    ck_assert_int_gt(policy_usage(controller_policy(controller)).entries - before, 140);
-    ck_assert_int_lt(policy_usage(controller_policy(controller)).entries - before, 210);
+    before = policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries;
+    sim_run_until(sim, 120000);
+    ck_assert_int_gt(
+        policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries - before, 140);
+    ck_assert_int_lt(
+        policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries - before, 210);
     tear_down();
 }
 
@@ -249,9 +251,9 @@ TEST(postfix_with_short_timings_moves_within_a_second_and_repairs_the_old_owner)
     set_param("restarts", "0");
     start_postfix_hot_standby();
     set_resource_up(0, "service", false);
-    sim_run(sim, 61000);
+    sim_run_until(sim, 61000);
     assert_traced("server02 FailingOver → Active");
-    sim_run(sim, 70000);
+    sim_run_until(sim, 70000);
     assert_traced("restart in place on server01");
     ck_assert_msg(is_up(0, "service:postfix"), "%s", sim->trace);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_STANDBY);
@@ -264,7 +266,7 @@ TEST(postfix_stays_when_the_share_fails_everywhere)
     start_postfix_hot_standby();
     set_resource_up(0, "share", false);
     set_resource_up(1, "share", false);
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     assert_traced("share failed on all nodes: a move would not help");
     assert_not_traced("FailingOver");
     assert_owner(0);
@@ -276,7 +278,7 @@ TEST(postfix_moves_when_the_share_fails_on_the_owner_alone)
     set_up();
     start_postfix_hot_standby();
     set_resource_up(0, "share", false);
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     assert_traced("server02 Standby → FailingOver: server01 unhealthy for");
     assert_owner(1);
     tear_down();
@@ -287,7 +289,7 @@ TEST(postfix_blocks_if_a_dead_primary_is_not_confirmed_stopped)
     set_up();
     start_postfix_hot_standby();
     inject_fault(SIM_CRASH, 0);
-    sim_run(sim, 300000);
+    sim_run_until(sim, 300000);
     assert_traced("server01 is not confirmed stopped");
     assert_not_traced("restart in place");
     assert_owner(0);
@@ -301,7 +303,7 @@ TEST(postfix_fences_a_dead_primary_if_a_fence_is_set)
     sim->fence = SIM_FENCE_WORKS;
     start_postfix_hot_standby();
     inject_fault(SIM_CRASH, 0);
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     assert_traced("hook fence on server01");
     assert_traced("server02 FailingOver → Active");
     assert_owner(1);
@@ -318,7 +320,7 @@ TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
     sim_set_initially_active(sim, 0);
     start_controller("postfix-floating-ip.lua");
     set_resource_up(0, "share", false);
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     assert_traced("stop dovecot on server01");
     assert_traced("start postfix on server02");
     assert_traced("server02 FailingOver → Active");
@@ -338,7 +340,7 @@ TEST(the_default_policy_moves_a_unit_with_its_address)
     sim_set_initially_active(sim, 0);
     start_controller("default.lua");
     set_resource_up(0, "service", false);
-    sim_run(sim, 100000);
+    sim_run_until(sim, 100000);
     assert_traced("stop postgresql.service on server01");
     assert_traced("start postgresql.service on server02");
     assert_traced("server02 FailingOver → Active");
@@ -385,7 +387,7 @@ TEST(smartermail_nlb_stops_and_starts_in_the_documented_order)
     set_param("failback", "false");
     start_controller("smartermail-nlb.lua");
     set_resource_up(0, "share", false);
-    sim_run(sim, 400000);
+    sim_run_until(sim, 400000);
     assert_traced_in_order(order);
     ck_assert(!is_up(0, "service:MailService") && !is_up(0, "service:pool-SmarterMail"));
     ck_assert(is_up(1, "service:MailService") && is_up(1, "service:pool-SmarterMail"));
@@ -399,7 +401,7 @@ TEST(smartermail_starts_only_the_pool_if_only_the_pool_stopped)
     set_param("web_port", "0");
     start_controller("smartermail-nlb.lua");
     set_resource_up(0, "service:pool-SmarterMail", false);
-    sim_run(sim, 300000);
+    sim_run_until(sim, 300000);
     assert_traced("restart in place on server01");
     ck_assert(is_up(0, "service:pool-SmarterMail"));
     assert_owner(0);
@@ -415,7 +417,7 @@ TEST(smartermail_on_linux_moves_its_unit_with_the_address)
     sim_set_initially_active(sim, 0);
     start_controller("smartermail-linux.lua");
     set_resource_up(0, "service", false);
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     assert_traced("stop smartermail.service on server01");
     assert_traced("start smartermail.service on server02");
     assert_traced("server02 FailingOver → Active");
@@ -435,7 +437,7 @@ TEST(smartermail_stays_in_place_if_no_port_is_probed)
     sim_add_movable_resource(sim, "address");
     sim_set_initially_active(sim, 0);
     start_controller("smartermail-linux.lua");
-    sim_run(sim, 100000);
+    sim_run_until(sim, 100000);
     assert_owner(0);
     tear_down();
 }
@@ -561,8 +563,8 @@ TEST_EACH(no_policy_has_an_ssh_probe_in_peer_mode, 3)
     site.self = "server01";
     policy = load_shipped_policy(shipped[_i], &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
-    for (int i = 0; i < policy_table(policy)->rules.n_probes; i++) {
-        ck_assert_str_ne(policy_table(policy)->rules.probe[i].name, "ssh");
+    for (int i = 0; i < policy_get_parsed_definition(policy)->rules.n_probes; i++) {
+        ck_assert_str_ne(policy_get_parsed_definition(policy)->rules.probe[i].name, "ssh");
     }
     policy_free(policy);
     tear_down();

@@ -34,7 +34,7 @@ TEST(policy_table_is_parsed)
               "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
               "  fence = { stop }, settle = 0, "
               "status_fall = 1 }");
-    table = policy_table(fake_policy);
+    table = policy_get_parsed_definition(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);
     ck_assert_str_eq(table->rules.probe[0].name, "far");
     ck_assert_str_eq(table->rules.probe[1].name, "own");
@@ -96,7 +96,7 @@ TEST(digest_changes_with_the_policy_text)
     uint64_t digest;
 
     fake_load(fake_make_policy(keys));
-    ck_assert_int_eq(policy_get_definition_line(fake_policy), 2);
+    ck_assert_int_eq(policy_get_top_level_table_line(fake_policy), 2);
     digest = policy_digest(fake_policy);
     fake_stop();
     fake_start();
@@ -115,6 +115,12 @@ static const struct refusal refusals[] = {
     {"\nreturn policy { strat = {} }", "test.lua:2:", "no key 'strat'; there are: resources"},
     {"\nreturn policy {}", "test.lua:2:", "resources must be a list, such as"},
     {"\nreturn { resources = { " FAKE_RESOURCE " } }", "test.lua:2:", "must return policy"},
+    {"\nreturn policy { resources = { " FAKE_RESOURCE ", nil, {} } }",
+     "test.lua:2:", "resources: item 2 is nil"},
+    {"\nreturn policy { resources = { " FAKE_RESOURCE " }, remediation = { nil, {} } }",
+     "test.lua:2:", "remediation: item 1 is nil"},
+    {"\nreturn policy { resources = { " FAKE_RESOURCE " }, transitions = { {}, nil, {} } }",
+     "test.lua:2:", "transitions: item 2 is nil"},
     {"local x\nreturn x.y", "test.lua:2:", "attempt to index a nil value"},
     {"error 'no luck'", "test.lua:1:", "no luck"},
     {"error({})", "test.lua:1:", "with a table instead of a text"},

@@ -43,7 +43,7 @@ static void open_state(void)
     ck_assert_int_eq(
         luaL_dostring(L, "stock = {} for k, v in pairs(string) do stock[k] = v end"), LUA_OK);
     lua_getglobal(L, "string");
-    string_match_open(L);
+    string_match_register_functions(L);
     lua_pop(L, 1);
 }
 

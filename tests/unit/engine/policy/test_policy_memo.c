@@ -11,7 +11,7 @@ static struct policy_verdict verdict;
 
 static int64_t count_lua_entries(void)
 {
-    return policy_usage(fake_policy).entries;
+    return policy_get_lua_memory_and_cpu_usage(fake_policy).entries;
 }
 
 /* Evaluates the health of `node` into `verdict`. Returns the number of entries into Lua. */

@@ -492,7 +492,7 @@ TEST(cancelled_task_never_calls_back)
     ck_assert_int_eq(fake_count_requests(), 0);
     fake_run_until(20000);
     ck_assert_int_eq(end.count, 0);
-    ck_assert_int_eq(policy_usage(fake_policy).tasks, 0);
+    ck_assert_int_eq(policy_get_lua_memory_and_cpu_usage(fake_policy).tasks, 0);
 }
 
 TEST(a_task_that_ended_at_once_can_be_cancelled)

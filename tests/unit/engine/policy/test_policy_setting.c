@@ -53,7 +53,7 @@ static const char *get_load_error(const struct site *site)
         .file = config->group[0].policy_file,
         .lua_directory = SOURCE_DIR "/lua",
         .site = site,
-        .world = loader_stub_io_interface(),
+        .world = loader_get_noop_io_interface(),
     };
     struct policy *policy;
 

@@ -89,7 +89,7 @@ static void run_for(int64_t ms)
     while (sim_step(sim, end_ms)) {
         assert_no_group_runs_twice();
     }
-    sim_run(sim, end_ms);
+    sim_run_until(sim, end_ms);
 }
 
 /* ---- Controllers --------------------------------------------------------------------------- */
@@ -198,7 +198,7 @@ static void set_up(void)
         sim_add_node(sim, controller_name[i], "");
     }
     sim_enable_peer_mode(sim, &(struct sim_peers){0});
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     for (int g = 0; g < GROUPS; g++) {
         snprintf(group_name[g], sizeof group_name[g], "mail%02d", g + 1);
         group[g] = (struct site){.group = group_name[g],

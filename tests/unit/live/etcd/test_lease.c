@@ -708,7 +708,7 @@ TEST(exactly_one_of_two_concurrent_acquires_succeeds)
 TEST(etcd_stays_reachable_while_dns_is_down)
 {
     struct world_request request = make_request(WORLD_LEASE_RENEW);
-    struct evdns_base *dns = live_dns_resolver((struct live *)f.world);
+    struct evdns_base *dns = live_get_or_create_dns_resolver((struct live *)f.world);
     char named[64], hosts[128];
 
     snprintf(named, sizeof named, "http://store.test:%d", client_port[0]);

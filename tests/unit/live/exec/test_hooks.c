@@ -352,10 +352,10 @@ TEST(event_table_lists_every_notice_and_role)
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
     ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 3);
-    ck_assert_int_eq(hooks_get_role_of_event("blocked"), HOOKS_NOTIFY);
-    ck_assert_int_eq(hooks_get_role_of_event("before-move"), HOOKS_VETO);
-    ck_assert_int_eq(hooks_get_role_of_event("fence"), HOOKS_CONFIRM);
-    ck_assert_int_eq(hooks_get_role_of_event("of-a-policy"), HOOKS_CONFIRM);
+    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("blocked"), HOOKS_NOTIFY);
+    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("before-move"), HOOKS_VETO);
+    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("fence"), HOOKS_CONFIRM);
+    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("of-a-policy"), HOOKS_CONFIRM);
 }
 
 TEST(dangling_symlink_does_not_approve_a_move)

@@ -884,7 +884,7 @@ static void exit_with_lock_in_child(void)
     int lock, watch = inotify_init1(0);
 
     snprintf(file, sizeof file, "%s/lock", bench.directory);
-    if (directory_lock(bench.directory, &lock, &error) != BATON_OK ||
+    if (directory_create_and_lock(bench.directory, &lock, &error) != BATON_OK ||
         inotify_add_watch(watch, file, IN_ACCESS) < 0) {
         _exit(1);
     }

@@ -130,7 +130,7 @@ static void simulated_during(enum trouble trouble)
 
 static void simulated_await(void)
 {
-    sim_run(sim, sim->now_ms + 2 * LONG_MS);
+    sim_run_until(sim, sim->now_ms + 2 * LONG_MS);
     ck_assert_int_eq(a.count, 1);
 }
 

@@ -176,7 +176,7 @@ TEST(operation_numbers_are_tracked_per_node)
     ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@b", 10, 1000), 5001);
     ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@a", 20, 7), 1020);
     ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@c", 20, 1000), 1020);
-    operation_free_number_table(scopes);
+    operation_free_sequence_counters(scopes);
 }
 
 TEST(a_deadline_never_passes_later_on_the_node)

@@ -406,7 +406,7 @@ TEST(changed_hosts_and_resolv_conf_are_reloaded)
     fixture_write_file(&f, "resolv.conf", 0644, "nameserver 192.0.2.200\n");
     probe_tcp("another.test", reserve_closed_port(), NULL, 5000);
     expect_result(WORLD_FAIL, "connection refused");
-    dns = live_dns_resolver((struct live *)f.world);
+    dns = live_get_or_create_dns_resolver((struct live *)f.world);
     ck_assert_int_eq(evdns_base_count_nameservers(dns), 1);
     evdns_base_get_nameserver_addr(dns, 0, (struct sockaddr *)&server_now, sizeof server_now);
     ck_assert_str_eq(inet_ntop(AF_INET, &server_now.sin_addr, text, sizeof text), "192.0.2.200");

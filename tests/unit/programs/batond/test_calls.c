@@ -124,7 +124,7 @@ static enum baton_err run_policy_load(struct baton_error *error)
     struct site site;
     struct policy *policy = NULL;
     enum baton_err err = loader_load_group_policy(
-        config, &config->group[0], loader_stub_io_interface(), &site, &policy, error);
+        config, &config->group[0], loader_get_noop_io_interface(), &site, &policy, error);
 
     policy_free(policy);
     return err;
@@ -173,7 +173,7 @@ static enum baton_err run_moves(struct baton_error *error)
     err = run_new(&setup, &run, error);
     if (err == BATON_OK) {
         err = run_scenario(run, error);
-        ck_assert_int_eq(run_statistics(run).split_brain_ms, 0);
+        ck_assert_int_eq(run_get_statistics(run).split_brain_ms, 0);
         if (run_find_first_live_controller(run) != NULL) {
             ck_assert_int_ne(
                 controller_group(run_find_first_live_controller(run))->blocked,

@@ -205,7 +205,7 @@ TEST(shadow_reports_what_it_would_do_and_changes_nothing)
     wait_for_status(
         SHADOW_SOCKET, "ago it would have failed over from server01 to server02, epoch 2: "
                        "server01 unhealthy for ");
-    assert_output("ended at: stop file on server01: would run on the controller: rm -f ");
+    assert_output("skipped: stop file on server01: would run on the controller: rm -f ");
     ck_assert(file_exists("up-server01") && !file_exists("up-server02"));
     run_baton(SHADOW_SOCKET, "why mail");
     assert_output("SHADOW  takes no action");

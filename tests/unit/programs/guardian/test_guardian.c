@@ -178,7 +178,7 @@ static struct guardian_answer exchange_request(
     ck_assert_int_eq(send(fd, request, size, MSG_NOSIGNAL), (ssize_t)size);
     n = recv(fd, &answer, sizeof answer, 0);
     ck_assert_msg(n > 0, "no answer: %s", n == 0 ? "end" : strerror(errno));
-    ck_assert_ptr_null(guardian_answer_check(&answer, (size_t)n));
+    ck_assert_ptr_null(guardian_validate_answer(&answer, (size_t)n));
     ck_assert_uint_eq(answer.head.number, request->head.number);
     return answer;
 }
@@ -514,7 +514,7 @@ static bool send_resources(int fd, int budget_ms, const char *resources)
         .file = format_path("policy.lua"),
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_stub_io_interface()};
+        .world = loader_get_noop_io_interface()};
     FILE *file = fopen(want.file, "we");
     struct policy *policy;
 
@@ -535,7 +535,7 @@ static bool send_resources(int fd, int budget_ms, const char *resources)
     if (loader_load_policy(&want, &policy, &error) != BATON_OK) {
         return false;
     }
-    set_stop_list(fd, "mail", budget_ms, policy_table(policy)->stop_list);
+    set_stop_list(fd, "mail", budget_ms, policy_get_parsed_definition(policy)->stop_list);
     policy_free(policy);
     return true;
 }
@@ -932,8 +932,8 @@ TEST(fuzzed_messages_are_validated_without_overreads)
 
         ck_assert_ptr_nonnull(copy);
         memcpy(copy, &message, size);
-        good += guardian_request_check(copy, size) == NULL;
-        guardian_answer_check(copy, size);
+        good += guardian_validate_request(copy, size) == NULL;
+        guardian_validate_answer(copy, size);
         free(copy);
     }
     ck_assert_int_gt(good, 100);
@@ -990,24 +990,24 @@ TEST(oversized_or_malformed_fields_are_refused)
     int family, prefix;
 
     memset(big, 'x', sizeof big - 1);
-    ck_assert_ptr_null(guardian_request_check(&message, format_arm("mail", 1, big)));
-    ck_assert_ptr_nonnull(guardian_request_check(&message, format_arm("mail", 1, big) - 1));
+    ck_assert_ptr_null(guardian_validate_request(&message, format_arm("mail", 1, big)));
+    ck_assert_ptr_nonnull(guardian_validate_request(&message, format_arm("mail", 1, big) - 1));
     ck_assert_ptr_nonnull(
-        guardian_request_check(&message, format_arm("mail", 1, "#address fd00::100 gd0")));
+        guardian_validate_request(&message, format_arm("mail", 1, "#address fd00::100 gd0")));
     ck_assert(!guardian_request_init(&request, GUARDIAN_ARM, 1, big));
     ck_assert(guardian_request_init(&request, GUARDIAN_ARM, 1, "mail"));
     request.until_ms = INT64_MAX;
-    ck_assert_ptr_nonnull(guardian_request_check(&request, sizeof request));
+    ck_assert_ptr_nonnull(guardian_validate_request(&request, sizeof request));
     request.until_ms = 1;
-    ck_assert_ptr_null(guardian_request_check(&request, sizeof request));
-    ck_assert(guardian_address_parse("10.9.0.100/24", &family, bytes, &prefix));
+    ck_assert_ptr_null(guardian_validate_request(&request, sizeof request));
+    ck_assert(guardian_parse_cidr("10.9.0.100/24", &family, bytes, &prefix));
     ck_assert_int_eq(prefix, 24);
-    ck_assert(guardian_address_parse("fd00::9/64", &family, bytes, &prefix));
+    ck_assert(guardian_parse_cidr("fd00::9/64", &family, bytes, &prefix));
     ck_assert_int_eq(family, AF_INET6);
-    ck_assert(!guardian_address_parse("10.9.0.100", &family, bytes, &prefix));
-    ck_assert(!guardian_address_parse("10.9.0.100/33", &family, bytes, &prefix));
-    ck_assert(!guardian_address_parse("10.9.0.100/", &family, bytes, &prefix));
-    ck_assert(!guardian_address_parse("10.9.0/24", &family, bytes, &prefix));
+    ck_assert(!guardian_parse_cidr("10.9.0.100", &family, bytes, &prefix));
+    ck_assert(!guardian_parse_cidr("10.9.0.100/33", &family, bytes, &prefix));
+    ck_assert(!guardian_parse_cidr("10.9.0.100/", &family, bytes, &prefix));
+    ck_assert(!guardian_parse_cidr("10.9.0/24", &family, bytes, &prefix));
 }
 
 /* ---- The process ------------------------------------------------------------------------- */

@@ -104,7 +104,7 @@ static pid_t start_runner(void)
     ck_assert_int_eq(listen(listener, 4), 0);
     pid = fork();
     if (pid == 0) {
-        exit(runner_serve(listener, true, NULL) == BATON_OK ? 0 : 1);
+        exit(runner_serve_spawn_requests(listener, true, NULL) == BATON_OK ? 0 : 1);
     }
     close(listener);
     return pid;
@@ -191,7 +191,7 @@ TEST(link_reconnects_after_the_runner_restarts)
     ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), -2);
     ck_assert_ptr_nonnull(strstr(why, "Connection refused"));
     runner_link_free(link);
-    children_free(children, 100);
+    children_kill_all_and_free(children, 100);
     event_base_free(base);
     remove_socket_path();
 }
@@ -249,7 +249,7 @@ TEST(runner_launched_by_root_runs_as_the_hook_user)
     /* -1 if the user "nobody" can't access the build directory; the error goes to stderr. */
     ck_assert_msg(code == 7 || code == -1, "%d", code);
     runner_link_free(link);
-    children_free(children, 100);
+    children_kill_all_and_free(children, 100);
     event_base_free(base);
 }
 

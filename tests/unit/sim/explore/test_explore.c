@@ -568,13 +568,13 @@ TEST(time_bound_is_derived_from_the_policy_timeouts)
 
     ck_assert_ptr_nonnull(table);
     least = 120000 + 30000;
-    ck_assert_int_eq(explore_max_recovery_ms(table, NULL), least);
+    ck_assert_int_eq(explore_allowed_recovery_ms(table, NULL), least);
     table->rules.n_resources = 1;
     table->rules.resource[0].start_timeout_ms = 3000;
     table->rules.resource[0].stop_timeout_ms = 2000;
-    ck_assert_int_eq(explore_max_recovery_ms(table, NULL), least + 21000);
+    ck_assert_int_eq(explore_allowed_recovery_ms(table, NULL), least + 21000);
     ck_assert_int_eq(
-        explore_max_recovery_ms(table, &(struct sim_peers){.times = lease_times_default()}),
+        explore_allowed_recovery_ms(table, &(struct sim_peers){.times = lease_times_default()}),
         least + 21000 + 2 * 10000);
     free(table);
 }

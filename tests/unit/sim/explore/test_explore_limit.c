@@ -72,11 +72,12 @@ TEST(run_is_aborted_and_the_policy_that_never_settles_is_named)
     ck_assert_int_eq(verdict.end, PLAY_ABORTED);
     ck_assert_int_le(n_traces, TRACES_MAX + 100); /* one event produces several trace entries */
     ck_assert_msg(
-        strstr(time_limit_get_abort_reason(limit), "on server01: remediation-1 (always)") != NULL,
-        "\"%s\"", time_limit_get_abort_reason(limit));
+        strstr(time_limit_get_livelock_description(limit), "on server01: remediation-1 (always)") !=
+            NULL,
+        "\"%s\"", time_limit_get_livelock_description(limit));
     snprintf(
         rehearsal.result.livelock, sizeof rehearsal.result.livelock, "%s",
-        time_limit_get_abort_reason(limit));
+        time_limit_get_livelock_description(limit));
     policy_trial_format_summary(&rehearsal, text, sizeof text);
     ck_assert_msg(strstr(text, "; the group never settles: ") != NULL, "%s", text);
 }

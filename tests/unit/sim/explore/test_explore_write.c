@@ -41,7 +41,7 @@ static void set_up(bool peers)
     }
     simulation_fill_run_setup(simulation, &setup.run);
     ck_assert_int_eq(player_init(&player, &setup, 60000, &error), BATON_OK);
-    ck_assert_int_eq(fault_list_fill(&fault_list, &player, &error), BATON_OK);
+    ck_assert_int_eq(fault_list_generate_for_policy(&fault_list, &player, &error), BATON_OK);
 }
 
 static void set_up_controller(void)
@@ -66,7 +66,7 @@ static struct scenario *write_and_parse(
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = kind, .text = "it\nfails"};
     struct scenario *scenario = NULL;
-    char *text = scenario_writer_format(&player, sequence, &verdict, 7);
+    char *text = format_failure_as_lua_scenario(&player, sequence, &verdict, 7);
 
     memory_select_arena(NULL, 0);
     ck_assert_ptr_nonnull(text);

@@ -160,7 +160,7 @@ TEST(headline_never_reports_running_on_a_node_whose_start_fails)
         while (more) {
             char *headline;
 
-            ck_assert_int_eq(run_step(run, 400000, &more, &error), BATON_OK);
+            ck_assert_int_eq(run_simulate_next_event(run, 400000, &more, &error), BATON_OK);
             headline = control_format_headline(
                 run_find_first_live_controller(run), run_find_first_live_controller(run)->world);
             ck_assert_msg(
@@ -237,7 +237,7 @@ TEST(same_seed_produces_the_same_timeline)
     play_scenario(list);
     first = strdup(format_timeline(0, 300));
     digest = run_hash_state(run);
-    points = run_count_decision_points(run);
+    points = run_count_fault_injection_points(run);
     play_scenario("at(10, crash 'server02')");
     play_scenario(list);
     ck_assert_str_eq(format_timeline(0, 300), first);
@@ -245,7 +245,7 @@ TEST(same_seed_produces_the_same_timeline)
     start_scenario(list, true);
     run_scenario(run, &error);
     ck_assert_msg(run_hash_state(run) == digest, "a quiet run has a different digest");
-    ck_assert_int_eq(run_count_decision_points(run), points);
+    ck_assert_int_eq(run_count_fault_injection_points(run), points);
     free(first);
 }
 
@@ -458,7 +458,7 @@ TEST(split_brain_fails_every_run_unless_caused_manually)
 {
     assert_scenario_passes(
         "at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),");
-    ck_assert_int_gt(run_statistics(run).split_brain_ms, 0);
+    ck_assert_int_gt(run_get_statistics(run).split_brain_ms, 0);
     assert_scenario_passes("running { 'server01', 'server02' }, ends(30)");
     ck_assert_int_eq(
         play_scenario("set { fence = 'hook' },\n"
@@ -532,7 +532,7 @@ TEST(a_policy_that_diverges_is_named)
     start_scenario("ends(30)", true);
     while (err == BATON_OK && more) {
         run_get_simulator(run)->stuck = RUN_STUCK_MAX;
-        err = run_step(run, 30000, &more, &error);
+        err = run_simulate_next_event(run, 30000, &more, &error);
     }
     ck_assert_int_eq(err, BATON_LIMIT);
     ck_assert_msg(
@@ -588,25 +588,25 @@ TEST(a_run_is_driven_event_by_event)
 
     start_scenario("set { fence = 'hook' }, ends(1)", true);
     while (more) {
-        ck_assert_int_eq(run_step(run, 20000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_simulate_next_event(run, 20000, &more, &error), BATON_OK);
     }
     ck_assert_int_eq(run_now_ms(run), 20000);
-    ck_assert_int_gt(run_count_decision_points(run), 0);
+    ck_assert_int_gt(run_count_fault_injection_points(run), 0);
     ck_assert_int_eq(controller_group(run_find_first_live_controller(run))->owner, 0);
-    ck_assert_int_eq(run_inject_action(run, &kill, &error), BATON_OK);
+    ck_assert_int_eq(run_execute_any_scenario_action(run, &kill, &error), BATON_OK);
     ck_assert_ptr_null(run_find_first_live_controller(run));
     do {
-        ck_assert_int_eq(run_step(run, 30000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_simulate_next_event(run, 30000, &more, &error), BATON_OK);
     } while (more);
     ck_assert_ptr_nonnull(run_find_first_live_controller(run));
-    ck_assert_int_eq(run_inject_action(run, &crash, &error), BATON_OK);
+    ck_assert_int_eq(run_execute_any_scenario_action(run, &crash, &error), BATON_OK);
     while (strcmp(
                run_describe_last_decision(run),
                "step fence-status: hook fence on server01 begins") != 0) {
-        ck_assert_int_eq(run_step(run, 60000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_simulate_next_event(run, 60000, &more, &error), BATON_OK);
         ck_assert_msg(more, "%s", run_describe_last_decision(run));
     }
-    ck_assert_int_eq(run_inject_action(run, &nonsense, &error), BATON_INVALID);
+    ck_assert_int_eq(run_execute_any_scenario_action(run, &nonsense, &error), BATON_INVALID);
 }
 
 static uint64_t run_and_get_digest(int64_t at_ms)
@@ -614,7 +614,7 @@ static uint64_t run_and_get_digest(int64_t at_ms)
     bool more = true;
 
     while (more) {
-        ck_assert_int_eq(run_step(run, at_ms, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_simulate_next_event(run, at_ms, &more, &error), BATON_OK);
     }
     return run_hash_state(run);
 }
@@ -628,7 +628,8 @@ static void do_action(enum scenario_action_kind kind, enum sim_fault_kind fault)
         .fault = {.kind = fault, .place = SIM_CONTROLLER, .other = SIM_NODE + 1},
     };
 
-    ck_assert_msg(run_inject_action(run, &action, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        run_execute_any_scenario_action(run, &action, &error) == BATON_OK, "%s", error.text);
 }
 
 TEST(digest_covers_only_state_that_affects_the_future)

@@ -273,10 +273,10 @@ TEST(a_connection_is_held_until_its_service_ends)
     ck_assert_int_eq(end.at_ms, 1000);
     wire.timeout_ms = 60000;
     start_request(&wire);
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     ck_assert_int_eq(end.count, 1);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
-    sim_run(sim, 5001);
+    sim_run_until(sim, 5001);
     ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert_str_eq(run_request(&wire), "connection refused");
@@ -291,10 +291,10 @@ TEST(process_watch_works_only_on_the_local_machine)
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     sim->home = 0;
     start_request(&wire);
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     ck_assert_int_eq(end.count, 1);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "postfix"});
-    sim_run(sim, 5001);
+    sim_run_until(sim, 5001);
     ck_assert_int_eq(end.count, 2);
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
 }
@@ -319,7 +319,7 @@ TEST(crashed_service_leaves_the_ports_of_other_services_open)
     ck_assert_str_eq(probe_tcp("server01", 143), "no answer within 1000 ms");
     ck_assert_str_eq(probe_tcp("server01", 25), "answered");
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* all services */
-    sim_run(sim, sim->now_ms + 1);
+    sim_run_until(sim, sim->now_ms + 1);
     ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_str_eq(probe_tcp("server01", 143), "connection refused");
     ck_assert_str_eq(probe_tcp("server01", 25), "connection refused");
@@ -355,13 +355,13 @@ TEST(dead_or_unreachable_node_does_not_close_a_connection)
     wire.u.tcp.stay_connected = true;
     wire.timeout_ms = 60000;
     start_request(&wire);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
-    sim_run(sim, 2000);
+    sim_run_until(sim, 2000);
     inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CONTROLLER, .other = NODE(0)});
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
-    sim_run(sim, 59999);
+    sim_run_until(sim, 59999);
     ck_assert_int_eq(end.count, 0);
 }
 
@@ -598,7 +598,7 @@ TEST(timers_fire_by_time_and_then_in_creation_order)
             sim_daemon_io_interface(sim, SIM_CONTROLLER),
             number[i]); /* a second cancel is harmless */
     }
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(n_order, 666);
     for (i = 0; i < n_order; i++) {
         ck_assert_int_ne(order[i] % 3, 0);
@@ -622,7 +622,7 @@ TEST(a_cancel_keeps_the_rest_in_order)
         number[i] = start_sleep(due[i], due[i]);
     }
     world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), number[7]);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(n_order, COUNT(due) - 1);
     for (i = 1; i < n_order; i++) {
         ck_assert_int_lt(order[i - 1], order[i]);
@@ -634,11 +634,11 @@ TEST(request_ids_are_not_reused)
     uint64_t old = start_sleep(10, 1), later;
 
     n_order = 0;
-    sim_run(sim, 20);
+    sim_run_until(sim, 20);
     later = start_sleep(10, 2);
     ck_assert(later != old);
     world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), old);
-    sim_run(sim, 40);
+    sim_run_until(sim, 40);
     ck_assert_int_eq(n_order, 2);
     ck_assert_int_eq(order[1], 2);
 }
@@ -649,18 +649,18 @@ TEST(cancelled_command_still_takes_effect)
     int count = end.count;
 
     world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), start_request(&request));
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert(is_up(1, "address"));
     request.u.exec.effect = "address.remove";
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "address.remove", .place = SIM_NOWHERE, .ms = 20000});
     start_request(&request);
-    sim_run(sim, 11001);
+    sim_run_until(sim, 11001);
     ck_assert_str_eq(end.detail, "timed out after 10000 ms");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end.count, count + 1);
     ck_assert(is_up(1, "address"));
-    sim_run(sim, 22000);
+    sim_run_until(sim, 22000);
     ck_assert(is_up(1, "address")); /* the timeout also ended the command on the node */
 }
 
@@ -673,16 +673,16 @@ TEST(late_command_runs_only_if_the_node_ignores_deadlines)
     ck_assert_str_eq(run_action("server02", "address.add"), "timed out after 10000 ms");
     ck_assert_int_eq(end.at_ms, 10000);
     ck_assert(!is_up(1, "address"));
-    sim_run(sim, 10030);
+    sim_run_until(sim, 10030);
     ck_assert(!is_up(1, "address"));
     sim->unchecked = true;
     run_action("server02", "address.add");
-    sim_run(sim, 20060);
+    sim_run_until(sim, 20060);
     ck_assert(is_up(1, "address"));
     slow.ms = 10001; /* the connection times out before the command arrives */
     inject(slow);
     ck_assert_str_eq(run_action("server02", "address.delete"), "ssh: no answer from server02");
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert(is_up(1, "address"));
 }
 
@@ -693,13 +693,13 @@ TEST(later_command_supersedes_one_in_progress)
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "service.start", .place = NODE(1), .ms = 8000});
     start_request(&request);
-    sim_run(sim, 4000);
+    sim_run_until(sim, 4000);
     ck_assert_str_eq(run_action("server02", "service:postfix.stop"), "done");
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert(!is_up(1, "service:postfix"));
     start_request(&request);
     run_action("server02", "address.add"); /* a different resource: cancels nothing */
-    sim_run(sim, 90000);
+    sim_run_until(sim, 90000);
     ck_assert(is_up(1, "service:postfix"));
 }
 
@@ -757,7 +757,7 @@ static const char *run_text_request(const char *question)
     }
     ck_assert_str_eq(verb, "record");
     write_records(1, 2);
-    sim_run(sim, sim->now_ms + 10);
+    sim_run_until(sim, sim->now_ms + 10);
     return end.failed[0] != '\0' ? end.failed : "written";
 }
 
@@ -1041,14 +1041,14 @@ TEST(postponing_delays_the_reply_but_not_the_effect)
     ck_assert_int_eq(try_inject(late, &error), BATON_INVALID);
     start_request(&request);
     inject(late);
-    sim_run(sim, 60);
+    sim_run_until(sim, 60);
     ck_assert(is_up(1, "address"));
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     ck_assert_int_eq(end.at_ms, 1550);
     start_request(&request);
     late.ms = 60000;
     inject(late);
-    sim_run(sim, 100000);
+    sim_run_until(sim, 100000);
     ck_assert_int_eq(end.at_ms, 15000);
     ck_assert_str_eq(end.detail, "timed out after 10000 ms");
 }
@@ -1139,7 +1139,7 @@ TEST(controller_and_nodes_have_independent_clocks)
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 1000});
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 500});
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = -1000});
-    sim_run(sim, 100000);
+    sim_run_until(sim, 100000);
     ck_assert(
         sim_daemon_io_interface(sim, SIM_CONTROLLER)
             ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
@@ -1147,7 +1147,7 @@ TEST(controller_and_nodes_have_independent_clocks)
     run_query("server02", "clock");
     ck_assert_str_eq(end.out, "1767225701.550000000\n");
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = 0});
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     ck_assert(
         sim_daemon_io_interface(sim, SIM_CONTROLLER)
             ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
@@ -1162,12 +1162,12 @@ TEST(controller_and_nodes_have_independent_clocks)
 TEST(overlap_from_a_manual_start_is_not_blamed)
 {
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     run_action("server01", "address.delete");
-    sim_run(sim, 9000);
+    sim_run_until(sim, 9000);
     ck_assert_int_eq(sim->count.split_brain_ms, 2050);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
     ck_assert_int_eq(sim->count.split_brain_first_ms, -1);
@@ -1177,7 +1177,7 @@ TEST(an_overlap_at_the_start_is_not_blamed)
 {
     sim_set_initially_active(sim, 1);
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     run_action("server01", "address.delete");
     ck_assert_int_eq(sim->count.split_brain_ms, 3050);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
@@ -1187,11 +1187,11 @@ TEST(an_overlap_at_the_start_is_not_blamed)
 TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
 {
     sim_set_initially_active(sim, 1);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     run_action("server02", "address.delete");
     run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 9000);
+    sim_run_until(sim, 9000);
     ck_assert_int_gt(sim->count.split_brain_ms, 5000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
@@ -1199,11 +1199,11 @@ TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
 TEST(initial_overlap_is_excused_only_for_a_limited_time)
 {
     sim_set_initially_active(sim, 1);
-    sim_run(sim, 90000);
+    sim_run_until(sim, 90000);
     run_action("server02", "address.delete");
     run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 99000);
+    sim_run_until(sim, 99000);
     ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0); /* Baton had time to detect server01 */
 }
 
@@ -1211,11 +1211,11 @@ TEST(overlap_with_an_unreachable_initial_instance_is_not_blamed)
 {
     sim_set_initially_active(sim, 1);
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
-    sim_run(sim, 90000);
+    sim_run_until(sim, 90000);
     run_action("server02", "address.delete");
     run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 99000);
+    sim_run_until(sim, 99000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
@@ -1226,14 +1226,14 @@ TEST(third_instance_is_blamed_even_if_the_second_was_manual)
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
     run_action("server03", "service:postfix.start");
     run_action("server03", "address.add");
     ck_assert_int_eq(sim->count.running, 3);
     run_action("server01", "address.delete");
     ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0);
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     /* the manual overlap is not blamed */
     ck_assert_int_lt(sim->count.split_brain_blamed_ms, sim->count.split_brain_ms - 3000);
 }
@@ -1243,7 +1243,7 @@ TEST(an_overlap_by_a_command_is_blamed)
     run_action("server02", "service:postfix.start");
     run_action("server02", "address.add");
     ck_assert(sim_is_node_serving(sim, 0) && sim_is_node_serving(sim, 1));
-    sim_run(sim, 1100);
+    sim_run_until(sim, 1100);
     ck_assert_int_eq(sim->count.split_brain_ms, 1000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 1000);
     ck_assert_int_eq(sim->count.split_brain_first_ms, 100);
@@ -1258,7 +1258,7 @@ TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
     ck_assert_int_eq(sim->count.running, 1);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(0)});
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 600);
+    sim_run_until(sim, 600);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 500);
 }
 
@@ -1272,7 +1272,7 @@ TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
     run_action("server02", "address.add");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0), .what = "service"});
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
@@ -1281,16 +1281,16 @@ TEST(overlap_with_a_recent_manual_start_is_not_blamed)
     run_action("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     run_action("server01", "address.add"); /* before the manual start could be detected */
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 7000);
+    sim_run_until(sim, 7000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
     run_action("server01", "address.delete");
-    sim_run(sim, 90000);
+    sim_run_until(sim, 90000);
     run_action("server01", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 91000);
+    sim_run_until(sim, 91000);
     /* by now Baton had time to detect the manual start */
     ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0);
 }
@@ -1301,18 +1301,18 @@ TEST(overlap_with_a_manual_start_during_a_controller_hang_is_not_blamed)
     run_action("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_HANG, .place = SIM_CONTROLLER});
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
-    sim_run(sim, 200000);
+    sim_run_until(sim, 200000);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     run_action("server01", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
-    sim_run(sim, 201000);
+    sim_run_until(sim, 201000);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
     run_action("server01", "address.delete");
-    sim_run(sim, 290000);
+    sim_run_until(sim, 290000);
     run_action("server01", "address.add");
-    sim_run(sim, 291000);
+    sim_run_until(sim, 291000);
     ck_assert_int_gt(
         sim->count.split_brain_blamed_ms, 0); /* by now the controller has run long enough */
 }
@@ -1324,50 +1324,50 @@ TEST(resumed_node_completes_its_pending_command)
     struct world_request request = exec_request("server02", "address.add", NULL);
 
     start_request(&request);
-    sim_run(sim, 20);
+    sim_run_until(sim, 20);
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert_str_eq(end.detail, "ssh: no answer from server02");
     ck_assert(!is_up(1, "address"));
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(1)});
-    sim_run(sim, 20001);
+    sim_run_until(sim, 20001);
     ck_assert(is_up(1, "address"));
     run_action("server02", "address.delete");
     start_request(&request);
-    sim_run(sim, sim->now_ms + 20);
+    sim_run_until(sim, sim->now_ms + 20);
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
-    sim_run(sim, sim->now_ms + 20000);
+    sim_run_until(sim, sim->now_ms + 20000);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(1)});
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(1)});
-    sim_run(sim, sim->now_ms + 1000);
+    sim_run_until(sim, sim->now_ms + 1000);
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(1)});
-    sim_run(sim, sim->now_ms + 1000);
+    sim_run_until(sim, sim->now_ms + 1000);
     ck_assert(!is_up(1, "address")); /* a crash discards the command */
 }
 
 TEST(client_outage_time_is_accounted)
 {
     ck_assert(sim->count.client);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject((struct sim_fault){.kind = SIM_HANG_SERVICE, .place = NODE(0)});
     ck_assert_int_eq(sim->count.running, 1); /* a hung service may resume */
     ck_assert(!sim->count.client);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     ck_assert_int_eq(sim->count.outage_ms, 2000);
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0)});
-    sim_run(sim, 4000);
+    sim_run_until(sim, 4000);
     inject((struct sim_fault){
         .kind = SIM_CUT, .place = SIM_CLIENT, .other = NODE(0), .one_way = true});
-    sim_run(sim, 4500);
+    sim_run_until(sim, 4500);
     inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CLIENT, .other = NODE(0)});
-    sim_run(sim, 9000);
+    sim_run_until(sim, 9000);
     ck_assert_int_eq(sim->count.outage_ms, 2500);
     ck_assert_int_eq(sim->count.outage_longest_ms, 2000);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     sim_reset_outage_counters(sim);
-    sim_run(sim, 10700);
+    sim_run_until(sim, 10700);
     ck_assert_int_eq(sim->count.outage_ms, 700);
     ck_assert_int_eq(sim->count.outage_longest_ms, 700);
 }
@@ -1392,7 +1392,7 @@ TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
     lossy.one_way = true;
     inject(lossy);
     ck_assert(!sim->count.client);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     sim_update_availability_counters(sim);
     ck_assert_int_eq(sim->count.outage_ms, 3000);
 }
@@ -1403,7 +1403,7 @@ TEST(records_are_acknowledged_when_durable)
 {
     write_records(7, 3);
     ck_assert_str_eq(trace_text, "");
-    sim_run(sim, 10);
+    sim_run_until(sim, 10);
     assert_trace("2 record 3, the first 7\n");
     ck_assert_int_eq(end.seq, 9);
     ck_assert_str_eq(end.failed, "");
@@ -1420,13 +1420,13 @@ TEST(hung_daemon_gets_its_replies_when_it_resumes)
     start_request(&wait);
     write_records(1, 1);
     inject((struct sim_fault){.kind = SIM_HANG, .place = SIM_CONTROLLER});
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(end.count, count);
     ck_assert(is_up(1, "address"));
     ck_assert_int_eq(sim->instance[0].records, 0);
     trace_len = 0;
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
-    sim_run(sim, 60001);
+    sim_run_until(sim, 60001);
     ck_assert_int_eq(end.count, count + 3);
     assert_trace("60000 fault recover \"controller\"\n"
                  "60000 record 1, the first 1\n"
@@ -1444,16 +1444,16 @@ TEST(a_daemon_that_is_killed_is_not_answered)
     write_records(1, 2);
     sim_kill_daemon(sim, SIM_CONTROLLER, false);
     write_records(3, 1); /* a record written while the controller is freed */
-    sim_run(sim, 0);
+    sim_run_until(sim, 0);
     ck_assert_int_eq(end.count, count + 2);
     ck_assert_str_eq(end.failed, "journal write lost: the daemon was killed");
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(end.count, count + 2);
     ck_assert_int_eq(sim->instance[0].records, 0);
     ck_assert(is_up(1, "address"));
     start_request(&wait); /* a request of the restarted daemon */
     write_records(1, 1);
-    sim_run(sim, 1002);
+    sim_run_until(sim, 1002);
     ck_assert_int_eq(sim->instance[0].records, 1);
 }
 
@@ -1462,7 +1462,7 @@ TEST(pending_records_survive_a_kill_on_request)
     write_records(1, 2);
     sim_kill_daemon(sim, SIM_CONTROLLER, true);
     assert_trace("0 record 2, the first 1\n");
-    sim_run(sim, 100);
+    sim_run_until(sim, 100);
     ck_assert_str_eq(end.failed, "");
     assert_trace("0 record 2, the first 1\n");
     ck_assert_int_eq(sim->instance[0].records, 2);
@@ -1512,7 +1512,7 @@ static void run_sample_requests(uint64_t seed)
 
         start_request(&stop);
         start_request(&probe);
-        sim_run(sim, sim->now_ms + 300);
+        sim_run_until(sim, sim->now_ms + 300);
     }
     sim_daemon_io_interface(sim, SIM_CONTROLLER)
         ->ops->log(sim_daemon_io_interface(sim, SIM_CONTROLLER), &line);
@@ -1521,7 +1521,7 @@ static void run_sample_requests(uint64_t seed)
             sim_daemon_io_interface(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3,
             "well");
     write_records(1, 1);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
 }
 
 TEST(same_seed_produces_the_same_trace)
@@ -1575,12 +1575,12 @@ static uint64_t compute_digest_at(int64_t at_ms, struct sim_fault *fault)
     uint64_t digest;
 
     create_world(1);
-    sim_run(sim, at_ms);
+    sim_run_until(sim, at_ms);
     if (fault != NULL) {
         inject(*fault);
     }
     start_request(&request);
-    sim_run(sim, at_ms + 30);
+    sim_run_until(sim, at_ms + 30);
     digest = sim_hash_state(sim);
     tear_down();
     return digest;

@@ -356,7 +356,7 @@ TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 2000000};
     struct end *end = start_request(0, &sleeps);
 
-    sim_run(sim, 1000000);
+    sim_run_until(sim, 1000000);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
     ck_assert_int_eq(wait_for_result(end)->at_ms, 2000500);
     ck_assert_int_eq(world_now_ms(sim_daemon_io_interface(sim, NODE(0))), 2000000);
@@ -383,7 +383,7 @@ TEST(hung_daemon_affects_neither_peers_nor_its_running_commands)
     ck_assert(sim_is_daemon_hung(sim, NODE(0)) && !sim_is_daemon_hung(sim, NODE(1)));
     other = start_action(1, 1, "service.start");
     ck_assert_int_eq(wait_for_result(other)->at_ms, 50);
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     ck_assert_int_eq(own->count, 0);
     inject_at(SIM_RECOVER_DAEMON, NODE(0));
@@ -396,7 +396,7 @@ TEST(hung_node_suspends_its_commands)
     struct end *own = start_action(0, 0, "service.start");
 
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     inject_at(SIM_RECOVER, NODE(0));
     assert_ok(wait_for_result(own));
@@ -410,7 +410,7 @@ TEST(killing_one_daemon_does_not_affect_the_others)
 
     sim_kill_daemon(sim, NODE(0), false);
     wait_for_result(lives);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_eq(killed->count, 0);
     wait_for_result(start_request(0, &sleeps)); /* a new daemon */
 }
@@ -433,7 +433,7 @@ TEST(each_peer_has_its_own_journal)
 
         world->ops->record(world, "mail", NULL, &record, 1, on_recorded, description[i]);
     }
-    sim_run(sim, 100);
+    sim_run_until(sim, 100);
     ck_assert_str_eq(description[0], "written");
     ck_assert_str_eq(description[1], "the journal: no space left on device");
     ck_assert_int_eq(sim->instance[1].records, 1);
@@ -492,7 +492,7 @@ TEST(acquiring_requires_a_live_lease)
 {
     assert_result(acquire_group(0, 1), WORLD_UNKNOWN, "this node has no lease in etcd yet");
     assert_ok(renew_lease(0));
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     assert_result(acquire_group(0, 1), WORLD_FAIL, "the lease of this node has expired");
 }
 
@@ -506,9 +506,9 @@ TEST(lease_expires_one_ttl_after_the_store_received_the_renewal)
     ck_assert_int_eq(renew_lease(0)->at_ms, 610); /* two calls */
     assert_ok(acquire_group(0, 1));
     assert_ok(publish_member(0, GROUP_YES));
-    sim_run(sim, 610 + TTL_MS - 1);
+    sim_run_until(sim, 610 + TTL_MS - 1);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
-    sim_run(sim, 610 + TTL_MS);
+    sim_run_until(sim, 610 + TTL_MS);
     ck_assert_int_eq(sim_store_get_group_owner(sim, &epoch), GROUP_NOBODY);
     ck_assert_int_eq(epoch, 1);
     ck_assert_int_eq(read_snapshot(1)->members, 0);
@@ -520,15 +520,15 @@ TEST(restarted_daemon_adopts_the_group_lease)
 {
     assert_ok(renew_lease(0));
     assert_ok(acquire_group(0, 1));
-    sim_run(sim, 4000);
+    sim_run_until(sim, 4000);
     sim_kill_daemon(sim, NODE(0), false);
     new_client(0);
     ck_assert(read_snapshot(0)->snapshot.mine); /* the lease that the new daemon will adopt */
     assert_ok(renew_lease(0));
-    sim_run(sim, 4000 + TTL_MS);
+    sim_run_until(sim, 4000 + TTL_MS);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
     ck_assert(read_snapshot(0)->snapshot.mine);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
 }
 
@@ -545,7 +545,7 @@ TEST(watch_reports_only_newer_revisions)
     seen = first->snapshot.revision;
     waits = start_watch(1, seen, 5000);
     assert_ok(renew_lease(0)); /* a renewal does not wake the watch */
-    sim_run(sim, sim->now_ms + 1000);
+    sim_run_until(sim, sim->now_ms + 1000);
     ck_assert_int_eq(waits->count, 0);
     assert_ok(publish_member(0, GROUP_NO));
     wait_for_result(waits);
@@ -597,10 +597,10 @@ TEST(watch_over_a_cut_link_completes_after_the_repair)
     assert_ok(renew_lease(0));
     seen = read_snapshot(1)->snapshot.revision;
     waits = start_watch(1, seen, 20000);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     cut_link(SIM_STORE, NODE(1));
     assert_ok(acquire_group(0, 1));
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     ck_assert_int_eq(waits->count, 0);
     restore_link(SIM_STORE, NODE(1));
     ck_assert_int_eq(wait_for_result(waits)->at_ms, 3010);
@@ -641,7 +641,7 @@ TEST(late_request_to_the_store_still_takes_effect)
     ck_assert_int_eq(end->at_ms, 1020);
     sim_kill_daemon(sim, NODE(0), false); /* the request in flight survives its sender */
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
 }
 
@@ -658,7 +658,7 @@ TEST(an_answer_of_the_store_can_be_postponed)
 TEST(expired_lease_is_reported_even_if_the_first_reply_was_lost)
 {
     assert_ok(renew_lease(0));
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     cut_link(SIM_STORE, NODE(0));
     ck_assert_int_eq(renew_lease(0)->outcome, WORLD_UNKNOWN);
     restore_link(SIM_STORE, NODE(0));
@@ -705,12 +705,12 @@ TEST(while_the_store_is_lost_no_lease_runs_out)
     assert_ok(acquire_group(0, 1));
     inject_at(SIM_LOSE_STORE, SIM_NOWHERE);
     ck_assert_int_eq(renew_lease(0)->outcome, WORLD_UNKNOWN);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
     inject_at(SIM_RESTORE_STORE, SIM_NOWHERE);
-    sim_run(sim, 60000 + TTL_MS - 1);
+    sim_run_until(sim, 60000 + TTL_MS - 1);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
-    sim_run(sim, 60000 + TTL_MS);
+    sim_run_until(sim, 60000 + TTL_MS);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
 }
 
@@ -719,18 +719,18 @@ TEST(late_store_restore_expires_overdue_leases_at_once)
     assert_ok(renew_lease(0));
     assert_ok(acquire_group(0, 1));
     inject_at(SIM_LOSE_STORE, SIM_NOWHERE);
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     inject_at(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
-    sim_run(sim, TTL_MS + 9); /* the remainder of the original ttl */
+    sim_run_until(sim, TTL_MS + 9); /* the remainder of the original ttl */
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
-    sim_run(sim, TTL_MS + 10);
+    sim_run_until(sim, TTL_MS + 10);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
     renew_lease(0);
     assert_ok(acquire_group(0, 2));
     inject_at(SIM_LOSE_STORE, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     inject_at(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
 }
 
@@ -752,7 +752,7 @@ TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     assert_ok(transfer_group(0, 1, 2));
     assert_ok(renew_lease(2));
     waits = start_watch(1, read_snapshot(1)->snapshot.revision, 60000);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject_at(SIM_ROLL_BACK_STORE, SIM_NOWHERE);
     wait_for_result(waits);
     ck_assert_int_eq(waits->snapshot.epoch, 1);
@@ -760,9 +760,9 @@ TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     ck_assert(read_snapshot(0)->snapshot.mine);
     assert_result(renew_lease(2), WORLD_FAIL, "the lease had expired; created the new lease");
     assert_ok(renew_lease(1));
-    sim_run(sim, 1000 + TTL_MS - 1); /* each lease restarts with its full ttl */
+    sim_run_until(sim, 1000 + TTL_MS - 1); /* each lease restarts with its full ttl */
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
-    sim_run(sim, 1000 + TTL_MS);
+    sim_run_until(sim, 1000 + TTL_MS);
     ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
 }
 
@@ -775,10 +775,10 @@ TEST(guardian_stops_group_resources_even_if_they_refuse)
     inject_at(SIM_REFUSE_STOP, NODE(0));
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     sim_kill_daemon(sim, NODE(0), false); /* the guardian outlives batond */
-    sim_run(sim, 6499);
+    sim_run_until(sim, 6499);
     ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "address")->up);
-    sim_run(sim, 6500); /* guardian_ms later */
+    sim_run_until(sim, 6500); /* guardian_ms later */
     ck_assert(!sim_is_node_serving(sim, 0));
     ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "address")->up);
@@ -791,7 +791,7 @@ TEST(a_guardian_stops_only_what_its_stop_list_names)
     sim_add_movable_resource(sim, "nlb");
     sim_node_find_or_add_resource(&sim->node[0], "nlb")->up = true;
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     ck_assert(sim_node_find_or_add_resource(&sim->node[0], "nlb")->up);
 }
@@ -803,23 +803,23 @@ TEST(guardian_renewed_in_time_does_nothing)
     start_serving(0);
     assert_result(call_guardian(0, WORLD_GUARD_ASK, 0), WORLD_FAIL, "not armed");
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 4000);
+    sim_run_until(sim, 4000);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 9000));
     end = call_guardian(0, WORLD_GUARD_ASK, 0);
     assert_ok(end);
     ck_assert_int_eq(end->value, 9000);
-    sim_run(sim, 8000);
+    sim_run_until(sim, 8000);
     assert_ok(call_guardian(0, WORLD_GUARD_DISARM, 0));
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert(sim_is_node_serving(sim, 0));
     assert_result(
         call_guardian(0, WORLD_GUARD_ARM, 59000), WORLD_FAIL,
         "too late: the deadline has passed, so the guardian stops the service now");
-    sim_run(sim, 60050);
+    sim_run_until(sim, 60050);
     assert_result(
         call_guardian(0, WORLD_GUARD_DISARM, 0), WORLD_FAIL,
         "too late: the guardian is already stopping the service");
-    sim_run(sim, 62000);
+    sim_run_until(sim, 62000);
     ck_assert(!sim_is_node_serving(sim, 0));
 }
 
@@ -828,9 +828,9 @@ TEST(guardian_uses_the_clock_of_its_node)
     start_serving(0);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 1000000));
-    sim_run(sim, 1000599);
+    sim_run_until(sim, 1000599);
     ck_assert(sim_is_node_serving(sim, 0)); /* the node's clock is half a second behind */
-    sim_run(sim, 1000600);
+    sim_run_until(sim, 1000600);
     ck_assert(!sim_is_node_serving(sim, 0));
 }
 
@@ -842,7 +842,7 @@ TEST(guardian_cancels_a_start_in_progress)
     start_action(0, 0, "service.start");
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 2000));
     inject_at(SIM_HANG_DAEMON, NODE(0));
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert(!sim_is_node_serving(sim, 0));
 }
 
@@ -851,10 +851,10 @@ TEST(guardian_hangs_and_crashes_with_its_node)
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
     inject_at(SIM_RECOVER, NODE(0));
-    sim_run(sim, 21500);
+    sim_run_until(sim, 21500);
     ck_assert(!sim_is_node_serving(sim, 0));
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 25000));
@@ -862,7 +862,7 @@ TEST(guardian_hangs_and_crashes_with_its_node)
     inject_at(SIM_RECOVER, NODE(0));
     assert_result(call_guardian(0, WORLD_GUARD_ASK, 0), WORLD_FAIL, "not armed");
     start_serving(0);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert(sim_is_node_serving(sim, 0));
 }
 
@@ -871,10 +871,10 @@ TEST(a_guardian_that_is_killed_comes_back_with_its_deadline)
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     inject_at(SIM_KILL_GUARDIAN, NODE(0));
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     ck_assert(sim_is_node_serving(sim, 0));
     assert_ok(call_guardian(0, WORLD_GUARD_ASK, 0));
-    sim_run(sim, 21500);
+    sim_run_until(sim, 21500);
     ck_assert(!sim_is_node_serving(sim, 0));
 }
 
@@ -896,16 +896,16 @@ TEST(a_watchdog_switches_off_a_node_that_hangs)
     recreate_world(&setup);
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 3000);
+    sim_run_until(sim, 3000);
     inject_at(SIM_RECOVER, NODE(0)); /* before the watchdog expires */
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 12000));
-    sim_run(sim, 11000);
+    sim_run_until(sim, 11000);
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 13999);
+    sim_run_until(sim, 13999);
     ck_assert(sim->node[0].on);
-    sim_run(sim, 14000);
+    sim_run_until(sim, 14000);
     ck_assert(!sim->node[0].on);
     inject_at(SIM_RECOVER, NODE(0));
     ck_assert(!sim_is_node_serving(sim, 0));
@@ -919,11 +919,11 @@ TEST(watchdog_is_not_fed_beyond_the_deadline)
     recreate_world(&setup);
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 5050); /* the guardian is stopping the service */
+    sim_run_until(sim, 5050); /* the guardian is stopping the service */
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 7999);
+    sim_run_until(sim, 7999);
     ck_assert(sim->node[0].on);
-    sim_run(sim, 8000);
+    sim_run_until(sim, 8000);
     ck_assert(!sim->node[0].on);
 }
 
@@ -936,12 +936,12 @@ TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     inject_at(SIM_KILL_GUARDIAN, NODE(0));
-    sim_run(sim, 2000);
+    sim_run_until(sim, 2000);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 6000)); /* a new guardian feeds the watchdog */
     inject_at(SIM_KILL_GUARDIAN, NODE(0));
-    sim_run(sim, 5000);
+    sim_run_until(sim, 5000);
     ck_assert(sim->node[0].on);
-    sim_run(sim, 5001);
+    sim_run_until(sim, 5001);
     ck_assert(!sim->node[0].on);
 }
 
@@ -969,7 +969,7 @@ TEST(consent_requests_queue_in_order)
 {
     struct end *first = request_consent(0, 1), *second = request_consent(2, 1), *listens;
 
-    sim_run(sim, 100);
+    sim_run_until(sim, 100);
     listens = wait_for_result(listen_for_consent_request(1));
     ck_assert_str_eq(listens->owner, "server01");
     wait_for_result(send_consent_reply(1, listens->question.ticket, false, "it serves"));
@@ -999,7 +999,7 @@ TEST(unreachable_peer_gives_an_unknown_outcome)
     request_consent(0, 1);
     wait_for_result(listens);
     assert_ok(wait_for_result(send_consent_reply(1, listens->question.ticket, true, NULL)));
-    sim_run(sim, sim->now_ms + 5000);
+    sim_run_until(sim, sim->now_ms + 5000);
     ck_assert_int_eq(ends[n_ends - 2].outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(ends[n_ends - 2].count, 1);
 }
@@ -1024,7 +1024,7 @@ TEST(request_to_a_killed_daemon_does_not_reach_its_successor)
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 1};
     struct end *asks = request_consent(0, 1), *listens;
 
-    sim_run(sim, 100);
+    sim_run_until(sim, 100);
     sim_kill_daemon(sim, NODE(1), false);
     wait_for_result(start_request(1, &sleeps));
     listens = listen_for_consent_request(1);
@@ -1094,13 +1094,13 @@ static void take_over_from_hung_node(int64_t at_ms)
 {
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, at_ms);
+    sim_run_until(sim, at_ms);
     start_serving(1);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     inject_at(SIM_RECOVER, NODE(0));
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
 }
 
 TEST(node_resumed_after_lease_expiry_is_not_blamed_while_its_guardian_stops_it)
@@ -1125,13 +1125,13 @@ TEST(node_resumed_without_a_guardian_is_blamed)
     start_serving(0);
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     inject_at(SIM_HANG, NODE(0));
-    sim_run(sim, 10000);
+    sim_run_until(sim, 10000);
     start_serving(1);
-    sim_run(sim, 20000);
+    sim_run_until(sim, 20000);
     inject_at(SIM_RECOVER, NODE(0));
-    sim_run(sim, 20050);
+    sim_run_until(sim, 20050);
     inject_at(SIM_KILL_GUARDIAN, NODE(0));
-    sim_run(sim, 30000);
+    sim_run_until(sim, 30000);
     ck_assert_int_eq(sim->count.split_brain_resumed_ms, 50);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 9950);
 }
@@ -1140,7 +1140,7 @@ TEST(starting_two_nodes_is_blamed)
 {
     start_serving(0);
     start_serving(1);
-    sim_run(sim, 1000);
+    sim_run_until(sim, 1000);
     ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0);
     ck_assert_int_eq(sim->count.split_brain_resumed_ms, 0);
 }
@@ -1151,10 +1151,10 @@ TEST(manual_start_is_not_blamed_while_the_local_daemon_is_down)
     sim_kill_daemon(sim, NODE(1), false);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
-    sim_run(sim, 600000);
+    sim_run_until(sim, 600000);
     wait_for_result(start_action(0, 0, "service.stop"));
     start_serving(2); /* the owner can't know what runs on server02 */
-    sim_run(sim, 700000);
+    sim_run_until(sim, 700000);
     ck_assert_int_gt(sim->count.split_brain_ms, 0);
     ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
@@ -1256,7 +1256,7 @@ TEST(trace_includes_peer_requests_and_guardian_events)
         0, read_snapshot(0)->snapshot.revision,
         500); /* a blocking watch is not traced as a request */
     call_guardian(1, WORLD_GUARD_ARM, 100);
-    sim_run(sim, 60000);
+    sim_run_until(sim, 60000);
     ck_assert_str_eq(
         trace,
         "0 server01 asks\n5 server02 asks\n100 the guardian of 1: 1\n200 the guardian of 1: 0\n");
@@ -1269,7 +1269,7 @@ static uint64_t compute_sample_digest(int64_t shift_ms, bool other)
     uint64_t digest;
 
     set_up();
-    sim_run(sim, shift_ms);
+    sim_run_until(sim, shift_ms);
     assert_ok(renew_lease(0));
     assert_ok(renew_lease(1));
     assert_ok(publish_member(1, other ? GROUP_YES : GROUP_NO));
@@ -1280,7 +1280,7 @@ static uint64_t compute_sample_digest(int64_t shift_ms, bool other)
     start_watch(1, read_snapshot(1)->snapshot.revision, 5000);
     request_consent(0, 1);
     listen_for_consent_request(2);
-    sim_run(sim, sim->now_ms + 100);
+    sim_run_until(sim, sim->now_ms + 100);
     digest = sim_hash_state(sim);
     tear_down();
     return digest;

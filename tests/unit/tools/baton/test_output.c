@@ -227,7 +227,7 @@ static const struct {
     {HEALTHY ",'shadow':true",
      {"SHADOW  takes no action; batond would not have moved", "This batond runs in shadow mode"}},
     {HEALTHY ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
-     {"2 s ago it would fail over", "ended at: the fence"}},
+     {"2 s ago it would fail over", "skipped: the fence"}},
     {HEALTHY ",'alerts':{'last':{'for_ms':2000,'text':'PRTG: down','result':'noted'},'firing':[1],"
              "'wanted':'server02'}",
      {"alarm  2 s ago: PRTG: down; noted; the policy has not acted on it yet"}},
@@ -248,18 +248,19 @@ static const struct {
     {PEERS("'has_snapshot':true,'owner':'server02','consent_given_for_ms':4000"),
      {"batond on server02 controls the group", "has promised not to take over for 4 s"}},
     {PEERS(
-         "'has_snapshot':true,'owner':'server01','mine':true,'lease':{'valid_for_ms':4000,"
+         "'has_snapshot':true,'owner':'server01','is_owner':true,'lease':{'valid_for_ms':4000,"
          "'renewed_ago_ms':500,'store':'etcd1','renewals':9,'failures':1},'guardian':{'armed':true,"
          "'stops_in_ms':3000}"),
      {"the local batond controls the group",
       "valid for another 4 s; renewed 500 ms ago at etcd1, 9 renewals, 1 failed",
       "armed, stops the service in 3 s unless batond renews the deadline"}},
-    {PEERS("'has_snapshot':true,'owner':'server01','mine':true,'lease':{'error':'refused'},'"
+    {PEERS("'has_snapshot':true,'owner':'server01','is_owner':true,'lease':{'error':'refused'},'"
            "guardian':{"
            "'error':'it has ended'},'failsafe':{'serves':true,'consent_age_ms':100}"),
      {"may have expired; not renewed yet", "refused", "none: it has ended",
       "server01 can't serve without baton-guardian", "all other nodes consented 100 ms ago"}},
-    {PEERS("'has_snapshot':true,'owner':'server01','mine':true,'lease':{'refusal':'it is full'}"),
+    {PEERS(
+         "'has_snapshot':true,'owner':'server01','is_owner':true,'lease':{'refusal':'it is full'}"),
      {"etcd rejects writes: it is full", "CRITICAL",
       "The group can't fail over, etcd rejects writes: it is full"}},
     {PEERS("'has_snapshot':true,'failsafe':{'requesting':true,'error':'server02 is silent'}"),

@@ -278,21 +278,21 @@ TEST(json_has_the_same_verdicts_as_text)
     ck_assert_msg(strncmp(err, "baton: broken.lua:4: ", 21) == 0, "%s", err);
     document = json_loads(out, JSON_REJECT_DUPLICATES, NULL);
     ck_assert_msg(document != NULL, "%.300s", out);
-    ck_assert_int_eq(int_at(document, "failed"), 1);
+    ck_assert_int_eq(json_int_at(document, "failed"), 1);
     scenario = json_array_get(json_object_get(document, "scenarios"), 0);
-    ck_assert_str_eq(text_at(scenario, "name"), "too much is ? wanted <&> ?");
-    ck_assert_int_eq(int_at(scenario, "end_ms"), 100000);
-    ck_assert(!bool_at(scenario, "passed"));
+    ck_assert_str_eq(json_text_at(scenario, "name"), "too much is ? wanted <&> ?");
+    ck_assert_int_eq(json_int_at(scenario, "end_ms"), 100000);
+    ck_assert(!json_bool_at(scenario, "passed"));
     ck_assert_uint_ge(json_array_size(json_object_get(scenario, "verdicts")), 3);
     json_array_foreach(json_object_get(scenario, "verdicts"), i, verdict)
     {
         char line[1024];
 
         snprintf(
-            line, sizeof line, "\n  %s  %s", bool_at(verdict, "passed") ? "ok    " : "FAILED",
-            text_at(verdict, "text"));
+            line, sizeof line, "\n  %s  %s", json_bool_at(verdict, "passed") ? "ok    " : "FAILED",
+            json_text_at(verdict, "text"));
         expect_in(text, line);
-        expect_in(text, text_at(verdict, "why"));
+        expect_in(text, json_text_at(verdict, "why"));
     }
     json_decref(document);
     free(text);
@@ -311,14 +311,14 @@ TEST(json_times_are_whole_and_in_order)
     json_array_foreach(json_object_get(scenario, "timeline"), i, entry)
     {
         ck_assert(json_is_integer(json_object_get(entry, "at_ms")));
-        ck_assert_int_ge(int_at(entry, "at_ms"), last);
-        last = int_at(entry, "at_ms");
-        ck_assert_str_ne(text_at(entry, "text"), "");
+        ck_assert_int_ge(json_int_at(entry, "at_ms"), last);
+        last = json_int_at(entry, "at_ms");
+        ck_assert_str_ne(json_text_at(entry, "text"), "");
     }
     ck_assert_uint_gt(i, 10);
     json_array_foreach(json_object_get(scenario, "spans"), i, span)
     {
-        ck_assert_int_le(int_at(span, "from_ms"), int_at(span, "to_ms"));
+        ck_assert_int_le(json_int_at(span, "from_ms"), json_int_at(span, "to_ms"));
     }
     ck_assert_int_eq(json_array_size(json_object_get(scenario, "outages")), 1);
     json_decref(document);
@@ -350,11 +350,11 @@ TEST(json_has_whole_commands)
     scenario = json_array_get(json_object_get(document, "scenarios"), 0);
     json_array_foreach(json_object_get(scenario, "timeline"), i, entry)
     {
-        bool command = strcmp(text_at(entry, "kind"), "command") == 0;
+        bool command = strcmp(json_text_at(entry, "kind"), "command") == 0;
 
-        ck_assert_int_eq(command, text_at(entry, "command")[0] != '\0');
-        if (strstr(text_at(entry, "command"), "; start-the-shop'") != NULL) {
-            expect_in(text_at(entry, "text"), "server02: start shop");
+        ck_assert_int_eq(command, json_text_at(entry, "command")[0] != '\0');
+        if (strstr(json_text_at(entry, "command"), "; start-the-shop'") != NULL) {
+            expect_in(json_text_at(entry, "text"), "server02: start shop");
             found++;
         }
     }

@@ -95,7 +95,7 @@ static enum baton_err run_rewrite_command(const struct args *args, struct baton_
     stderr = fmemopen(err_text, sizeof err_text, "w");
     stdout = fmemopen(out_text, sizeof out_text, "w");
     bad_calls_suspend(false);
-    code = command_rewrite(args);
+    code = command_rewrite_paths_in_file(args);
     bad_calls_suspend(true);
     fclose(stderr);
     fclose(stdout);
@@ -170,7 +170,7 @@ static enum baton_err run_failover_config_edit(struct baton_error *error)
         char *out = NULL;
         size_t len = 0;
 
-        err = failover_config_edit(text[i], strlen(text[i]), &wanted, &out, &len, error);
+        err = failover_config_set_xml_values(text[i], strlen(text[i]), &wanted, &out, &len, error);
         ck_assert(err != BATON_OK || strstr(out, "10.9.0.100") != NULL);
         free(out);
     }

@@ -30,7 +30,7 @@ TEST(rsync_output_gives_bytes_percent_and_files)
     /* 3 GB in about 10 s, 9 GB remaining */
     ck_assert_str_eq(format_progress(10000), "25 %, 3.0 GB, 1,234 files, 300 MB/s, 30 s left");
     feed_output("    12000000000 100%    1.38GB/s    0:00:00 (xfr#5000, to-chk=0/6000)\n", 40000);
-    progress_format_total(&p, 40000, text, sizeof text);
+    progress_format_bytes_files_and_rate(&p, 40000, text, sizeof text);
     ck_assert_str_eq(text, "12 GB in 5,000 files, 300 MB/s");
 }
 
@@ -119,7 +119,7 @@ TEST(robocopy_output_gives_files_and_partial_progress)
     ck_assert_int_eq(p.bytes, 1000);
     ck_assert_str_eq(format_progress(1000), "25 %, 1.0 kB, 1 file, 1.0 kB/s, 3 s left");
     feed_output("\t     1000\tC:\\SmarterMail\\c\r\n 100%\r\n", 2000);
-    progress_format_total(&p, 2000, text, sizeof text);
+    progress_format_bytes_files_and_rate(&p, 2000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 3 files, 2.0 kB/s");
 }
 
@@ -130,7 +130,7 @@ TEST(multithreaded_robocopy_names_a_file_after_its_percentage)
     ck_assert_int_eq(p.percent, 25);
     feed_output("100%  \t\t     3000\tC:\\SmarterMail\\b\r\n", 1000);
     ck_assert_int_eq(p.percent, 100);
-    progress_format_total(&p, 1000, text, sizeof text);
+    progress_format_bytes_files_and_rate(&p, 1000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 2 files, 4.0 kB/s");
 }
 
@@ -141,7 +141,7 @@ TEST(robocopy_without_a_total_has_no_percentage)
     ck_assert_str_eq(format_progress(1000), "600 B, 600 B/s");
     progress_init(&p, "robocopy", 0);
     feed_output("ERROR 5 (0x00000005) Copying File C:\\x\r\nAccess is denied.\r\n", 10);
-    progress_format_total(&p, 10, text, sizeof text);
+    progress_format_bytes_files_and_rate(&p, 10, text, sizeof text);
     ck_assert_str_eq(text, "");
 }
 

@@ -336,7 +336,7 @@ TEST_EACH(remaining_local_paths_are_reported, COUNT(drives))
         for (at = 0; at < len; at += piece) {
             ck_assert_int_eq(rewrite_feed(rewrite, in + at, piece, &error), BATON_OK);
         }
-        ck_assert_int_eq(rewrite_end(rewrite, &count, &error), BATON_OK);
+        ck_assert_int_eq(rewrite_finish_input(rewrite, &count, &error), BATON_OK);
         ck_assert_str_eq(reported, drives[_i].reported);
         rewrite_free(rewrite);
     }

@@ -53,6 +53,7 @@ static const struct bad {
     {"<d a='<'/>", "'<' in an attribute"},
     {"<d>]]></d>", "\"]]>\" in text"},
     {"<d><!-- -- --></d>", "after \"--\" in a comment"},
+    {"<?xml version='1.0'?><d><?xml version='1.0'?></d>", "<?xml is not at the very start"},
     {"<d><?xml version='1.0'?></d>", "<?xml is not at the very start"},
     {"\n<?xml version='1.0'?><d/>", "line 2: not well-formed: <?xml is not at the very start"},
     {"<1/>", "'1' after \"<\""},
@@ -207,7 +208,7 @@ TEST(failing_sink_ends_the_rewrite)
     ck_assert_int_eq(
         rewrite_new(&rule, 1, REWRITE_AUTO, refuse_output, NULL, &rewrite, &error), BATON_OK);
     ck_assert_int_eq(rewrite_feed(rewrite, "<d/>", 4, &error), BATON_OK);
-    ck_assert_int_eq(rewrite_end(rewrite, &count, &error), BATON_IO);
+    ck_assert_int_eq(rewrite_finish_input(rewrite, &count, &error), BATON_IO);
     ck_assert_int_eq(rewrite_feed(rewrite, "<d/>", 4, &error), BATON_IO);
     rewrite_free(rewrite);
 }

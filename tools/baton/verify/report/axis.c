@@ -8,9 +8,9 @@
 
 #define WIDTH       1060.0 /* axis width in px that fits on a page */
 #define WIDTH_MAX   2400.0 /* maximum axis width in px, for a drawing that scrolls */
-#define SCALE_LEAST 0.009  /* minimum px per ms; below it, the drawing is widened */
-#define SCALE_GOOD  0.012  /* largest scale of a widened drawing, in px per ms */
-#define SCALE_FINE  0.025  /* px per ms; from this scale on, idle time need not shrink */
+#define SCALE_LEAST 0.009  /* minimum px per ms on the time axis; else the drawing is widened */
+#define SCALE_GOOD  0.012  /* maximum px per ms in a drawing that is wider than the page */
+#define SCALE_FINE  0.025  /* px per ms at which no more idle periods need collapsing */
 #define SCALE_MAX   0.08
 #define TICK_PX     58.0 /* minimum distance of ticks, for their labels */
 
@@ -62,8 +62,8 @@ static double collapse_idle_periods(
     return width <= 0 || shown_ms == 0 ? 0 : width / (double)shown_ms;
 }
 
-/* Returns the threshold above which idle periods are collapsed: the longest that gives a `good`
- * scale, else the one that gives the largest scale. */
+/* Returns the duration above which the time axis collapses idle periods: the longest that still
+ * gives `good` px per ms, else the one that gives the most. */
 static int64_t choose_idle_threshold(
     struct axis *axis, const int64_t *times, int n, int64_t end_ms, double width, double good,
     double *scale)

@@ -28,7 +28,7 @@ static void draw_tooltip(
 
     report_format_time(from_ms, d->summary->end_ms, from, sizeof from);
     report_format_time(to_ms, d->summary->end_ms, to, sizeof to);
-    xml_writer_element(
+    xml_writer_add_element(
         d->out, "title", NULL, "%s: %s\n%s to %s (%s)", what, more, from + strspn(from, " "),
         to + strspn(to, " "), report_format_duration(to_ms - from_ms, age, sizeof age));
 }
@@ -43,7 +43,7 @@ static void open_svg_rect_element(xmlTextWriter *out, double x, int y, double wi
     xml_writer_set_attribute(out, "height", "%d", height);
 }
 
-void draw_bar(
+void draw_interval_bar(
     const struct drawing *d, int64_t from_ms, int64_t to_ms, int y, int height, double least,
     const char *what, const char *more)
 {
@@ -69,7 +69,7 @@ void draw_text(const struct drawing *d, const char *name, double x, int y, const
     xml_writer_open_element(d->out, "text", name);
     draw_write_decimal_attribute(d->out, "x", x);
     xml_writer_set_attribute(d->out, "y", "%d", y);
-    xml_writer_text(d->out, "%s", text);
+    xml_writer_add_text(d->out, "%s", text);
     xml_writer_close_element(d->out);
 }
 
@@ -108,8 +108,9 @@ const char *draw_truncate_text(const char *text, int max, char *clipped, size_t 
 
 /* ---- The axis -------------------------------------------------------------------------- */
 
-/* Draws a grid line, and its label if that ends before the next collapsed period at `until`. */
-static void draw_tick(const struct drawing *d, int64_t at_ms, double until, double *free_from)
+/* Draws a time axis grid line, and its label if there is room before the x coordinate `until`. */
+static void draw_time_axis_tick(
+    const struct drawing *d, int64_t at_ms, double until, double *free_from)
 {
     double x = axis_time_to_x(&d->axis, at_ms), half;
     int y = d->top - AXIS_ROW;
@@ -127,7 +128,7 @@ static void draw_tick(const struct drawing *d, int64_t at_ms, double until, doub
     }
 }
 
-static void draw_axis(const struct drawing *d)
+static void draw_time_axis(const struct drawing *d)
 {
     double free_from = 0;
     int i;
@@ -141,7 +142,7 @@ static void draw_axis(const struct drawing *d)
             continue;
         }
         for (; at_ms <= piece->to_ms; at_ms += tick) {
-            draw_tick(d, at_ms, piece->x + piece->width, &free_from);
+            draw_time_axis_tick(d, at_ms, piece->x + piece->width, &free_from);
         }
     }
 }
@@ -174,7 +175,7 @@ static void draw_outage_bands(const struct drawing *d)
         xml_writer_open_element(d->out, "g", "outage");
         xml_writer_set_attribute(d->out, "data-from", "%lld", (long long)outage->from_ms);
         xml_writer_set_attribute(d->out, "data-to", "%lld", (long long)outage->to_ms);
-        draw_bar(
+        draw_interval_bar(
             d, outage->from_ms, outage->to_ms, d->top, d->bottom - d->top, 1, "outage",
             "the client is not served");
         xml_writer_close_element(d->out);
@@ -183,7 +184,7 @@ static void draw_outage_bands(const struct drawing *d)
         const struct time_interval *split_brain = &d->summary->split_brain[i];
 
         xml_writer_open_element(d->out, "g", "split-brain");
-        draw_bar(
+        draw_interval_bar(
             d, split_brain->from_ms, split_brain->to_ms, d->top, d->bottom - d->top, 2,
             "split brain", "two nodes serve at once");
         xml_writer_close_element(d->out);
@@ -213,7 +214,7 @@ static void draw_active_node_changes(const struct drawing *d)
     }
 }
 
-/* Draws a bar on the client's timeline, labelled with `what` and the duration if they fit. */
+/* Draws a bar for a period of service, outage or split brain, labelled if there is room. */
 static void draw_availability_bar(
     const struct drawing *d, const char *kind, const char *what, const struct time_interval *at)
 {
@@ -224,11 +225,11 @@ static void draw_availability_bar(
 
     report_format_duration(at->to_ms - at->from_ms, age, sizeof age);
     snprintf(label, sizeof label, "%s %s", what, age);
-    if (strcmp(kind, "served") == 0) { /* the duration of normal service is omitted */
+    if (strcmp(kind, "served") == 0) { /* a period without an outage is labelled without duration */
         snprintf(label, sizeof label, "%s", what);
     }
     xml_writer_open_element(d->out, "g", kind);
-    draw_bar(d, at->from_ms, at->to_ms, y, 24, 2, "client", what);
+    draw_interval_bar(d, at->from_ms, at->to_ms, y, 24, 2, "client", what);
     if (draw_estimate_text_width(label, 12) + 8 <= width) {
         draw_text(d, "name", x + 7, y + 16, label);
     } else if (draw_estimate_text_width(what, 12) + 8 <= width) {
@@ -271,7 +272,7 @@ static void lay_out_time_axis(struct drawing *d)
     int i, n = 0;
 
     for (i = 0; i < summary->n_entries; i++) {
-        if (marker_is_needed_for_event(&summary->entry[i]) ||
+        if (is_event_marked_on_timeline(&summary->entry[i]) ||
             summary->entry[i].kind == RUN_OUTAGE) {
             times[n++] = summary->entry[i].at_ms;
         }
@@ -296,15 +297,15 @@ static void lay_out_drawing(struct drawing *d)
     double widest = 60;
     int node;
 
-    lane_collect_intervals(d);
+    lane_collect_timeline_bars(d);
     lay_out_time_axis(d);
-    marker_collect_events(d);
+    marker_lay_out_event_labels(d);
     d->top = d->flag_rows * DRAW_FLAG + AXIS_ROW;
     d->bottom = d->top;
     for (node = 0; node < d->summary->n_nodes; node++) {
         double width = draw_estimate_text_width(d->summary->node[node], 13);
 
-        lane_assign_rows(d, node);
+        lane_assign_bars_to_rows(d, node);
         d->lane[node].y = d->bottom;
         d->bottom += d->lane[node].height + LANE_GAP;
         widest = width > widest ? width : widest;
@@ -356,10 +357,10 @@ static void draw_lanes(const struct drawing *d)
             draw_collapsed_idle_period(d, &d->axis.piece[i]);
         }
     }
-    draw_axis(d);
+    draw_time_axis(d);
     draw_outage_bands(d);
     for (i = 0; i < d->n_flags; i++) {
-        marker_draw(d, &d->flag[i]);
+        marker_draw_event_flag(d, &d->flag[i]);
     }
     draw_active_node_changes(d);
     for (i = 0; i < d->summary->n_nodes; i++) {

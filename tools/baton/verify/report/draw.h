@@ -7,8 +7,8 @@
 
 #include "report.h"
 
-#define DRAW_PROBES_MAX 6 /* rows for probe failures in a node's timeline; the last is shared */
-#define DRAW_STEPS_MAX  9 /* rows for move steps in a node's timeline; the last has no labels */
+#define DRAW_PROBES_MAX 6 /* rows of failed probes per node; further probes share the last */
+#define DRAW_STEPS_MAX  9 /* rows of failover steps per node; the last has no labels */
 #define DRAW_FLAGS_MAX  6 /* rows for event labels above the timelines; the last has no text */
 
 #define DRAW_FLAG       17 /* height of a row of event labels, in px */
@@ -26,7 +26,7 @@
 struct draw_step {
     int node, row;
     int64_t from_ms, to_ms;
-    bool open;       /* the step was still unfinished when its bar ends */
+    bool open;       /* the failover step never finished */
     bool unlabelled; /* no room for the label */
     bool ok;
     const char *name, *text;
@@ -72,16 +72,16 @@ struct drawing {
 };
 
 /* Returns true if the event is drawn as a labelled vertical line across all nodes' timelines. */
-bool marker_is_needed_for_event(const struct run_entry *entry);
+bool is_event_marked_on_timeline(const struct run_entry *entry);
 /* Collects the event markers and assigns their labels to rows. Needs the time axis laid out. */
-void marker_collect_events(struct drawing *d);
-void marker_draw(const struct drawing *d, const struct draw_flag *flag);
+void marker_lay_out_event_labels(struct drawing *d);
+void marker_draw_event_flag(const struct drawing *d, const struct draw_flag *flag);
 
 /* Collects each node's steps, probe failures and active periods for the drawing. */
-void lane_collect_intervals(struct drawing *d);
+void lane_collect_timeline_bars(struct drawing *d);
 /* Distributes a node's probe and step bars over rows, and sets its height. Needs the time axis. */
-void lane_assign_rows(struct drawing *d, int node);
-/* Finds the next interval in which the node served, from span `*next` on, and advances `*next`. */
+void lane_assign_bars_to_rows(struct drawing *d, int node);
+/* Finds the node's next period of serving clients, from index `*next`, which it advances. */
 bool lane_find_serving_period(
     const struct drawing *d, int node, int *next, struct time_interval *period);
 void lane_draw_node_timeline(const struct drawing *d, int node);
@@ -90,9 +90,9 @@ void lane_draw_node_name(const struct drawing *d, int node);
 
 /* Writes a coordinate attribute with two decimals, e.g. x="12.34". */
 void draw_write_decimal_attribute(xmlTextWriter *out, const char *name, double value);
-/* Draws a <rect> for a time interval, at least `least` px wide. Its tooltip is "what: more", then
- * "1:04.250 to 15:01.100 (13 min 57 s)". */
-void draw_bar(
+/* Draws an SVG <rect> for a time interval, at least `least` px wide. Its tooltip shows `what`,
+ * `more`, and the interval's start, end and duration. */
+void draw_interval_bar(
     const struct drawing *d, int64_t from_ms, int64_t to_ms, int y, int height, double least,
     const char *what, const char *more);
 /* Draws a line of CSS class `name` (may be NULL) from `y` down to the bottom of the lanes. */

@@ -25,7 +25,7 @@ static struct draw_step *find_unfinished_step(
     return NULL;
 }
 
-static void collect_step_interval(struct drawing *d, const struct run_entry *entry)
+static void record_step_start_or_end(struct drawing *d, const struct run_entry *entry)
 {
     struct draw_step *step = find_unfinished_step(d, entry);
 
@@ -60,7 +60,7 @@ static struct draw_probe_failure *find_ongoing_probe_failure(
     return NULL;
 }
 
-static void collect_probe_failure(struct drawing *d, const struct run_entry *entry)
+static void record_probe_failure_interval(struct drawing *d, const struct run_entry *entry)
 {
     struct draw_probe_failure *failure = find_ongoing_probe_failure(d, entry);
 
@@ -76,9 +76,9 @@ static void collect_probe_failure(struct drawing *d, const struct run_entry *ent
     }
 }
 
-/* Ends the open probe failures and steps of `node` (GROUP_NOBODY: of all nodes). Called at the end
- * of the scenario, and when a daemon is killed and loses this state. */
-static void end_open_intervals(struct drawing *d, int node, int64_t at_ms)
+/* Ends the timeline bars of ongoing probe failures and steps of `node` (GROUP_NOBODY: of all
+ * nodes), at the end of the scenario or when batond is killed. */
+static void end_ongoing_steps_and_failures(struct drawing *d, int node, int64_t at_ms)
 {
     int i;
 
@@ -137,7 +137,7 @@ static void collect_active_node_periods(struct drawing *d)
             }
         }
     }
-    /* use the period's end: its epoch is logged after its start */
+    /* An ownership period's epoch is logged after the period starts, so search from its end. */
     for (i = 0; i < d->n_ownerships; i++) {
         d->ownership[i].epoch =
             find_last_ownership_epoch(d->summary, d->ownership[i].node, d->ownership[i].to_ms);
@@ -145,7 +145,7 @@ static void collect_active_node_periods(struct drawing *d)
     qsort(d->ownership, (size_t)d->n_ownerships, sizeof *d->ownership, compare_start_times);
 }
 
-void lane_collect_intervals(struct drawing *d)
+void lane_collect_timeline_bars(struct drawing *d)
 {
     const struct run_summary *summary = d->summary;
     int i;
@@ -157,14 +157,15 @@ void lane_collect_intervals(struct drawing *d)
         const struct run_entry *entry = &summary->entry[i];
 
         if (entry->kind == RUN_STEP && entry->node >= 0) {
-            collect_step_interval(d, entry);
+            record_step_start_or_end(d, entry);
         } else if (entry->kind == RUN_PROBE && entry->node >= 0) {
-            collect_probe_failure(d, entry);
+            record_probe_failure_interval(d, entry);
         } else if (entry->kind == RUN_DAEMON) {
-            end_open_intervals(d, summary->peers ? entry->node : GROUP_NOBODY, entry->at_ms);
+            end_ongoing_steps_and_failures(
+                d, summary->peers ? entry->node : GROUP_NOBODY, entry->at_ms);
         }
     }
-    end_open_intervals(d, GROUP_NOBODY, summary->end_ms);
+    end_ongoing_steps_and_failures(d, GROUP_NOBODY, summary->end_ms);
     collect_active_node_periods(d);
 }
 
@@ -188,18 +189,18 @@ static int get_or_add_probe_row(struct draw_lane *lane, const char *name)
 }
 
 /* Formats a step's label: its name, with a symbol if the step failed or never ended. */
-static const char *format_step_label(const struct draw_step *step, char *text, size_t size)
+static const char *format_step_bar_label(const struct draw_step *step, char *text, size_t size)
 {
     snprintf(text, size, "%s%s", step->name, step->ok ? "" : step->open ? " …" : " ✕");
     return text;
 }
 
-static double measure_step_label(const struct draw_step *step)
+static double estimate_step_label_width(const struct draw_step *step)
 {
     char label[GROUP_TEXT_MAX];
 
     /* The label of a failed step is bold, and therefore wider. */
-    return draw_estimate_text_width(format_step_label(step, label, sizeof label), STEP_FONT) *
+    return draw_estimate_text_width(format_step_bar_label(step, label, sizeof label), STEP_FONT) *
                (step->ok ? 1 : 1.1) +
            5;
 }
@@ -213,9 +214,9 @@ static void assign_step_row(
     int row = 0;
 
     to = to < x + 3 ? x + 3 : to;
-    with_name = to + measure_step_label(step);
+    with_name = to + estimate_step_label_width(step);
     if (with_name > d->axis.width) { /* the label goes left of the bar */
-        x -= measure_step_label(step);
+        x -= estimate_step_label_width(step);
         with_name = to;
     }
     while (row < DRAW_STEPS_MAX - 1 && ends[row] > x) {
@@ -227,7 +228,7 @@ static void assign_step_row(
     *rows = row + 1 > *rows ? row + 1 : *rows;
 }
 
-void lane_assign_rows(struct drawing *d, int node)
+void lane_assign_bars_to_rows(struct drawing *d, int node)
 {
     struct draw_lane *lane = &d->lane[node];
     double ends[DRAW_STEPS_MAX] = {0};
@@ -266,7 +267,7 @@ static const char *choose_state_label(enum fsm_state state, double width)
     return width >= 10 ? report_states[state].letter : "";
 }
 
-static void draw_state(
+static void draw_node_state_bar(
     const struct drawing *d, int node, enum fsm_state state, int64_t from_ms, int64_t to_ms)
 {
     double x = axis_time_to_x(&d->axis, from_ms), width = axis_time_to_x(&d->axis, to_ms) - x;
@@ -277,7 +278,8 @@ static void draw_state(
     xml_writer_set_attribute(d->out, "data-state", "%s", fsm_state_name(state));
     xml_writer_set_attribute(d->out, "data-from", "%lld", (long long)from_ms);
     xml_writer_set_attribute(d->out, "data-to", "%lld", (long long)to_ms);
-    draw_bar(d, from_ms, to_ms, y, LANE_STATES, 1, d->summary->node[node], fsm_state_name(state));
+    draw_interval_bar(
+        d, from_ms, to_ms, y, LANE_STATES, 1, d->summary->node[node], fsm_state_name(state));
     if (label[0] != '\0') {
         bool letter = width < draw_estimate_text_width(label, 12) + 10;
 
@@ -288,7 +290,7 @@ static void draw_state(
 }
 
 /* Draws the state bars of a node. Consecutive spans with the same state are merged. */
-static void draw_states(const struct drawing *d, int node)
+static void draw_node_state_bars(const struct drawing *d, int node)
 {
     int64_t from_ms = -1, to_ms = 0;
     enum fsm_state state = FSM_UNKNOWN;
@@ -301,7 +303,7 @@ static void draw_states(const struct drawing *d, int node)
             continue;
         }
         if (from_ms >= 0 && (span->state != state || span->from_ms != to_ms)) {
-            draw_state(d, node, state, from_ms, to_ms);
+            draw_node_state_bar(d, node, state, from_ms, to_ms);
             from_ms = -1;
         }
         from_ms = from_ms < 0 ? span->from_ms : from_ms;
@@ -309,7 +311,7 @@ static void draw_states(const struct drawing *d, int node)
         state = span->state;
     }
     if (from_ms >= 0) {
-        draw_state(d, node, state, from_ms, to_ms);
+        draw_node_state_bar(d, node, state, from_ms, to_ms);
     }
 }
 
@@ -319,7 +321,8 @@ static void draw_serving_bar(const struct drawing *d, int node, int64_t from_ms,
     double x = axis_time_to_x(&d->axis, from_ms);
 
     xml_writer_open_element(d->out, "g", "truth");
-    draw_bar(d, from_ms, to_ms, y, LANE_TRUTHS, 1, d->summary->node[node], "actually serves");
+    draw_interval_bar(
+        d, from_ms, to_ms, y, LANE_TRUTHS, 1, d->summary->node[node], "actually serves");
     if (axis_time_to_x(&d->axis, to_ms) - x > 42) {
         draw_text(d, "small", x + 7, y + 9, "serves");
     }
@@ -360,7 +363,7 @@ static void draw_probe_failures(const struct drawing *d, int node)
         }
         xml_writer_open_element(
             d->out, "g", failure->outcome == GROUP_FAIL ? "probe fail" : "probe unsure");
-        draw_bar(
+        draw_interval_bar(
             d, failure->from_ms, failure->to_ms, y + 3, 5, 2, failure->name,
             failure->outcome == GROUP_FAIL ? "failed" : "unknown");
         draw_text(
@@ -369,7 +372,7 @@ static void draw_probe_failures(const struct drawing *d, int node)
     }
 }
 
-static void draw_step(const struct drawing *d, const struct draw_step *step)
+static void draw_step_bar_and_label(const struct drawing *d, const struct draw_step *step)
 {
     const struct draw_lane *lane = &d->lane[step->node];
     int y = lane->y + LANE_ROWS + lane->n_probes * LANE_PROBE + step->row * LANE_STEP;
@@ -377,11 +380,11 @@ static void draw_step(const struct drawing *d, const struct draw_step *step)
     char label[GROUP_TEXT_MAX];
 
     to = to < x + 3 ? x + 3 : to;
-    format_step_label(step, label, sizeof label);
+    format_step_bar_label(step, label, sizeof label);
     xml_writer_open_element(d->out, "g", step->ok ? "step" : "step fail");
     xml_writer_set_attribute(d->out, "data-step", "%s", step->name);
-    draw_bar(d, step->from_ms, step->to_ms, y + 4, 8, 3, step->name, step->text);
-    if (!step->unlabelled && to + measure_step_label(step) > d->axis.width) {
+    draw_interval_bar(d, step->from_ms, step->to_ms, y + 4, 8, 3, step->name, step->text);
+    if (!step->unlabelled && to + estimate_step_label_width(step) > d->axis.width) {
         draw_text(d, "small end", x - 4, y + 11, label);
     } else if (!step->unlabelled) {
         draw_text(d, "small", to + 4, y + 11, label);
@@ -404,7 +407,7 @@ static void draw_ownership_bars(const struct drawing *d, int node)
         }
         snprintf(label, sizeof label, "owner, epoch %lld", (long long)ownership->epoch);
         xml_writer_open_element(d->out, "g", "owner");
-        draw_bar(
+        draw_interval_bar(
             d, ownership->from_ms, ownership->to_ms, y + LANE_OWNER, 4, 3, d->summary->node[node],
             label);
         label[ownership->epoch > 0 ? strlen(label) : 5] = '\0';
@@ -423,14 +426,14 @@ void lane_draw_node_timeline(const struct drawing *d, int node)
     xml_writer_open_element(d->out, "g", "lane");
     xml_writer_set_attribute(d->out, "data-node", "%s", d->summary->node[node]);
     draw_ownership_bars(d, node);
-    draw_states(d, node);
+    draw_node_state_bars(d, node);
     for (i = 0; lane_find_serving_period(d, node, &i, &served);) {
         draw_serving_bar(d, node, served.from_ms, served.to_ms);
     }
     draw_probe_failures(d, node);
     for (i = 0; i < d->n_steps; i++) {
         if (d->step[i].node == node) {
-            draw_step(d, &d->step[i]);
+            draw_step_bar_and_label(d, &d->step[i]);
         }
     }
     xml_writer_close_element(d->out);

@@ -16,7 +16,7 @@ static bool is_problem_notice(const struct run_entry *entry)
     return is_in_name_list(entry->name, names) && entry->level >= WORLD_WARNING;
 }
 
-bool marker_is_needed_for_event(const struct run_entry *entry)
+bool is_event_marked_on_timeline(const struct run_entry *entry)
 {
     return entry->kind == RUN_FAULT || entry->kind == RUN_OPERATOR || entry->kind == RUN_ALERT ||
            (entry->kind == RUN_DAEMON && entry->at_ms > 0) ||
@@ -46,7 +46,7 @@ static void format_event_label(struct draw_flag *flag)
     char clipped[192];
 
     if (word != NULL && strstr(flag->entry->text, word) != NULL) {
-        word = NULL; /* omit a prefix that the event's text already contains */
+        word = NULL; /* don't repeat the event's name if its text contains it */
     }
     snprintf(
         flag->label, sizeof flag->label, "%s%s%s", word != NULL ? word : "",
@@ -54,7 +54,7 @@ static void format_event_label(struct draw_flag *flag)
         draw_truncate_text(flag->entry->text, 46, clipped, sizeof clipped));
 }
 
-void marker_collect_events(struct drawing *d)
+void marker_lay_out_event_labels(struct drawing *d)
 {
     double ends[DRAW_FLAGS_MAX] = {0};
     int i;
@@ -63,7 +63,7 @@ void marker_collect_events(struct drawing *d)
     for (i = 0; i < d->summary->n_entries; i++) {
         struct draw_flag *flag = &d->flag[d->n_flags];
 
-        if (marker_is_needed_for_event(&d->summary->entry[i])) {
+        if (is_event_marked_on_timeline(&d->summary->entry[i])) {
             flag->entry = &d->summary->entry[i];
             format_event_label(flag);
             assign_event_label_row(d, flag, ends);
@@ -72,7 +72,7 @@ void marker_collect_events(struct drawing *d)
     }
 }
 
-void marker_draw(const struct drawing *d, const struct draw_flag *flag)
+void marker_draw_event_flag(const struct drawing *d, const struct draw_flag *flag)
 {
     static const char *const kinds[] = {
         [RUN_FAULT] = "fault",   [RUN_OPERATOR] = "operator", [RUN_DAEMON] = "daemon",
@@ -93,7 +93,7 @@ void marker_draw(const struct drawing *d, const struct draw_flag *flag)
     xml_writer_set_attribute(d->out, "cy", "%d", y + 8);
     xml_writer_set_attribute(d->out, "r", "4");
     report_format_time(flag->entry->at_ms, d->summary->end_ms, time, sizeof time);
-    xml_writer_element(
+    xml_writer_add_element(
         d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
     xml_writer_close_element(d->out);
     if (!flag->unlabelled) {

@@ -25,7 +25,7 @@ static void write_raw_html(xmlTextWriter *out, const char *text)
     xmlTextWriterWriteRaw(out, (const xmlChar *)text);
 }
 
-struct report_html *report_html_open(bool alone)
+struct report_html *report_html_new(bool alone)
 {
     struct report_html *html = calloc(1, sizeof *html);
 
@@ -55,14 +55,14 @@ void report_html_free(struct report_html *html)
 
 static void write_pass_fail_badge(xmlTextWriter *out, bool good, const char *yes, const char *no)
 {
-    xml_writer_element(out, "span", "word", "%s", good ? yes : no);
+    xml_writer_add_element(out, "span", "word", "%s", good ? yes : no);
 }
 
 static void write_statistic(xmlTextWriter *out, const char *what, const char *value)
 {
     xml_writer_open_element(out, "div", NULL);
-    xml_writer_element(out, "dt", NULL, "%s", what);
-    xml_writer_element(out, "dd", NULL, "%s", value);
+    xml_writer_add_element(out, "dt", NULL, "%s", what);
+    xml_writer_add_element(out, "dd", NULL, "%s", value);
     xml_writer_close_element(out);
 }
 
@@ -98,22 +98,22 @@ static void write_scenario_heading(
 {
     int i;
 
-    xml_writer_element(out, alone ? "h1" : "h2", NULL, "%s", summary->name);
+    xml_writer_add_element(out, alone ? "h1" : "h2", NULL, "%s", summary->name);
     xml_writer_open_element(out, "p", "about");
     write_pass_fail_badge(out, summary->passed, "✓ passed", "✕ FAILED");
-    xml_writer_text(out, " %s, group %s of ", summary->file, summary->group);
+    xml_writer_add_text(out, " %s, group %s of ", summary->file, summary->group);
     for (i = 0; i < summary->n_nodes; i++) {
-        xml_writer_text(
+        xml_writer_add_text(
             out, "%s%s",
             i == 0                     ? ""
             : i + 1 < summary->n_nodes ? ", "
                                        : " and ",
             summary->node[i]);
     }
-    xml_writer_text(out, ", seed %lld", (long long)summary->seed);
+    xml_writer_add_text(out, ", seed %lld", (long long)summary->seed);
     xml_writer_close_element(out);
     if (!summary->passed) {
-        xml_writer_element(out, "p", "why", "%s", summary->why);
+        xml_writer_add_element(out, "p", "why", "%s", summary->why);
     }
     write_statistics(out, summary);
 }
@@ -138,12 +138,12 @@ static void write_legend_item(
         xml_writer_open_element(out, "text", "middle");
         xml_writer_set_attribute(out, "x", "11");
         xml_writer_set_attribute(out, "y", "11");
-        xml_writer_text(out, "%s", letter);
+        xml_writer_add_text(out, "%s", letter);
         xml_writer_close_element(out);
     }
     xml_writer_close_element(out);
     xml_writer_close_element(out);
-    xml_writer_text(out, "%s", words);
+    xml_writer_add_text(out, "%s", words);
     xml_writer_close_element(out);
 }
 
@@ -178,7 +178,7 @@ static void write_legend(xmlTextWriter *out, const struct run_summary *summary)
 /* ---- Tables ---------------------------------------------------------------------------- */
 
 /* Opens a scrolling table of CSS class `name`, up to its <tbody>. */
-static void open_table(xmlTextWriter *out, const char *name, const char *const *heading)
+static void write_html_table_start(xmlTextWriter *out, const char *name, const char *const *heading)
 {
     xml_writer_open_element(out, "div", "scroll");
     xml_writer_open_element(out, "table", name);
@@ -187,14 +187,14 @@ static void open_table(xmlTextWriter *out, const char *name, const char *const *
     for (; *heading != NULL; heading++) {
         bool number = **heading == '#'; /* a leading '#' right-aligns the column */
 
-        xml_writer_element(out, "th", number ? "number" : NULL, "%s", *heading + number);
+        xml_writer_add_element(out, "th", number ? "number" : NULL, "%s", *heading + number);
     }
     xml_writer_close_element(out);
     xml_writer_close_element(out);
     xml_writer_open_element(out, "tbody", NULL);
 }
 
-static void close_table(xmlTextWriter *out)
+static void write_html_table_end(xmlTextWriter *out)
 {
     xml_writer_close_element(out);
     xml_writer_close_element(out);
@@ -209,8 +209,8 @@ static void write_expectation_results(xmlTextWriter *out, const struct run_summa
     if (summary->n_verdicts == 0) {
         return;
     }
-    xml_writer_element(out, "h3", NULL, "Expectations");
-    open_table(out, "verdicts", headings);
+    xml_writer_add_element(out, "h3", NULL, "Expectations");
+    write_html_table_start(out, "verdicts", headings);
     for (i = 0; i < summary->n_verdicts; i++) {
         const struct run_verdict *verdict = &summary->verdict[i];
 
@@ -218,17 +218,17 @@ static void write_expectation_results(xmlTextWriter *out, const struct run_summa
         xml_writer_open_element(out, "td", NULL);
         write_pass_fail_badge(out, verdict->passed, "✓ ok", "✕ FAILED");
         xml_writer_close_element(out);
-        xml_writer_element(
+        xml_writer_add_element(
             out, "td", "what", "%s%s%s", verdict->text, verdict->why[0] != '\0' ? ": " : "",
             verdict->why);
         if (verdict->expect != NULL) {
-            xml_writer_element(out, "td", "number", "%d", verdict->expect->line);
+            xml_writer_add_element(out, "td", "number", "%d", verdict->expect->line);
         } else {
-            xml_writer_element(out, "td", "number", "always");
+            xml_writer_add_element(out, "td", "number", "always");
         }
         xml_writer_close_element(out);
     }
-    close_table(out);
+    write_html_table_end(out);
 }
 
 static void write_timeline_row(
@@ -242,15 +242,15 @@ static void write_timeline_row(
         out, "class", "%s%s", kind,
         run_summary_has_outage_at(summary, entry->at_ms) ? " down" : "");
     report_format_time(entry->at_ms, summary->end_ms, time, sizeof time);
-    xml_writer_element(out, "td", "number", "%s", time + strspn(time, " "));
-    xml_writer_element(out, "td", NULL, "%s", run_summary_entry_node(summary, entry));
-    xml_writer_element(out, "td", "kind", "%s", kind);
+    xml_writer_add_element(out, "td", "number", "%s", time + strspn(time, " "));
+    xml_writer_add_element(out, "td", NULL, "%s", run_summary_get_entry_node(summary, entry));
+    xml_writer_add_element(out, "td", "kind", "%s", kind);
     xml_writer_open_element(out, "td", "what");
-    xml_writer_text(
+    xml_writer_add_text(
         out, "%s%s", entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY ? "$ " : "",
-        run_summary_entry_text(summary, entry));
+        run_summary_get_entry_text(summary, entry));
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
-        xml_writer_element(out, "span", "effect", "  %s", entry->name);
+        xml_writer_add_element(out, "span", "effect", "  %s", entry->name);
     }
     xml_writer_close_element(out);
     xml_writer_close_element(out);
@@ -265,14 +265,14 @@ static void write_timeline_table(xmlTextWriter *out, const struct run_summary *s
     if (open) {
         xml_writer_set_attribute(out, "open", "open");
     }
-    xml_writer_element(out, "summary", NULL, "The timeline, %d lines", summary->n_entries);
-    open_table(out, "timeline", headings);
+    xml_writer_add_element(out, "summary", NULL, "The timeline, %d lines", summary->n_entries);
+    write_html_table_start(out, "timeline", headings);
     for (i = 0; i < rows; i++) {
         write_timeline_row(out, summary, &summary->entry[i]);
     }
-    close_table(out);
+    write_html_table_end(out);
     if (rows < summary->n_entries) {
-        xml_writer_element(
+        xml_writer_add_element(
             out, "p", "about",
             "%d more lines are omitted; baton simulate --json prints all of them",
             summary->n_entries - rows);
@@ -282,7 +282,7 @@ static void write_timeline_table(xmlTextWriter *out, const struct run_summary *s
 
 /* ---- One scenario, and its row in the index -------------------------------------------- */
 
-static void write_index_row(struct report_html *html, const struct run_summary *summary)
+static void write_scenario_index_row(struct report_html *html, const struct run_summary *summary)
 {
     xmlTextWriter *out = html->rows;
     char text[64];
@@ -294,16 +294,16 @@ static void write_index_row(struct report_html *html, const struct run_summary *
     xml_writer_open_element(out, "td", "what");
     xml_writer_open_element(out, "a", NULL);
     xml_writer_set_attribute(out, "href", "#scenario-%d", html->n_scenarios);
-    xml_writer_text(out, "%s", summary->name);
+    xml_writer_add_text(out, "%s", summary->name);
     xml_writer_close_element(out);
     xml_writer_close_element(out);
     xml_writer_open_element(out, "td", NULL);
     report_draw_thumbnail(out, summary);
     xml_writer_close_element(out);
-    xml_writer_element(
+    xml_writer_add_element(
         out, "td", "number", "%s", format_longest_outage(summary, text, sizeof text));
-    xml_writer_element(out, "td", "number", "%d", summary->statistics.moves);
-    xml_writer_element(
+    xml_writer_add_element(out, "td", "number", "%d", summary->statistics.moves);
+    xml_writer_add_element(
         out, "td", "number", "%s", report_format_duration(summary->end_ms, text, sizeof text));
     xml_writer_close_element(out);
 }
@@ -323,14 +323,14 @@ static void write_scenario_section(struct report_html *html, const struct run_su
     xml_writer_close_element(out);
 }
 
-void report_html_add(struct report_html *html, const struct run_summary *summary)
+void report_html_add_scenario(struct report_html *html, const struct run_summary *summary)
 {
     html->n_scenarios++;
     html->passed += summary->passed;
     if (html->n_scenarios == 1) {
         snprintf(html->title, sizeof html->title, "%.200s", summary->name);
     }
-    write_index_row(html, summary);
+    write_scenario_index_row(html, summary);
     write_scenario_section(html, summary);
 }
 
@@ -363,11 +363,11 @@ static void write_scenario_index_table(xmlTextWriter *out, const struct report_h
                                            "#moves",  "#virtual time", NULL};
 
     xml_writer_open_element(out, "header", NULL);
-    xml_writer_element(
+    xml_writer_add_element(
         out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->n_scenarios);
-    open_table(out, "index", headings);
+    write_html_table_start(out, "index", headings);
     write_raw_html(out, (const char *)xmlBufferContent(html->index));
-    close_table(out);
+    write_html_table_end(out);
     xml_writer_close_element(out);
 }
 

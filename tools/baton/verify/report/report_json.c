@@ -1,9 +1,9 @@
 /* Writes one JSON document for all scenarios. Times are whole ms of virtual time. */
 #include "report.h"
 
-static json_t *node_to_json(const struct run_summary *summary, int node)
+static json_t *node_name_to_json_or_null(const struct run_summary *summary, int node)
 {
-    const char *name = run_summary_node_name(summary, node);
+    const char *name = run_summary_get_node_name(summary, node);
 
     return name[0] != '\0' ? json_string(name) : json_null();
 }
@@ -15,7 +15,7 @@ static void set_json_string_unless_empty(json_t *object, const char *key, const 
     }
 }
 
-static const char *get_level_name(enum world_level level)
+static const char *get_log_level_name(enum world_level level)
 {
     static const char *const names[] = {"debug", "info", "warning", "alert"};
 
@@ -27,12 +27,13 @@ static json_t *timeline_entry_to_json(
 {
     json_t *object = json_pack(
         "{s:I,s:s,s:o,s:s,s:s}", "at_ms", (json_int_t)entry->at_ms, "kind",
-        run_timeline_kind_name(entry->kind), "node", node_to_json(summary, entry->node), "text",
-        entry->text, "level", get_level_name(entry->level));
+        run_timeline_kind_name(entry->kind), "node",
+        node_name_to_json_or_null(summary, entry->node), "text", entry->text, "level",
+        get_log_level_name(entry->level));
 
     set_json_string_unless_empty(object, "name", entry->name);
     set_json_string_unless_empty(object, "command", entry->command);
-    set_json_string_unless_empty(object, "peer", run_summary_node_name(summary, entry->peer));
+    set_json_string_unless_empty(object, "peer", run_summary_get_node_name(summary, entry->peer));
     if (entry->kind == RUN_STATE) {
         json_object_set_new(object, "from", json_string(fsm_state_name(entry->from)));
         json_object_set_new(object, "to", json_string(fsm_state_name(entry->to)));
@@ -53,8 +54,8 @@ static json_t *node_state_period_to_json(
     const struct run_summary *summary, const struct run_span *span)
 {
     return json_pack(
-        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", node_to_json(summary, span->node), "from_ms",
-        (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
+        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", node_name_to_json_or_null(summary, span->node),
+        "from_ms", (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
         fsm_state_name(span->state), "owns_group", span->owns, "serves", span->serves);
 }
 
@@ -93,12 +94,12 @@ static json_t *statistics_to_json(const struct run_statistics *statistics)
         (json_int_t)statistics->requests, "events", (json_int_t)statistics->events);
 }
 
-json_t *report_json_open(void)
+json_t *report_json_new(void)
 {
     return json_pack("{s:i,s:i,s:[]}", "passed", 0, "failed", 0, "scenarios");
 }
 
-void report_json_add(json_t *document, const struct run_summary *summary)
+void report_json_add_scenario(json_t *document, const struct run_summary *summary)
 {
     const char *count = summary->passed ? "passed" : "failed";
     json_t *object, *nodes = json_array(), *timeline = json_array(), *spans = json_array();
@@ -124,6 +125,6 @@ void report_json_add(json_t *document, const struct run_summary *summary)
         statistics_to_json(&summary->statistics), "verdicts", verdicts, "timeline", timeline,
         "spans", spans, "outages", intervals_to_json(summary->outage, summary->n_outages));
     set_json_string_unless_empty(object, "why", summary->why);
-    json_object_set_new(document, count, json_integer(int_at(document, count) + 1));
+    json_object_set_new(document, count, json_integer(json_int_at(document, count) + 1));
     json_array_append_new(json_object_get(document, "scenarios"), object);
 }

@@ -12,7 +12,7 @@ struct report_junit {
     int64_t ms;
 };
 
-struct report_junit *report_junit_open(void)
+struct report_junit *report_junit_new(void)
 {
     struct report_junit *junit = calloc(1, sizeof *junit);
 
@@ -62,7 +62,7 @@ static void file_path_to_class_name(const char *file, char *name, size_t size)
     }
 }
 
-static void open_test_case(
+static void open_junit_testcase_element(
     xmlTextWriter *out, const struct run_summary *summary, const char *name, const char *class,
     int line)
 {
@@ -76,23 +76,24 @@ static void open_test_case(
     set_time_attribute(out, summary->end_ms);
 }
 
-static void write_test_case(
+static void write_expectation_test_case(
     xmlTextWriter *out, const struct run_summary *summary, const struct run_verdict *verdict,
     const char *class)
 {
     int line = verdict->expect != NULL ? verdict->expect->line : 0;
 
-    open_test_case(out, summary, verdict->text, class, line);
+    open_junit_testcase_element(out, summary, verdict->text, class, line);
     if (!verdict->passed) {
         xml_writer_open_element(out, "failure", NULL);
         xml_writer_set_attribute(out, "message", "%s", verdict->why);
         xml_writer_set_attribute(
             out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
         if (line > 0) {
-            xml_writer_text(
+            xml_writer_add_text(
                 out, "%s:%d: expected %s: %s", summary->file, line, verdict->text, verdict->why);
         } else {
-            xml_writer_text(out, "%s: expected %s: %s", summary->file, verdict->text, verdict->why);
+            xml_writer_add_text(
+                out, "%s: expected %s: %s", summary->file, verdict->text, verdict->why);
         }
         xmlTextWriterEndElement(out);
     }
@@ -119,18 +120,18 @@ static const char *skip_file_and_line_prefix(const char *why)
 static void write_scenario_test_case(
     xmlTextWriter *out, const struct run_summary *summary, const char *class)
 {
-    open_test_case(out, summary, "runs to its end", class, 0);
+    open_junit_testcase_element(out, summary, "runs to its end", class, 0);
     if (!summary->passed) {
         xml_writer_open_element(out, summary->stopped ? "error" : "failure", NULL);
         xml_writer_set_attribute(out, "message", "%s", skip_file_and_line_prefix(summary->why));
         xml_writer_set_attribute(out, "type", "%s", summary->stopped ? "error" : "scenario");
-        xml_writer_text(out, "%s", summary->why);
+        xml_writer_add_text(out, "%s", summary->why);
         xmlTextWriterEndElement(out);
     }
     xmlTextWriterEndElement(out);
 }
 
-void report_junit_add(struct report_junit *junit, const struct run_summary *summary)
+void report_junit_add_scenario(struct report_junit *junit, const struct run_summary *summary)
 {
     xmlTextWriter *out = junit->out;
     int broken = summary->n_verdicts - summary->n_ok, i;
@@ -150,7 +151,7 @@ void report_junit_add(struct report_junit *junit, const struct run_summary *summ
     xml_writer_set_attribute(out, "skipped", "0");
     set_time_attribute(out, summary->end_ms);
     for (i = 0; i < summary->n_verdicts; i++) {
-        write_test_case(out, summary, &summary->verdict[i], class);
+        write_expectation_test_case(out, summary, &summary->verdict[i], class);
     }
     if (whole) {
         write_scenario_test_case(out, summary, class);

@@ -43,10 +43,10 @@ static void print_timeline_entry(
         ansi_colour_for_status("fail"),
         run_summary_has_outage_at(summary, entry->at_ms) ? "|" : " ", ansi_reset());
     printf(
-        "%-*s  %s%-8s%s  ", width, run_summary_entry_node(summary, entry), ansi_dim(),
+        "%-*s  %s%-8s%s  ", width, run_summary_get_entry_node(summary, entry), ansi_dim(),
         run_timeline_kind_name(entry->kind), ansi_reset());
     printf(
-        "%s%s%s%s", colour, command ? "$ " : "", run_summary_entry_text(summary, entry),
+        "%s%s%s%s", colour, command ? "$ " : "", run_summary_get_entry_text(summary, entry),
         colour[0] != '\0' ? ansi_reset() : "");
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
         printf("  %s(%s)%s", ansi_dim(), entry->name, ansi_reset());
@@ -64,7 +64,7 @@ static int get_longest_node_name_length(const struct run_summary *summary)
     return width;
 }
 
-static void print_state(const struct run_span *span)
+static void print_coloured_node_state(const struct run_span *span)
 {
     printf(
         "%s%s%s", ansi_colour_for_status(fsm_state_name(span->state)),
@@ -79,7 +79,7 @@ static void print_node_state_history(const struct run_summary *summary, int node
     char time[48];
     int i, count = 0;
 
-    printf("  %-*s  ", width, run_summary_node_name(summary, node));
+    printf("  %-*s  ", width, run_summary_get_node_name(summary, node));
     for (i = 0; i < summary->n_spans; i++) {
         const struct run_span *span = &summary->span[i];
 
@@ -92,12 +92,12 @@ static void print_node_state_history(const struct run_summary *summary, int node
         }
         last = span;
         if (++count <= STATES_MAX) {
-            print_state(span);
+            print_coloured_node_state(span);
         }
     }
     if (count > STATES_MAX) {
         printf("%d more, at the end ", count - STATES_MAX);
-        print_state(last);
+        print_coloured_node_state(last);
     }
     putchar('\n');
 }
@@ -117,7 +117,7 @@ void report_print_timeline(const struct run_summary *summary)
     putchar('\n');
 }
 
-static void print_expectation(const struct run_verdict *verdict)
+static void print_expectation_result(const struct run_verdict *verdict)
 {
     printf(
         "  %s%s%s  %s", ansi_colour_for_status(verdict->passed ? "ok" : "fail"),
@@ -152,7 +152,7 @@ static void print_run_statistics(const struct run_summary *summary)
         report_format_duration(summary->end_ms, end, sizeof end), ansi_reset());
 }
 
-void report_print_verdict(const struct run_summary *summary, bool every)
+void report_print_pass_or_fail(const struct run_summary *summary, bool every)
 {
     int i;
 
@@ -161,7 +161,7 @@ void report_print_verdict(const struct run_summary *summary, bool every)
         summary->passed ? "passed" : "FAILED", ansi_reset(), summary->name, summary->file);
     for (i = 0; i < summary->n_verdicts; i++) {
         if (every || !summary->verdict[i].passed) {
-            print_expectation(&summary->verdict[i]);
+            print_expectation_result(&summary->verdict[i]);
         }
     }
     if (!summary->passed && summary->n_ok == summary->n_verdicts) {

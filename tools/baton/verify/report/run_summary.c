@@ -44,7 +44,7 @@ static void sanitise_text(char *text)
 }
 
 /* Returns a sanitised copy of `text`, which the summary owns. */
-static const char *copy_sanitised(struct run_summary *summary, const char *text)
+static const char *copy_sanitised_text(struct run_summary *summary, const char *text)
 {
     size_t size = strlen(text) + 1;
     struct summary_text *made = malloc(sizeof *made + size);
@@ -55,7 +55,7 @@ static const char *copy_sanitised(struct run_summary *summary, const char *text)
     return made->text;
 }
 
-const char *run_summary_node_name(const struct run_summary *summary, int node)
+const char *run_summary_get_node_name(const struct run_summary *summary, int node)
 {
     return node >= 0 && node < summary->n_nodes ? summary->node[node] : "";
 }
@@ -91,9 +91,10 @@ const char *report_format_duration(int64_t ms, char *text, size_t size)
     return date_format_duration(ms, text, size);
 }
 
-static void add_interval(struct time_interval **list, int *n, int64_t from_ms, int64_t to_ms)
+static void append_or_extend_interval(
+    struct time_interval **list, int *n, int64_t from_ms, int64_t to_ms)
 {
-    if (*n > 0 && (*list)[*n - 1].to_ms == from_ms) { /* extends the last interval */
+    if (*n > 0 && (*list)[*n - 1].to_ms == from_ms) { /* merge with the adjacent interval */
         (*list)[*n - 1].to_ms = to_ms;
         return;
     }
@@ -116,12 +117,13 @@ static void find_outages(struct run_summary *summary)
         if (entry->begins && since_ms < 0) {
             since_ms = entry->at_ms;
         } else if (!entry->begins && since_ms >= 0) {
-            add_interval(&summary->outage, &summary->n_outages, since_ms, entry->at_ms);
+            append_or_extend_interval(
+                &summary->outage, &summary->n_outages, since_ms, entry->at_ms);
             since_ms = -1;
         }
     }
     if (since_ms >= 0 && since_ms < summary->end_ms) {
-        add_interval(&summary->outage, &summary->n_outages, since_ms, summary->end_ms);
+        append_or_extend_interval(&summary->outage, &summary->n_outages, since_ms, summary->end_ms);
     }
 }
 
@@ -161,7 +163,8 @@ static void find_split_brains(struct run_summary *summary)
         if (running == 2 && edge[i].by > 0) {
             since_ms = edge[i].at_ms;
         } else if (running == 1 && edge[i].by < 0) {
-            add_interval(&summary->split_brain, &summary->n_split_brains, since_ms, edge[i].at_ms);
+            append_or_extend_interval(
+                &summary->split_brain, &summary->n_split_brains, since_ms, edge[i].at_ms);
         }
     }
     free(edge);
@@ -182,9 +185,9 @@ static void copy_timeline_and_find_outages(struct run_summary *summary, struct r
         struct run_entry *own = &summary->entry[i];
 
         *own = entry[i];
-        own->name = copy_sanitised(summary, own->name != NULL ? own->name : "");
-        own->text = copy_sanitised(summary, own->text);
-        own->command = copy_sanitised(summary, own->command);
+        own->name = copy_sanitised_text(summary, own->name != NULL ? own->name : "");
+        own->text = copy_sanitised_text(summary, own->text);
+        own->command = copy_sanitised_text(summary, own->command);
     }
     for (i = 0; i < summary->n_verdicts; i++) {
         struct run_verdict *own = &summary->verdict[i];
@@ -198,11 +201,11 @@ static void copy_timeline_and_find_outages(struct run_summary *summary, struct r
     find_split_brains(summary);
 }
 
-void run_summary_collect(
+void run_summary_build_from_run(
     struct run_summary *summary, struct run *run, enum baton_err result,
     const struct baton_error *error)
 {
-    const struct run_setup *setup = run_setup(run);
+    const struct run_setup *setup = run_get_creation_options(run);
     const struct site *site = setup->site;
     int i;
 
@@ -210,8 +213,8 @@ void run_summary_collect(
     summary->group = site->group;
     summary->seed = (int64_t)setup->seed;
     summary->end_ms = run_now_ms(run);
-    summary->peers = run_setup(run)->peers != NULL;
-    summary->statistics = run_statistics(run);
+    summary->peers = run_get_creation_options(run)->peers != NULL;
+    summary->statistics = run_get_statistics(run);
     summary->passed = result == BATON_OK;
     summary->stopped = result != BATON_OK && result != BATON_REFUSED;
     summary->n_nodes = site->n_nodes;
@@ -219,8 +222,8 @@ void run_summary_collect(
         summary->node[i] = site->node[i].name;
     }
     snprintf(summary->why, sizeof summary->why, "%s", summary->passed ? "" : error->text);
-    summary->file = copy_sanitised(summary, setup->scenario->file);
-    summary->name = copy_sanitised(summary, setup->scenario->name);
+    summary->file = copy_sanitised_text(summary, setup->scenario->file);
+    summary->name = copy_sanitised_text(summary, setup->scenario->name);
     sanitise_text(summary->why);
     copy_timeline_and_find_outages(summary, run);
 }
@@ -256,19 +259,22 @@ static bool is_command_timeline_entry(const struct run_entry *entry)
     return entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY || entry->kind == RUN_HOOK;
 }
 
-const char *run_summary_entry_node(const struct run_summary *summary, const struct run_entry *entry)
+const char *run_summary_get_entry_node(
+    const struct run_summary *summary, const struct run_entry *entry)
 {
     if (entry->peer != GROUP_NOBODY) {
-        return run_summary_node_name(summary, entry->peer); /* the node whose batond logged it */
+        return run_summary_get_node_name(
+            summary, entry->peer); /* the node whose batond logged it */
     }
     return is_command_timeline_entry(entry) && entry->node == GROUP_NOBODY
                ? "controller"
-               : run_summary_node_name(summary, entry->node);
+               : run_summary_get_node_name(summary, entry->node);
 }
 
-const char *run_summary_entry_text(const struct run_summary *summary, const struct run_entry *entry)
+const char *run_summary_get_entry_text(
+    const struct run_summary *summary, const struct run_entry *entry)
 {
-    const char *where = run_summary_entry_node(summary, entry);
+    const char *where = run_summary_get_entry_node(summary, entry);
     size_t len = strlen(where);
 
     return is_command_timeline_entry(entry) && strncmp(entry->text, where, len) == 0 &&

@@ -27,7 +27,7 @@ void xml_writer_set_attribute(xmlTextWriter *out, const char *name, const char *
     va_end(list);
 }
 
-void xml_writer_text(xmlTextWriter *out, const char *format, ...)
+void xml_writer_add_text(xmlTextWriter *out, const char *format, ...)
 {
     va_list list;
 
@@ -36,7 +36,7 @@ void xml_writer_text(xmlTextWriter *out, const char *format, ...)
     va_end(list);
 }
 
-void xml_writer_element(
+void xml_writer_add_element(
     xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
 {
     va_list list;
@@ -48,7 +48,8 @@ void xml_writer_element(
     xml_writer_close_element(out);
 }
 
-static void write_meta(xmlTextWriter *out, const char *key, const char *value, const char *content)
+static void write_html_meta_element(
+    xmlTextWriter *out, const char *key, const char *value, const char *content)
 {
     xml_writer_open_element(out, "meta", NULL);
     xml_writer_set_attribute(out, key, "%s", value);
@@ -65,12 +66,12 @@ void xml_writer_write_html_head(xmlTextWriter *out, const char *title, const cha
     xml_writer_open_element(out, "meta", NULL);
     xml_writer_set_attribute(out, "charset", "utf-8");
     xmlTextWriterEndElement(out);
-    write_meta(
+    write_html_meta_element(
         out, "http-equiv", "Content-Security-Policy",
         "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'");
-    write_meta(out, "name", "viewport", "width=device-width, initial-scale=1");
-    write_meta(out, "name", "generator", "baton simulate");
-    xml_writer_element(out, "title", NULL, "%s", title);
+    write_html_meta_element(out, "name", "viewport", "width=device-width, initial-scale=1");
+    write_html_meta_element(out, "name", "generator", "baton simulate");
+    xml_writer_add_element(out, "title", NULL, "%s", title);
     xml_writer_open_element(out, "style", NULL);
     xmlTextWriterWriteRaw(out, X(style));
     xml_writer_close_element(out);
