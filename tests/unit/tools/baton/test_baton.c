@@ -93,6 +93,14 @@ TEST(status_in_peer_mode_shows_the_lease)
     cli_expect("alive, blocked (unconfirmed)");
 }
 
+TEST(without_etcd_a_peer_keeps_the_start_time_of_its_maintenance)
+{
+    restart_daemon("server01", "at(30, maintenance 'server02'), at(60, lose_store())");
+    cli_run("status mail --json");
+    cli_expect("maintenance_since");
+    cli_expect_not("1970");
+}
+
 TEST(without_etcd_stale_state_is_shown_with_its_age)
 {
     restart_daemon("server02", "at(60, lose_store())");
@@ -259,6 +267,17 @@ TEST(history_that_is_followed_misses_no_row)
     cli_type(&cli, "\003");
     cli_end(&cli);
     cli_expect(",7,3,"); /* --limit applies only to the first response */
+}
+
+TEST(history_that_is_followed_keeps_since_until_a_row_arrives)
+{
+    struct cli cli =
+        cli_begin_on_tty(40, 120, "history --format csv --probe quiet --since 1h --follow");
+
+    cli_read_until(&cli, ",new");
+    cli_type(&cli, "\003");
+    cli_end(&cli);
+    cli_expect_not(",old");
 }
 
 TEST(csv_history_escapes_spreadsheet_formulas)
