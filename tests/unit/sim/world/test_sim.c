@@ -1769,7 +1769,8 @@ static const struct text_case {
      "no other machine answers for the floating address any more"},
     {{.kind = SIM_MISS_ADDRESS},
      "miss_address()",
-     "the network's ARP caches miss the next move of the floating address until it is announced "
+     "the network's ARP caches miss the next move of the floating address until the address is "
+     "announced "
      "again"},
     {{.kind = SIM_FILL_DISK}, "fill_disk()", "the journal's disk is full"},
     {{.kind = SIM_FREE_DISK}, "free_disk()", "the journal's disk has room again"},
