@@ -1,6 +1,6 @@
 #!/bin/bash
-# Runs the README's commands, tools/demo and tools/test, in a minimal Debian 13 chroot made by debootstrap. Then builds
-# Baton's Debian packages in the chroot, and checks that apt can install every other package in tools/packages.
+# Runs the README's commands, tools/demo and tools/test, in a minimal Debian 13 chroot made by debootstrap. Then tests
+# `baton new` and builds the Debian packages there, and checks that apt can install every other package in tools/packages.
 #
 #   debian-13.sh BUILD [FOLDER]    FOLDER: a chroot to use and keep, instead of a temporary one
 set -u -o pipefail
@@ -39,6 +39,7 @@ cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exi
 check "tools/demo" inside tools/demo
 check "the demo's servers ran systemd" grep -q "its own systemd" "$work/output.tools-demo"
 check "tools/test" inside tools/test
+check "baton new works with Debian 13's OpenSSH" inside "tools/test --only live/install/new.sh"
 check "the Debian packages pass lintian" inside "tools/package --lint"
 # shellcheck disable=SC2016  # the shell in the chroot runs the command substitution
 check "apt can install all listed packages" inside 'apt-get install -qqs --no-install-recommends $(tools/install-packages --missing all deb deb-test rpm image bench) >/dev/null'

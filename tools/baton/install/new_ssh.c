@@ -101,6 +101,7 @@ static bool scan_host_key(
     struct new_output *line, char fingerprint[128])
 {
     struct new_output listed;
+    const char *key;
     char port[16];
 
     snprintf(port, sizeof port, "%d", get_ssh_port_or_default(wizard));
@@ -109,7 +110,13 @@ static bool scan_host_key(
             line)) {
         return false;
     }
-    line->out[strcspn(line->out, "\n")] = '\0'; /* Keep only the first host key. */
+    /* Keep only the first host key. Since OpenSSH 9.8, comment lines precede it. */
+    key = line->out;
+    while (key[0] == '#' && strchr(key, '\n') != NULL) {
+        key = strchr(key, '\n') + 1;
+    }
+    memmove(line->out, key, strlen(key) + 1);
+    line->out[strcspn(line->out, "\n")] = '\0';
     return new_run_program(
                (const char *[]){"ssh-keygen", "-l", "-f", "-", NULL}, line->out, &listed) &&
            sscanf(listed.out, "%*s %127s", fingerprint) == 1;
