@@ -243,6 +243,6 @@ void readiness_check_policy_explored(
     }
     snprintf(
         result->advice, sizeof result->advice,
-        "run baton explore %s --group %s, as a user that may write to %s", config_file, site->group,
-        state_directory);
+        "run baton explore %s --group %s, as a user that may write to %s; it takes minutes",
+        config_file, site->group, state_directory);
 }

@@ -15,7 +15,7 @@ local function make_fence_status_hook_check(element, level)
             if result.ok and power_switch.is_node_reachable(node) then
                 return false, "fence-status reports the server off, but it answers"
             end
-            return true, result.ok and "the server is off" or result.detail
+            return true, result.ok and "the server is off" or "not reported as off: " .. result.detail
         end }
 end
 

@@ -135,12 +135,13 @@ function render_probe(group, node, one) {
 
 const resource_sign = { running: "ok", stopped: "idle", pending: "idle", starting: "move", stopping: "move", failed: "fail" };
 
-// Renders the state of one resource on one node. An unreachable node keeps the last known states.
+// Renders the state of one resource on one node. An unreachable node keeps the last known states, until
+// a fence or an operator has confirmed that it is stopped.
 function render_resource_cell(node, one) {
     const old = one.state !== "unknown" && node.status === "unknown" && !node.answers;
     const settled = one.state === "running" || one.state === "stopped", sign = (!old && resource_sign[one.state]) || "unknown";
     return el("td." + sign, null, create_icon(sign),
-        old ? `was ${one.state}` : settled || one.began == null ? one.state : `${one.state} for ${format_duration(Date.now() - one.began).replaceAll(" ", "\u00a0")}`,
+        old && node.clear ? "confirmed stopped" : old ? `was ${one.state}` : settled || one.began == null ? one.state : `${one.state} for ${format_duration(Date.now() - one.began).replaceAll(" ", "\u00a0")}`,
         !settled && one.detail && el("span.detail", null, one.detail));
 }
 

@@ -5,7 +5,7 @@
  * checks run during a move, so that they don't load the nodes.
  *
  * A built-in check of the whole group needs no confirmation, and is repeated every 15 s until it
- * passes. So is a node's failed check, once that node has recovered. The etcd checks are always
+ * passes. So is any other failed check, once its node has recovered. The etcd checks are always
  * repeated at that rate, since all groups share one query. */
 #include "base/memory.h"
 #include "internal.h"
@@ -176,15 +176,21 @@ static void on_readiness_timer(void *arg, uint64_t request, const struct world_r
     ready->next = (ready->next + 1) % readiness_get_total_check_count(ready->checks);
 }
 
-/* Returns true if the check's node is healthy, and recovered or became reachable after the
- * check. */
+/* Returns true if the check's node is healthy, and recovered or became reachable after the check.
+ * For a check of the whole group, that may be any node. */
 static bool has_node_recovered_since_check(
     const struct controller *c, const struct readiness_item *item)
 {
-    const struct group_node *node = item->node != GROUP_NOBODY ? &c->group->node[item->node] : NULL;
+    for (int i = 0; i < c->group->n_nodes; i++) {
+        const struct group_node *node = &c->group->node[i];
 
-    return node != NULL && (node->state == FSM_STANDBY || node->state == FSM_ACTIVE) &&
-           (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms);
+        if ((item->node == i || item->node == GROUP_NOBODY) &&
+            (node->state == FSM_STANDBY || node->state == FSM_ACTIVE) &&
+            (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void rerun_failed_checks_on_timer(

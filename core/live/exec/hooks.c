@@ -221,7 +221,9 @@ static void report_combined_hook_outcome(struct hook *hook)
             hook, hook->directory,
             hook->n_skipped > 0 ? "no hook applies to this group" : "there is no hook to run");
     } else {
-        snprintf(text, sizeof text, "%d hooks of %s ran", hook->n_ok, hook->event);
+        snprintf(
+            text, sizeof text, "%d hook%s of %s ran", hook->n_ok, hook->n_ok == 1 ? "" : "s",
+            hook->event);
         result.detail = text;
     }
     live_request_end(&hook->head, &result);

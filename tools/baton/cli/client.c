@@ -40,6 +40,7 @@ static int print_batond_unreachable_error(const struct args *args, int why)
         args, BATON_UNREACHABLE, "unreachable",
         "can't reach batond at %s: %s.\n"
         "Is it running?        systemctl status batond\n"
+        "Not set up yet?       baton new\n"
         "Another socket?       baton --socket PATH …, or set BATON_SOCKET\n"
         "With <peers>, the guardian stops the service on this server within seconds, and another "
         "server takes over. Without <peers>, the service is not touched.",

@@ -65,7 +65,9 @@ static void print_move_event(const json_t *line)
         printf("%s: %s\n", json_text_at(line, "group"), json_text_at(line, "text"));
     } else if (strcmp(event, "step") == 0) {
         print_move_step(line);
-    } else if (strcmp(json_text_at(line, "notice"), "transition") != 0) {
+    } else if (
+        strcmp(json_text_at(line, "notice"), "transition") != 0 &&
+        strcmp(json_text_at(line, "notice"), "drilled") != 0) { /* the result repeats it */
         printf(
             "%s  %s: %s\n", ansi_is_enabled() ? "\r\033[K" : "", json_text_at(line, "notice"),
             json_text_at(line, "text"));

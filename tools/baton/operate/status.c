@@ -162,7 +162,8 @@ static bool is_running_or_stopped(const json_t *resource)
     return strcmp(state, "running") == 0 || strcmp(state, "stopped") == 0;
 }
 
-/* Sets a resource's table cell, e.g. to "running", or "was running" if its node is unreachable. */
+/* Sets a resource's table cell, e.g. to "running". On an unreachable node that is "was running",
+ * until a fence or an operator has confirmed that the node is stopped. */
 static void set_resource_state_table_cell(
     struct libscols_line *line, size_t column, const json_t *node, const json_t *resource)
 {
@@ -173,6 +174,10 @@ static void set_resource_state_table_cell(
     bool timed = known && !old && !is_running_or_stopped(resource);
     char text[128];
 
+    if (old && json_bool_at(node, "clear")) {
+        status_set_table_cell(line, column, "confirmed stopped", "");
+        return;
+    }
     snprintf(
         text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
         timed ? json_duration_text(resource, "for_ms").text : "");

@@ -11,7 +11,7 @@
 
 #define EVERY_MS 60000
 
-static const char policy_lua[] =
+static const char *policy_lua =
     "local service = require('resource').new { kind = 'test', name = 'service', sim_name = "
     "'service',\n"
     "    start = { 'start' }, stop = { 'stop' }, status = { 'status' },\n"
@@ -35,7 +35,7 @@ static struct policy *load_policy(void)
     struct policy_source source = {
         .file = "test.lua",
         .text = policy_lua,
-        .len = sizeof policy_lua - 1,
+        .len = strlen(policy_lua),
         .read = modules_read,
     };
     struct policy *policy = NULL;
@@ -223,6 +223,28 @@ TEST(failed_checks_are_repeated_when_the_server_is_back)
     inject_fault(SIM_RECOVER);
     advance_time(40000);
     ck_assert_int_eq(get_summary().ok, 7);
+}
+
+TEST(a_failed_check_of_the_group_is_repeated_when_a_server_is_back)
+{
+    policy_lua =
+        "return policy { defaults = false, settle = 1, resources = { require('resource').new {\n"
+        "    kind = 'test', name = 'service', sim_name = 'service',\n"
+        "    start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
+        "  checks = { check { name = 'both', title = 'the standby answers', on = 'group',\n"
+        "    run = function() return group.nodes[2]:exec { command = { 'ask' },\n"
+        "      query = 'disk.up' } end } } }\n";
+    start_controller(EVERY_MS * 10);
+    advance_time(15000);
+    inject_fault(SIM_CRASH);
+    for (int i = 0; i < 1000 && get_summary().ok == get_summary().count; i++) {
+        advance_time(1000);
+    }
+    advance_time(30000);
+    ck_assert_int_eq(get_summary().ok, get_summary().count - 1);
+    inject_fault(SIM_RECOVER);
+    advance_time(40000);
+    ck_assert_int_eq(get_summary().ok, get_summary().count);
 }
 
 TEST(transient_failure_is_not_reported)

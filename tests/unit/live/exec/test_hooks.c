@@ -140,7 +140,7 @@ TEST(fence_hook_of_another_group_is_ignored)
     add_hook("fence", "20-mine", "exit 0");
     run_hooks("fence");
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ck_assert_str_eq(a.detail, "1 hooks of fence ran");
+    ck_assert_str_eq(a.detail, "1 hook of fence ran");
     add_hook("fence", "30-no", "exit 1");
     run_hooks("fence");
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
@@ -409,7 +409,7 @@ TEST(backups_and_files_that_are_not_programs_are_left_alone)
     make_hook_dir("blocked.d/sub");
     run_hooks("blocked");
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ck_assert_str_eq(a.detail, "1 hooks of blocked ran");
+    ck_assert_str_eq(a.detail, "1 hook of blocked ran");
     ck_assert(fixture_has_file(&f, "ran-a"));
     ck_assert(!fixture_has_file(&f, "ran"));
 }

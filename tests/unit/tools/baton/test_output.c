@@ -84,6 +84,9 @@ static const struct {
      {"Baton is moving it to a. It has waited 45 s for \"start postfix\" on a.",
       "starting for 45 s  was stopped", "postfix on a: activating",
       "waiting  start postfix on a, for 45 s; timeout in 15 s"}},
+    {DOWN "'nodes':[{'name':'a','status':'unknown','clear':true,'resources':[{'name':'postfix',"
+          "'state':'running'}]}]",
+     {"postfix   confirmed stopped"}},
     {DOWN WITH_POSTFIX(
          "Degraded", "'state':'stopped'",
          ",'start_failure':{'step':'start postfix','error':'bad main.cf','age_ms':3000}"),
