@@ -2,9 +2,13 @@
 #ifndef BATON_BASE_EMBED_H
 #define BATON_BASE_EMBED_H
 
+/* Declares a label of inline assembly. It must be hidden: arm64 would otherwise address it through
+ * the GOT, where all local labels of a section resolve to the section's start. */
+#define EMBED_LABEL extern const char __attribute__((visibility("hidden")))
+
 /* Defines `name` as the NUL-terminated contents of the file `path`. Use at file scope. */
 #define EMBED_TEXT(name, path)                                                                     \
     __asm__(".section .rodata\n" #name ":\n.incbin \"" path "\"\n.byte 0\n.previous\n");           \
-    extern const char name[] /* NOLINT(bugprone-macro-parentheses) */
+    EMBED_LABEL name[] /* NOLINT(bugprone-macro-parentheses) */
 
 #endif

@@ -1,5 +1,7 @@
 #include "api/page/page.h"
 
+#include "base/embed.h"
+
 #include <openssl/evp.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -27,7 +29,7 @@
             "page_" #name "_gzip:\n.incbin \"" BATON_PAGE "/" file ".gz\"\n"                       \
             "page_" #name "_end:\n.byte 0\n"                                                       \
             ".previous\n");                                                                        \
-    extern const char page_##name##_plain[], page_##name##_gzip[], page_##name##_end[];
+    EMBED_LABEL page_##name##_plain[], page_##name##_gzip[], page_##name##_end[];
 ASSETS(EMBED)
 
 #define ASSET(name, path, file, type)                                                              \
