@@ -200,10 +200,9 @@ static void describe_node_problem(const json_t *group, const json_t *node, struc
     }
 }
 
-/* Joins the names of the standby nodes whose health equals `healthy` ("yes", "unsure"), and returns
- * their count. */
-static int join_standby_names_with_given_health(
-    const json_t *group, const char *healthy, char names[256])
+/* Joins the names of the standbys that are ready, or of those that may be, and returns their count.
+ * A healthy standby whose status check fails only may be ready. */
+static int join_ready_standby_names(const json_t *group, bool certainly, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -211,11 +210,14 @@ static int join_standby_names_with_given_health(
 
     EACH_NODE(group, i, node)
     {
-        if (json_member_equals(node, "state", "Standby")) {
+        bool ready = json_member_equals(node, "healthy", "yes") &&
+                     !json_member_equals(node, "status", "unknown");
+
+        if (ready == certainly && !json_member_equals(node, "healthy", "no")) {
             json_array_append(standbys, node);
         }
     }
-    count = join_names_of_matching_items(standbys, "healthy", healthy, names);
+    count = join_names_of_matching_items(standbys, "state", "Standby", names);
     json_decref(standbys);
     return count;
 }
@@ -223,8 +225,8 @@ static int join_standby_names_with_given_health(
 static void describe_standby_readiness(const json_t *group, struct verdict *verdict)
 {
     char ready[256], unsure[256];
-    int n_ready = join_standby_names_with_given_health(group, "yes", ready);
-    int n_unsure = join_standby_names_with_given_health(group, "unsure", unsure);
+    int n_ready = join_ready_standby_names(group, true, ready);
+    int n_unsure = join_ready_standby_names(group, false, unsure);
 
     if (n_ready > 0) {
         APPEND(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");

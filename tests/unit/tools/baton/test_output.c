@@ -114,7 +114,9 @@ static const struct {
     {UNSEEN("60001"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
-    {UNSEEN("2000"), {"\n  the status check of server02 failed: sudo: no tty\n", "OK - "}},
+    {UNSEEN("2000"),
+     {"\n  the status check of server02 failed: sudo: no tty\n", "OK - ",
+      "Baton can't tell whether server02 is ready."}},
     {"'active_node':'server01','nodes':[" SERVER01 "," UNSURE "]",
      {"WARNING - mail runs on server01. Baton can't tell whether server03 could take over: login "
       "refused. To see why: baton preflight mail"}},
