@@ -212,16 +212,16 @@ static bool has_address_without_dad_failure(const struct address *address)
 
 static void announce_address_and_end_request(struct address *address)
 {
-    const char *what = address->op == WORLD_ADDRESS_ANNOUNCE ? "announced"
-                       : address->stage == STAGE_CHANGE && address->error == 0
-                           ? "added"
-                           : "was already configured";
     char why[160] = "not announced: another host uses the address (dadfailed)";
     bool sent =
         (address->n_found == 0 || has_address_without_dad_failure(address)) &&
         announce_address(
             address->head.live->announcer, address->index, &address->sockaddr, why, sizeof why);
     bool announce_only = address->op == WORLD_ADDRESS_ANNOUNCE;
+    bool added = address->stage == STAGE_CHANGE && address->error == 0;
+    const char *what = announce_only ? (sent ? "announced" : "is")
+                       : added       ? "added"
+                                     : "was already configured";
 
     live_request_end_printf(
         &address->head, sent || !announce_only ? WORLD_OK : WORLD_FAIL, -1, "%s %s on %s%s%s",
