@@ -66,7 +66,9 @@ check "every connection to sshd has logged in" not grep -E \
 for filter in 'sshd[mode=aggressive]' 'postfix[mode=aggressive]' 'dovecot[mode=normal]'; do
     check "fail2ban's $filter matches nothing" not fail2ban_matches "$filter"
 done
-check "the aggressive filter for Dovecot matches, as the manual says" fail2ban_matches 'dovecot[mode=aggressive]'
+# This is why preflight warns of that filter. It does not know the messages of Dovecot 2.4.
+[[ $(dovecot --version) != 2.3* ]] ||
+    check "the aggressive filter for Dovecot matches" fail2ban_matches 'dovecot[mode=aggressive]'
 
 require "Postfix gets a rate limit" set_postfix server01 smtpd_client_connection_rate_limit=3
 check "the probes exceed it" wait_for 30 is_rate_limited

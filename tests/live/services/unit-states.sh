@@ -98,7 +98,7 @@ on_server rm /usr/local/bin/ss
 # "systemctl soft-reboot" keeps /run and the boot ID, so a stale proof of a stop can survive it.
 on_server sh -c 'mkdir /run/handover && : >/run/handover/stopped'
 check "the proof of an earlier shutdown is ignored" prints ^running run_scripts shutdown/status.sh handover
-run_scripts shutdown/prepare.sh handover true
+run_scripts shutdown/prepare.sh handover true /run/no-watcher
 check "also with a new unit" prints ^running run_scripts shutdown/status.sh handover
 on_server systemctl isolate default.target
 check "the unit outlives systemctl isolate" on_server systemctl is-active handover
