@@ -31,6 +31,7 @@ void unit_set_fixture(struct unit_fixture next)
 void unit_add_test(const TTest *test, int count)
 {
     TCase *tcase;
+    char tags[256];
 
     if (skipping || count == 0) {
         return;
@@ -40,7 +41,8 @@ void unit_add_test(const TTest *test, int count)
     tcase = tcase_create(test->name);
     tcase_add_checked_fixture(tcase, fixture.set_up, fixture.tear_down);
     tcase_set_timeout(tcase, fixture.timeout_s != 0 ? fixture.timeout_s : TIMEOUT_S);
-    tcase_set_tags(tcase, fixture.wide ? "wide" : "");
+    snprintf(tags, sizeof tags, "%s%s", test->name, fixture.wide ? " wide" : "");
+    tcase_set_tags(tcase, tags);
     tcase_add_loop_exit_test(tcase, &tests[n_tests++], fixture.exit_status, 0, count);
     if (suite == NULL) {
         suite = suite_create(program_invocation_short_name);

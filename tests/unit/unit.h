@@ -7,7 +7,8 @@
  *         ck_assert(…);
  *     }
  *
- * Each test runs in a process of its own. CK_RUN_CASE=NAME in the environment runs only that test.
+ * Each test runs in a process of its own. CK_RUN_CASE=NAME in the environment runs only that test,
+ * and CK_EXCLUDE_TAGS="NAME…" skips tests.
  */
 #ifndef BATON_TESTS_UNIT_H
 #define BATON_TESTS_UNIT_H
