@@ -96,6 +96,12 @@ function(script file)
     # With ctest -j 5, two more tests run at the same time. Ordered by COST, these are the NICE ones.
     set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 3 RESOURCE_LOCK quick)
   endif()
+  # One test with Windows hosts runs at a time. Each starts PowerShell often, which takes a CPU second, and two of them
+  # together exceed the policy's timeouts.
+  file(STRINGS ${file} windows_hosts REGEX "support/windows-")
+  if(windows_hosts)
+    set_property(TEST ${ctest_name} APPEND PROPERTY RESOURCE_LOCK powershell)
+  endif()
   if(T_NICE) # Its duration depends on the other tests.
     set_tests_properties(${ctest_name} PROPERTIES TIMEOUT 14400)
   endif()
