@@ -533,7 +533,7 @@ local function undo_switch_to_share(ctx, node, sum)
     end
     local done
     done, why = setup.stop_everywhere(ctx.spec.stop)
-    local made, words = done and nil, why
+    local stopped, made, words = done, nil, why
     if done then
         made, words = copy_back_to_disk(ctx, node)
         done, why = made and true or made, words
@@ -558,7 +558,8 @@ local function undo_switch_to_share(ctx, node, sum)
         return done, done and words or why
     end
     if found then
-        return done, why .. "; SmarterMail stays STOPPED until this succeeds, or its own failover setting is on"
+        return done, not stopped and why or
+            why .. "; SmarterMail stays STOPPED until this succeeds, or its own failover setting is on"
     end
     local is = smartermail_files.read_failover_file(node, path)
     ok, failed = is == text, nil
