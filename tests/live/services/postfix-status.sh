@@ -21,8 +21,9 @@ printf '%s\n' "qmgr unix n - n 300 1 qmgr" "postlog unix-dgram n - n - 1 postlog
 # Extract the script from the module.
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) lua5.4 - "$work/status" <<'END' || exit 2
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
-package.loaded.commands = { new = function(lines) return lines end, quote = function(word) return word end }
-package.loaded.resource, package.loaded.remote, package.loaded.systemd = package.loaded.commands, {}, {}
+package.loaded.commands = { new = function(lines) return lines end }
+package.loaded.remote = { quote = function(word) return word end }
+package.loaded.resource, package.loaded.systemd = package.loaded.commands, {}
 local out = io.open(arg[1], "w")
 out:write(require("postfix").instance { config = '"$1"' }.status)
 out:close()
