@@ -117,7 +117,8 @@ unsigned invariants_nodes_hit_by_fault(
          is_start_time_within_timeouts(player, fault->ms))) {
         return 0;
     }
-    if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY) {
+    if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY &&
+        player->setup->run.peers != NULL) { /* otherwise `at` is a controller */
         return 1u << action->at;
     }
     if (action->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP ||

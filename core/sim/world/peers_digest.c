@@ -174,7 +174,12 @@ uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim)
                       (uint64_t)guard->running << 4 | (uint64_t)guard->armed << 5 |
                       (uint64_t)guard->firing << 6 | (uint64_t)guard->resumed_late << 7 |
                       (uint64_t)guard->killed << 8 | (uint64_t)guard->kills << 9 |
-                      (uint64_t)guard->failed << 10);
+                      (uint64_t)guard->failed << 10 | (uint64_t)guard->saved << 11);
+        if (guard->saved) { /* no timer holds the deadline that the next guardian will read */
+            int64_t left_ms = guard->until_ms - model_node_monotonic_ms(sim, i, sim->now_ms);
+
+            hash = digest_mix(hash, left_ms > 0 ? (uint64_t)left_ms : 0);
+        }
     }
     return hash_etcd_content(hash, sim);
 }

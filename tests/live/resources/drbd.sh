@@ -95,5 +95,7 @@ is_not_promoted
 lab_boot server01
 one_serves() { lab_all_well server01 || lab_all_well server02; }
 require "the service is back after the primary's boot" wait_for 300 one_serves
-lab_is_active server02 || require "a move to the resynchronized copy" lab_baton failover --wait
+# Baton may have chosen either server, so the target is named.
+move_to() { lab_is_active "$1" || lab_baton failover --to "$1" --wait; }
+require "a move to the resynchronized copy" wait_for 240 move_to server02
 check "the resynchronized copy serves" is_mirrored server02

@@ -120,3 +120,11 @@ TEST_EACH(scenario_has_the_expectations_for_its_kind_of_failure, EXPLORE_FAILED_
     ck_assert_int_eq(scenario->n_expects > 0, expected[_i]);
     scenario_free(scenario);
 }
+
+/* In a controller pool, `at` is the index of a controller and not of a node. */
+TEST(killing_a_controller_may_affect_every_node)
+{
+    struct scenario_action action = {.kind = SCENARIO_KILL, .at = 1};
+
+    ck_assert_uint_eq(invariants_nodes_hit_by_fault(&player, &action), ~0u);
+}

@@ -1297,6 +1297,25 @@ TEST(worlds_that_differ_in_time_only_have_one_digest)
     set_up();
 }
 
+TEST(deadline_saved_by_a_killed_guardian_changes_the_digest)
+{
+    static const int64_t deadline_ms[] = {0, 5000, 6000}; /* 0: not armed */
+    uint64_t seen[COUNT(deadline_ms)];
+
+    for (int i = 0; i < COUNT(deadline_ms); i++) {
+        struct sim_peers setup = make_default_setup();
+
+        recreate_world(&setup);
+        if (deadline_ms[i] > 0) {
+            assert_ok(call_guardian(0, WORLD_GUARD_ARM, deadline_ms[i]));
+        }
+        inject_at(SIM_KILL_GUARDIAN, NODE(0));
+        seen[i] = sim_hash_state(sim);
+    }
+    ck_assert(seen[0] != seen[1]);
+    ck_assert(seen[1] != seen[2]);
+}
+
 TEST(every_peer_fault_changes_the_digest)
 {
     static const enum sim_fault_kind kinds[] = {SIM_HANG_DAEMON,        SIM_KILL_GUARDIAN,
