@@ -3,9 +3,19 @@
 pkg_check_modules(CHECK IMPORTED_TARGET check)
 add_custom_target(unit)
 
-# declare_test(name COMMAND…): adds a test, and sets `ctest_name` to its name in ctest. A sanitizer build adds a prefix,
-# because `tools/test --all` runs the tests of both builds together.
-function(declare_test name)
+# The classes of tests, as ctest resources. tools/test provides at least 5 slots of "timed", and some of "nice".
+# A test that uses real time takes one slot.
+set(slots_of_NORMAL timed:1)
+# Starting PowerShell takes a CPU second. Two such tests on two CPUs would exceed the policy's timeouts.
+set(slots_of_WINDOWS timed:3)
+# A test with short timeouts or virtual machines shares two CPUs only with NICE tests.
+set(slots_of_ALONE timed:5)
+# A test that only computes runs at the lowest priority. Its duration depends on the other tests.
+set(slots_of_NICE nice:1)
+
+# declare_test(name CLASS COMMAND…): adds a test, and sets `ctest_name` to its name in ctest. A sanitizer build adds a
+# prefix, because `tools/test --all` runs the tests of both builds together.
+function(declare_test name class)
   set(environment CK_DEFAULT_TIMEOUT=300)
   if(BATON_SANITIZE)
     set(name sanitize/${name})
@@ -14,36 +24,33 @@ function(declare_test name)
     list(APPEND environment CK_TIMEOUT_MULTIPLIER=8 CK_EXCLUDE_TAGS=wide UBSAN_OPTIONS=print_stacktrace=1
          ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=0)
   endif()
-  add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+  if(class STREQUAL NICE)
+    add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
+    set_tests_properties(${name} PROPERTIES TIMEOUT 14400)
+    list(APPEND environment CK_TIMEOUT_MULTIPLIER=40)
+  else()
+    add_test(NAME ${name} COMMAND ${ARGN})
+  endif()
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}"
+                       RESOURCE_GROUPS ${slots_of_${class}})
   if(BATON_SANITIZE)
     set_tests_properties(${name} PROPERTIES LABELS all)
   endif()
   set(ctest_name ${name} PARENT_SCOPE)
 endfunction()
 
-# unit_test(name ARGUMENT…): declares a test program. `tools/test --all` runs it only with sanitizers, unless it is in
-# `also_released`. Those programs do less with sanitizers: they skip cases tagged "wide", and run only one in ONE_IN of
-# their random cases.
+# unit_test(name CLASS ARGUMENT…): declares a test program. `tools/test --all` runs it only with sanitizers, unless it
+# is in `also_released`. Those programs do less with sanitizers: they skip cases tagged "wide", and run only one in
+# ONE_IN of their random cases.
 set(also_released test_daemon test_explore test_explore_command test_guardian test_idle test_policy_match
     test_rewrite_bad)
-function(unit_test name)
-  if(name STREQUAL test_explore) # It computes for minutes, and must not starve the tests with real timeouts.
-    declare_test(${name} nice -n 19 $<TARGET_FILE:${name}> ${ARGN})
-    # As with NICE scripts, its duration then depends on the other tests.
-    set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT CK_TIMEOUT_MULTIPLIER=40)
-    set_tests_properties(${ctest_name} PROPERTIES TIMEOUT 14400)
-  else()
-    declare_test(${name} ${name} ${ARGN})
-  endif()
+function(unit_test name class)
+  declare_test(${name} ${class} $<TARGET_FILE:${name}> ${ARGN})
   if(BATON_SANITIZE)
     set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT
                  ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=1)
   elseif(NOT name IN_LIST also_released)
     set_tests_properties(${ctest_name} PROPERTIES LABELS sanitized)
-  endif()
-  if(name STREQUAL test_powershell) # See script().
-    set_tests_properties(${ctest_name} PROPERTIES RESOURCE_LOCK powershell)
   endif()
   add_dependencies(unit ${name})
   set(ctest_name ${ctest_name} PARENT_SCOPE)
@@ -60,9 +67,7 @@ endforeach()
 #   ALL         only run by `tools/test --all`
 #   LONG        only run by `tools/test --long`, or by its name
 #   SANITIZED   `tools/test --all` runs it in the build with sanitizers
-#   ALONE       one such test runs at a time, with little else: it has short timeouts, which a busy
-#               machine would exceed, or virtual machines, which take most of the CPU
-#   NICE        it is CPU-bound for a long time, and runs at the lowest priority
+#   ALONE, NICE its class; see above
 #   COST N      its duration in seconds: the longest tests begin first
 # A test that is listed in the file known-failures is expected to fail.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS known-failures)
@@ -76,14 +81,22 @@ function(script file)
   if(file MATCHES "\\.lua$")
     set(command lua5.4 ${command})
   endif()
-  if(T_NICE)
-    set(command nice -n 19 ${command})
+  file(STRINGS ${file} windows_hosts REGEX "support/windows-|windows_lab")
+  if(T_ALONE)
+    set(class ALONE)
+    math(EXPR T_COST "10000 + 0${T_COST}") # These begin first, so that the NICE tests use the CPU time they leave.
+  elseif(T_NICE)
+    set(class NICE)
+  elseif(windows_hosts)
+    set(class WINDOWS)
+  else()
+    set(class NORMAL)
   endif()
   file(STRINGS known-failures known REGEX "^${file} ")
   if(known MATCHES "^[^ ]+ +([0-9]+) ")
     set(command ${CMAKE_CURRENT_SOURCE_DIR}/lab/known-failure ${CMAKE_MATCH_1} ${command})
   endif()
-  declare_test(${file} ${command} ${PROJECT_BINARY_DIR})
+  declare_test(${file} ${class} ${command} ${PROJECT_BINARY_DIR})
   string(REPLACE "/" "-" target ${file})
   add_custom_target(${target})
   if(T_BUILDS)
@@ -97,19 +110,6 @@ function(script file)
   endif()
   if(T_SANITIZED AND NOT BATON_SANITIZE)
     set_property(TEST ${ctest_name} APPEND PROPERTY LABELS sanitized)
-  endif()
-  if(T_ALONE)
-    # With ctest -j 5, two more tests run at the same time. Ordered by COST, these are the NICE ones.
-    set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 3 RESOURCE_LOCK quick)
-  endif()
-  # One test with Windows hosts runs at a time. Each starts PowerShell often, which takes a CPU second, and two of them
-  # together exceed the policy's timeouts.
-  file(STRINGS ${file} windows_hosts REGEX "support/windows-|windows_lab")
-  if(windows_hosts)
-    set_property(TEST ${ctest_name} APPEND PROPERTY RESOURCE_LOCK powershell)
-  endif()
-  if(T_NICE) # Its duration depends on the other tests.
-    set_tests_properties(${ctest_name} PROPERTIES TIMEOUT 14400)
   endif()
   if(T_COST)
     set_tests_properties(${ctest_name} PROPERTIES COST ${T_COST})
@@ -128,10 +128,10 @@ foreach(name fence guards limits path_scan shipped smartermail)
 endforeach()
 script(hooks/notify ALL COST 15)
 script(hooks/act ALL COST 40)
-script(lint/format)
+script(lint/format NICE)
 script(lint/words)
 script(lint/lua ALL)
-script(lint/shell ALL COST 30)
+script(lint/shell ALL NICE COST 30)
 script(lint/man ALL)
 script(lint/cppcheck ALL NICE COST 200)
 script(lint/tidy ALL NICE COST 300)
@@ -143,7 +143,7 @@ script(node/posix COST 40)
 script(node/windows ALL BUILDS windows_lab COST 30)
 script(tree/report ALL)
 script(tree/purity BUILDS programs)
-script(tree/machine ALL BUILDS mutant_test_fsm mutant_test_group mutant_test_group_lease COST 20)
+script(tree/machine ALL NICE BUILDS mutant_test_fsm mutant_test_group mutant_test_group_lease COST 20)
 file(GLOB group_tests CONFIGURE_DEPENDS unit/engine/group/test_group*.c)
 list(TRANSFORM group_tests REPLACE ".*/|\\.c$" "")
 script(tree/assignments LONG NICE BUILDS ${group_tests} COST 30)
@@ -161,7 +161,7 @@ foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-i
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
         clusters documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
-  script(scenario/cases/${name}.sh ALL BUILDS baton)
+  script(scenario/cases/${name}.sh ALL NICE BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 150)
 script(fuzz/run LONG NICE)
@@ -169,7 +169,7 @@ script(fuzz/run LONG NICE)
 # The library that tests/decisions/model.py calls.
 add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/engine/group/decision/situation.c
             ${PROJECT_SOURCE_DIR}/core/engine/group/decision/decision.c)
-script(decisions/run BUILDS baton baton_situation COST 30)
+script(decisions/run NICE BUILDS baton baton_situation COST 30)
 
 # ---- Tests with real programs in their own network namespaces ----
 
@@ -193,8 +193,11 @@ script(live/services/smartermail-linux.sh ALL SANITIZED BUILDS programs COST 30)
 script(live/migration/setup-windows.sh ALL BUILDS lab COST 400)
 script(live/migration/setup-windows-kept.sh LONG BUILDS lab COST 150)
 foreach(name daemon/conf-d daemon/journald failover/another-machine failover/late-order fencing/fence-share
-        security/privilege windows/preflight-windows windows/windows-ways)
+        security/privilege)
   script(live/${name}.sh ALL BUILDS lab COST 20)
+endforeach()
+foreach(name preflight-windows windows-ways)
+  script(live/windows/${name}.sh ALL BUILDS lab COST 300)
 endforeach()
 # A browser takes both cores, and the controllers give etcd one second to answer.
 foreach(name page/page page/simulate-page peers/controllers)

@@ -65,18 +65,18 @@ foreach(file ${tests})
   file(STRINGS ${file} needs_windows REGEX "^#include .*windows_fixture")
   add_executable(${name} ${file})
   add_needs(${name} ${file})
-  unit_test(${name})
   if(needs_windows)
+    unit_test(${name} WINDOWS)
     set_property(TEST ${ctest_name} APPEND PROPERTY LABELS all)
-  elseif(name MATCHES "^test_(explore|ssh|daemon)$") # the longest begin first
+  elseif(file MATCHES "/unit/(engine|sim|api/status)/") # These use virtual time.
+    unit_test(${name} NICE)
+  else()
+    unit_test(${name} NORMAL)
+  endif()
+  if(needs_windows OR name MATCHES "^test_(explore|ssh|daemon)$") # the longest begin first
     set_tests_properties(${ctest_name} PROPERTIES COST 100)
   endif()
 endforeach()
-
-# With --all, test_explore needs 15 minutes of CPU time and shares the processors with four other tests.
-if(NOT BATON_SANITIZE)
-  set_tests_properties(test_explore PROPERTIES TIMEOUT 14400)
-endif()
 
 target_sources(test_loader PRIVATE ${PROJECT_SOURCE_DIR}/core/programs/batond/notify.c)
 

@@ -42,7 +42,7 @@ host_name() {
     local scripts
     change 'for _, host in pairs(lab.hosts) do host.bindings = { "127.0.0.100:80:mail.example.org" } end'
     guard
-    preflight
+    while_no_part_begins preflight
     ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
     ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
     ok "batond sees the probe fail" wait_for 60 has_event 'text="web unknown → fail'
@@ -50,7 +50,7 @@ host_name() {
     ok "batond keeps probing for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
     ok "batond leaves the healthy server alone" changes_are ""
     hosts_configure web_host=mail.example.org
-    preflight
+    while_no_part_begins preflight
     ok "with that setting preflight passes" all_pass
 }
 
@@ -89,7 +89,7 @@ dead_peer() {
     require "a dead server blocks the failover" wait_for 180 status_is '.blocked | tostring | test("unconfirmed")'
     run_baton confirm-stopped mail server01 --reason test >/dev/null
     ok "no NLB cmdlet on server02 waits for the dead server" wait_for 120 serves server02
-    preflight
+    while_no_part_begins preflight
     ok "no NLB cmdlet of preflight waits for the dead server" found ok nlb-rules server02
 }
 
