@@ -140,7 +140,6 @@ end
 
 -- Maps the recorded resources onto the configured list. Returns self, or nil if the two are equal.
 function Old:merge_with_current_list()
-    self.record.host.extend_time_budget()
     local matched, previous = self:map_old_to_current_resources(), find_first(self.entries, is_old_resource_in_use)
     self.entries, self.checkers, self.runs_current = {}, nil, {}
     for i, slot in ipairs(self.slots) do

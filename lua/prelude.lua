@@ -445,7 +445,7 @@ end
 
 local record_host = {} -- the C primitives that start_record.lua needs
 for name in ("read_start_record write_start_record is_start_record_durable ssh_user hash digest changed note"
-    .. " operation_on extend_time_budget"):gmatch "%S+" do
+    .. " operation_on"):gmatch "%S+" do
     record_host[name] = core[name]
 end
 

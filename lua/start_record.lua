@@ -146,7 +146,6 @@ end
 ---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
 ---@return StartRecord
 function start_record.open(list, host)
-    host.extend_time_budget()
     local self = setmetatable({ list = list, host = host, today = snapshot_configured_resources(list, host), old = {},
         passed = {}, changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
         share_boots = {}, only_copy = {} }, Record)
@@ -161,7 +160,6 @@ end
 --- Passes the policy's persistent state to the controller, which writes it to the journal if it has changed.
 function Record:save()
     local nodes = {}
-    self.host.extend_time_budget()
     for _, node in ipairs(group.nodes) do
         nodes[node.name] = self.old[node] and self.old[node]:export_entries_for_journal() or false
     end

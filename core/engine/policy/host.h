@@ -92,8 +92,8 @@ struct host_limits {
     bool slow;                      /* this Lua call runs long, so its CPU time is measured */
     int64_t seen_ms, seen_ns;       /* clock and CPU time at the last measurement */
     int64_t slow_ns;                /* CPU time used since this Lua call became slow */
+    int64_t own_ns;                 /* the part of `slow_ns` that was not spent in modules */
     int64_t resumes, ran_ns;        /* number of coroutine resumes, and their CPU time */
-    bool extra_time;                /* this Lua call has a raised CPU time limit */
     bool too_many_keys;             /* the last allocation failed for a table with too many keys */
     bool broken;                    /* this Lua call exceeded a limit; pcall can't catch that */
     char why[BATON_ERROR_TEXT_MAX]; /* which limit was exceeded, and where */

@@ -11,13 +11,6 @@ void policy_bind_saved_start_commands(struct policy *policy, struct policy_start
     policy->start_record = record;
 }
 
-/* Raises this Lua call's CPU time limit, because saving many start commands is slow. [-0, +0] */
-static int raise_lua_cpu_time_limit(lua_State *L)
-{
-    host_get_policy(L)->limits.extra_time = true;
-    return 0;
-}
-
 /* Pushes the saved resource start commands as a string, or nil if none. [-0, +1] MAY_THROW */
 static int push_saved_start_commands(lua_State *L)
 {
@@ -93,7 +86,6 @@ static int push_string_hash(lua_State *L)
 void start_record_register_saved_commands_api(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"extend_time_budget", raise_lua_cpu_time_limit},
         {"read_start_record", push_saved_start_commands},
         {"write_start_record", save_start_commands_passed_from_lua},
         {"is_start_record_durable", are_start_commands_in_journal},

@@ -96,7 +96,8 @@ let_root_in server02 prohibit-password
 
 # ---- By options, as on stock Debian, where the package has started the service everywhere --------
 
-on_both lab_by_hand systemctl start redis-server
+# One after the other, because the first creates the shared data files.
+for host in "${LAB_NODES[@]}"; do lab_by_hand "$host" systemctl start redis-server || exit 2; done
 process=$(lab_on server01 systemctl show -p MainPID redis-server)
 check "--yes does not take over a running service" refuses 2 --take-over "${flags[@]}" --yes
 check "a port that does not answer is refused" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes

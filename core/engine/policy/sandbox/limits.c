@@ -16,11 +16,15 @@
 /* Some instructions are slow, such as comparing two 1 MB strings, so CPU time is limited too if it
  * can be measured. Measuring begins after CPU_CHECK_AFTER_MS by the cheaper clock. One sample
  * counts for at most SAMPLE_MAX_NS, because more means that the machine stalled. A large allocation
- * triggers a check at once. */
+ * triggers a check at once.
+ *
+ * Exceeding a limit blocks the group, so a slow or busy machine must not cause it. Modules need
+ * milliseconds for some calls, such as quoting long scripts, and have a much higher limit than the
+ * code in the policy's own file. */
 #define CPU_CHECK_AFTER_MS 10
 #define SAMPLE_MAX_NS      (8 * 1000000)
-#define CPU_MAX_NS         (10 * 1000000)
-#define CPU_MAX_EXTRA_NS   (200 * 1000000)
+#define CPU_MAX_OWN_NS     (10 * 1000000)
+#define CPU_MAX_NS         (200 * 1000000)
 #define CPU_MAX_LOADING_NS ((int64_t)1000 * 1000000)
 #define LOADING_CHECK_STEP 256 /* instructions between two time checks during loading */
 #define LARGE_BLOCK        ((size_t)64 << 10)
@@ -227,12 +231,26 @@ static int abort_script_over_budget(lua_State *L)
     return abort_coroutine_by_yield_or_error(L);
 }
 
+/* Returns true if the innermost Lua function outside the prelude belongs to a module. [-0, +0] */
+static bool is_module_running(lua_State *L)
+{
+    const struct policy *policy = host_get_policy(L);
+    lua_Debug ar;
+
+    for (int level = 0; lua_getstack(L, level, &ar) && lua_getinfo(L, "S", &ar); level++) {
+        if (ar.source[0] == '@' && strcmp(ar.source + 1, policy->file[0]) != 0) {
+            return strcmp(ar.source + 1, policy->file[1]) != 0;
+        }
+    }
+    return false;
+}
+
 /* Marks the current Lua call as over its limit if it has used too much CPU time. [-0, +0] */
 static void flag_if_cpu_time_exceeded(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
-    int64_t now_ms = world_now_ms(policy->world), now_ns;
+    int64_t now_ms = world_now_ms(policy->world), now_ns, sample_ns;
 
     if (now_ms - limits->began_ms < CPU_CHECK_AFTER_MS || now_ms == limits->seen_ms) {
         return;
@@ -244,12 +262,12 @@ static void flag_if_cpu_time_exceeded(lua_State *L)
         return;
     }
     now_ns = world_cpu_time_ns(policy->world);
-    limits->slow_ns +=
-        now_ns - limits->seen_ns < SAMPLE_MAX_NS ? now_ns - limits->seen_ns : SAMPLE_MAX_NS;
+    sample_ns = now_ns - limits->seen_ns < SAMPLE_MAX_NS ? now_ns - limits->seen_ns : SAMPLE_MAX_NS;
     limits->seen_ns = now_ns;
-    if (limits->slow_ns > (policy->loading      ? CPU_MAX_LOADING_NS
-                           : limits->extra_time ? CPU_MAX_EXTRA_NS
-                                                : CPU_MAX_NS)) {
+    limits->slow_ns += sample_ns;
+    limits->own_ns += policy->loading || is_module_running(L) ? 0 : sample_ns;
+    if (limits->own_ns > CPU_MAX_OWN_NS ||
+        limits->slow_ns > (policy->loading ? CPU_MAX_LOADING_NS : CPU_MAX_NS)) {
         mark_limit_exceeded(
             L, "the policy used up its budget of CPU time with few but slow instructions");
     }
@@ -312,8 +330,7 @@ void limits_reset_budget(struct policy *policy)
     limits->churn = 0;
     limits->broken = false;
     limits->slow = false;
-    limits->slow_ns = 0;
-    limits->extra_time = false;
+    limits->slow_ns = limits->own_ns = 0;
     limits->began_ms = world_now_ms(policy->world);
     limits->entries++;
 }

@@ -357,6 +357,34 @@ TEST(next_task_is_delayed_after_a_limit_is_exceeded)
     ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* 20 times the run time of at least 1 ms */
 }
 
+static const struct {
+    const char *code;
+    enum baton_err result;
+} slow_calls[] = {
+    {"tables.contains(list, 0)", BATON_OK},
+    {"for _, item in ipairs(list) do if item == 0 then break end end", BATON_LIMIT},
+    {"for _ = 1, 5 do tables.contains(list, 0) end", BATON_LIMIT},
+};
+
+/* On this simulated slow machine, one search of the list takes about 100 ms. */
+TEST_EACH(module_has_a_higher_cpu_time_limit_than_the_policy_file, COUNT(slow_calls))
+{
+    struct policy_verdict verdict;
+    char text[512];
+
+    snprintf(
+        text, sizeof text,
+        "health = (function() local tables, list = require 'tables', {}\n"
+        "for i = 1, 14500 do list[i] = i end\n"
+        "return function() %s return true end end)()",
+        slow_calls[_i].code);
+    fake_load(fake_make_policy(text));
+    fake.step_ns = 100000;
+    ck_assert_int_eq(
+        policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), slow_calls[_i].result);
+    ck_assert(slow_calls[_i].result == BATON_OK || strstr(fake_error.text, "CPU time") != NULL);
+}
+
 TEST(response_is_delivered_while_tasks_are_throttled)
 {
     struct fake_end asked = {0}, endless = {0};
