@@ -160,7 +160,8 @@ script(scenario/run-counted ALL SANITIZED NICE BUILDS baton COST 140)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
-        clusters documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
+        clusters documented-examples shutdown-during-a-restart shutdown-with-only-an-address
+        windows-watcher-dies-unseen)
   script(scenario/cases/${name}.sh ALL NICE BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 150)
@@ -286,6 +287,7 @@ foreach(name clock-step failed-starts-back-off hung-servers last-server-is-not-f
   script(live/policy/${name}.sh LONG BUILDS programs COST 60)
 endforeach()
 script(live/services/shutdown-with-a-mount.sh ALL BUILDS programs COST 40)
+script(live/failover/reboot-during-a-restart.sh ALL BUILDS programs COST 20)
 foreach(name ocf keepalived cloud stack)
   script(live/resources/${name}.sh ALL BUILDS programs COST 100)
 endforeach()

@@ -117,7 +117,9 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
     } else if (facts_is_paused(g) && (op->row->excludes & DECISION_PAUSED) != 0) {
         operation_abort(g, fx, g->paused_why);
     } else if (
-        g->node[op->node].shutting_down && group_is_node_confirmed_stopped(&g->node[op->node])) {
+        g->node[op->node].shutting_down &&
+        (group_is_node_confirmed_stopped(&g->node[op->node]) || step_is_starting_resource(g))) {
+        /* No status proves a stop during a start, and the node will answer only one more. */
         operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
     } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].running == GROUP_YES) {
         operation_interrupt(

@@ -118,5 +118,6 @@ require "... a move" lab_baton failback --wait
 check "... stops with the old parameters" lab_on server02 sh -c 'grep "^a stop" /run/calls | tail -n 2 | grep "se cret"'
 check "... and starts with the new ones" calls server01 'a start 0 1[12].000 new'
 
+require "server01 is prepared for a shutdown" wait_for 60 lab_on server01 systemctl is-active "baton-$LAB_GROUP-shutdown"
 lab_reboot server01
 check "a reboot moves the group" wait_for 60 lab_is_active server02

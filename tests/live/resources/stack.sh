@@ -58,6 +58,7 @@ lab_on server02 sh -c 'umount --lazy /srv/data'
 check "a file system that is gone is noticed" wait_for 60 lab_log_has 'stop data on server02'
 require "... and the group moves" runs_on server01 server02
 
+require "server01 is prepared for a shutdown" wait_for 60 lab_on server01 systemctl is-active "baton-$LAB_GROUP-shutdown"
 lab_reboot server01
 require "a reboot moves the group" runs_on server02 server01
 check "... without a fence" not lab_log_has 'hook fence on server01: ok'

@@ -178,6 +178,24 @@ TEST(the_proof_of_a_shutdown_counts_during_an_operation)
     ck_assert(fixture_is_running(&s, 1));
 }
 
+/* The node answers two status checks before it is off. */
+TEST(a_shutdown_ends_a_start_so_that_the_next_status_is_proof)
+{
+    s.node[1].start_hangs = s.node[1].stop_hangs = true;
+    run_command(GROUP_CMD_FAILOVER, 1);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
+    fixture_advance(&s, 500);
+    fixture_set_running(&s, 1, false);
+    s.node[1].dirty = false;
+    s.node[1].stopped_at_shutdown = true;
+    fixture_check_status(&s, 1);
+    ck_belief(1, GROUP_MAY_RUN);
+    fixture_check_status(&s, 1);
+    fixture_power_off(&s, 1);
+    fixture_advance(&s, 5000);
+    ck_assert(fixture_is_running(&s, 0));
+}
+
 TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
 {
     s.group->rules.n_fences = 1;
