@@ -119,7 +119,8 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
     } else if (
         g->node[op->node].shutting_down &&
         (group_is_node_confirmed_stopped(&g->node[op->node]) || step_is_starting_resource(g))) {
-        /* No status proves a stop during a start, and the node will answer only one more. */
+        /* A status check during a start proves no stop. End the start now, because the node
+         * powers off after the next status check. */
         operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
     } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].running == GROUP_YES) {
         operation_interrupt(
