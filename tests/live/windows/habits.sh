@@ -42,13 +42,15 @@ host_name() {
     local scripts
     change 'for _, host in pairs(lab.hosts) do host.bindings = { "127.0.0.100:80:mail.example.org" } end'
     guard
-    while_no_part_begins preflight
-    ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
-    ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
     ok "batond sees the probe fail" wait_for 60 has_event 'text="web unknown → fail'
     scripts=$(lua 'return lab.server01.scripts')
     ok "batond keeps probing for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
     ok "batond leaves the healthy server alone" changes_are ""
+    # batond runs the same checks after its start. Two runs at once can need more CPU time than the timeouts allow.
+    ok "batond reports the binding" wait_for 120 has_event 'event=unready .*the web site is bound'
+    while_no_part_begins preflight
+    ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
+    ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
     hosts_configure web_host=mail.example.org
     while_no_part_begins preflight
     ok "with that setting preflight passes" all_pass
