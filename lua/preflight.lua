@@ -105,7 +105,7 @@ end
 
 -- ---- The share ---------------------------------------------------------------------------------
 
-local function format_share_advice(node)
+local function format_share_advice(node, detail)
     if remote.is_windows(node) then
         return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
             :format(node.name, group.share)
@@ -114,6 +114,9 @@ local function format_share_advice(node)
     if group.peers then
         return ("%s. batond itself writes to the share: let the user baton write to that directory, and add "
             .. "ReadWritePaths=%s with `systemctl edit batond`"):format(mount, group.share)
+    elseif tostring(detail):find "Permission denied" then
+        return ("let Baton's login on %s create files in %s; for root on NFS, export it with no_root_squash")
+            :format(node.name, group.share)
     end
     return mount
 end
@@ -140,7 +143,7 @@ local function make_share_writable_check(spec, tools)
         name = "share", title = "the share is available and writable",
         run = function(node)
             local ok, detail = tools.run_probe(share_test, node)
-            return ok, ok and group.share or detail, ok == false and format_share_advice(node) or nil
+            return ok, ok and group.share or detail, ok == false and format_share_advice(node, detail) or nil
         end,
     }
 end

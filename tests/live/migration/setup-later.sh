@@ -146,4 +146,7 @@ echo "last year" >"$share/$users/box.grp" && give_to_mail "$share/Domains" && ch
 echo now >"$mail/$users/box.grp" && give_to_mail "$mail/$users"
 exits 1 migrate --yes
 check "a file that root can't read is backed up before it is overwritten" grep -rqx "last year" "$share/.baton-replaced"
+check "preflight fails, because root can't write to the share" exits 1 preflight
+check "preflight names the export option" printed no_root_squash
+lab_on server01 rm /usr/local/bin/sh
 guard_result server01
