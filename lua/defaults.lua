@@ -304,18 +304,21 @@ local function make_default_health(list, added, warn_only)
                 local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
                 -- Exec and custom probes need ssh, so they may have no result.
                 local into = remote_probe and spec or spec.tolerated
-                is_watched = is_watched or remote_probe and (list:has_probe_ever_passed(name) or not node[name].failed)
-                into[#into + 1] = (list:has_probe_ever_passed(name) or not node[name].failed) and name or nil
+                local counts = list:has_probe_ever_passed(name) or not node[name].failed
+                is_watched = is_watched or r.exclusive and remote_probe and counts
+                into[#into + 1] = counts and name or nil
             end
         end
         for _, name in ipairs(tolerated) do
             spec.tolerated[#spec.tolerated + 1] = can_probe_make_active_unhealthy(list, node, name, added) and name
                 or nil
         end
-        -- If no network probe covers the service, require the login probe: an unreachable node is not healthy.
+        -- If no network probe covers the service, the node itself must respond: an unreachable or hung node is not
+        -- healthy.
         spec[#spec + 1] = not is_watched and list.login or nil
         local healthy, why = health.needs(spec)(node)
         local _, broken = list:find_broken_resource(node)
+        broken = broken or not is_watched and healthy ~= false and list:explain_hang(node) or nil
         if broken and (node.state == "Active" or node.state == "Degraded") then
             return false, healthy == false and why .. "; " .. broken or broken
         elseif healthy and starting then

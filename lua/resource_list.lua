@@ -20,6 +20,7 @@ local ADDRESSES_MAX, OTHERS_MAX = 64, 32
 local CLIENTS_TIMEOUT = 2 -- seconds for other hosts to update their ARP caches after a move
 local RECENT          = 2 -- maximum age in seconds of a status result on which a start may rely
 local CONFLICT_EVERY    = 5 -- seconds between two checks whether another machine has the floating address
+local SILENCE_MAX     = 30 -- seconds without a status after which a node counts as hung, not as slow
 
 -- The values of enum group_resource_state.
 local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5, pending = 6 }
@@ -362,6 +363,38 @@ function List:fetch_node_shutdown_state(node, statuses, periodic, ends)
     end
 end
 
+-- Records a status check that began at `began` and failed with the error `why`. A timeout suggests a hung node. Another
+-- error, such as a refused login, does so only if a probe of the service fails too. If no other node answers either,
+-- the fault may be the controller's.
+function List:store_failed_status_check(node, began, why)
+    local seen, does_other_answer = self.seen[node], false
+    local is_suspect = now() - began >= 0.95 * resource.status_timeout
+    for _, name in ipairs(self.own) do
+        is_suspect = is_suspect or node[name].failed
+    end
+    seen.answers = false
+    for _, other in ipairs(group.nodes) do
+        does_other_answer = does_other_answer or self.seen[other].answers
+    end
+    seen.silent_since = is_suspect and does_other_answer and (seen.silent_since or began) or nil
+    self:set_hang_reason(node, seen.silent_since and began - seen.silent_since >= SILENCE_MAX
+        and ("no status for more than %d s: %s"):format(SILENCE_MAX, why) or nil)
+end
+
+function List:set_hang_reason(node, why)
+    if self.seen[node].hang_reason ~= why then
+        self.seen[node].hang_reason = why
+        self.host.changed()
+    end
+end
+
+--- Returns why the node seems to be hung, or nil. A hung node may still accept connections and pass the login probe.
+---@param node Node
+---@return string?
+function List:explain_hang(node)
+    return self.seen[node].hang_reason
+end
+
 local function are_all_running(statuses)
     for _, status in ipairs(statuses) do
         if status.state ~= "running" then
@@ -391,6 +424,7 @@ function List:fetch_node_status(node, periodic)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
         self.seen[node].hook_event = nil
+        self:store_failed_status_check(node, began, why)
         for i in ipairs(self) do -- While the node does not answer, only the probes decide its health.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false
@@ -399,6 +433,8 @@ function List:fetch_node_status(node, periodic)
         end
         return nil, why
     end
+    self.seen[node].answers, self.seen[node].silent_since = true, nil
+    self:set_hang_reason(node, nil)
     self.seen[node].checked_at = find_oldest_cached_status_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_data_writer() then

@@ -161,7 +161,7 @@ foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-i
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
         clusters documented-examples shutdown-during-a-restart shutdown-with-only-an-address
-        windows-watcher-dies-unseen)
+        windows-watcher-dies-unseen hung-node-without-a-probe)
   script(scenario/cases/${name}.sh ALL NICE BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 150)

@@ -1,0 +1,42 @@
+#!/bin/bash
+# A hung server still accepts connections, so its login probe passes. If no probe of the service has ever passed, only
+# the missing status shows the failure. A refused login alone, or a fault of all nodes, causes no move.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+
+moves() { # TITLE SECONDS ACTIONS
+    simulate <<END
+return scenario "$1" {
+    set { fence = "hook", failback = false },
+    at($2, $3),
+    expect.serves("server02", { from = 240 }),
+    expect.moves { exactly = 1 },
+    ends(400),
+}
+END
+}
+
+stays() { # TITLE ACTIONS
+    simulate <<END
+return scenario "$1" {
+    set { fence = "hook", failback = false },
+    at(60, $2),
+    expect.never "a fence",
+    expect.moves { exactly = 0 },
+    ends(400),
+}
+END
+}
+
+# The node hangs after its adoption, before the first probe of the service.
+configure smartermail-nlb.lua windows
+moves "Windows hangs" 0.5 'hang_disk "server01"' || exit
+configure_database
+moves "Linux hangs" 0.5 'hang_disk "server01"' || exit
+moves "the login fails at once, and the service hangs" 0.5 'refuse_login "server01", jam_service "server01"' || exit
+
+# The service has no port.
+RESOURCES="<unit name='worker.service'/>" configure default.lua
+moves "Linux hangs later" 60 'hang_disk "server01"' || exit
+stays "the login is refused" 'refuse_login "server01"' || exit
+stays "both nodes hang" 'hang_disk "server01", hang_disk "server02"'
