@@ -14,4 +14,8 @@ require "server01 serves again" wait_for 60 lab_all_well server01
 
 extend_unit server02 Type=simple 'ExecStart=' "ExecStart=/bin/sh -c 'echo the licence has expired; exit 1'"
 check "a unit that fails after systemctl has returned also shows the journal" fails_with 'the licence has expired'
+require "server01 serves again" wait_for 60 lab_all_well server01
+
+extend_unit server02 'ExecStart=' "ExecStart=/bin/sh -c 'exit 3'"
+check "a unit that logs nothing shows systemd's lines about this start, not an earlier one" fails_with 'status=3'
 check "server01 serves again" wait_for 60 lab_is_active server01
