@@ -13,4 +13,9 @@ require "batond starts" lab_start_batond
 require "server01 serves" wait_for 60 lab_all_well server01
 check "the service moves" lab_baton failover --wait
 check "server02 serves" wait_for 30 lab_all_well server02
-check "nothing is left on server01" not lab_on server01 pgrep -x 'master|smtpd|dovecot'
+
+# Baton's status check runs `master -t` on the standby too, so the process name alone does not identify Postfix.
+has_master() { lab_on "$1" pgrep -af '^[^ ]*/master -w'; }
+check "Postfix's master runs on server02" has_master server02
+check "no master is left on server01" not has_master server01
+check "nothing else is left on server01" not lab_on server01 pgrep -ax 'smtpd|dovecot'
