@@ -443,9 +443,22 @@ end
 
 -- ---- The daemon's probes -----------------------------------------------------------------------
 
+-- Repeats a status check that times out, because the daemon tolerates that too, and the other checks load the node.
+local function fetch_status_with_retries(list, node)
+    local fetch, statuses, why = resource.make_status_checker(list), nil, nil
+    for _ = 1, 3 do
+        local began = now()
+        statuses, why = fetch(node)
+        if statuses or not resource.has_status_timed_out(began) then
+            break
+        end
+    end
+    return statuses, why
+end
+
 -- Returns whether all services, and whether all addresses, run on the node; nil and an error if it does not answer.
 local function query_services_and_ips_running(list, node)
-    local statuses, why = resource.make_status_checker(list)(node)
+    local statuses, why = fetch_status_with_retries(list, node)
     local running, has_exclusive = { service = true, address = true }, false
     for i, r in ipairs(statuses and list or {}) do
         local kind = r.address and "address" or "service"

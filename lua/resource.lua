@@ -362,6 +362,13 @@ function resource.status(r, node)
     return status and status.state, status and status.detail or why
 end
 
+--- Returns true if a status check that has just failed ran into its timeout.
+---@param began number  the value of `now()` when the check began
+---@return boolean
+function resource.has_status_timed_out(began)
+    return now() - began >= 0.95 * resource.status_timeout
+end
+
 --- Returns whether the resource is running or stopped, for checks and fences. Waits.
 ---@param r Resource
 ---@param node Node

@@ -368,7 +368,7 @@ end
 -- the fault may be the controller's.
 function List:store_failed_status_check(node, began, why)
     local seen, does_other_answer = self.seen[node], false
-    local is_suspect = now() - began >= 0.95 * resource.status_timeout
+    local is_suspect = resource.has_status_timed_out(began)
     for _, name in ipairs(self.own) do
         is_suspect = is_suspect or node[name].failed
     end

@@ -269,6 +269,20 @@ test("no two servers have the same address", function()
     equal({ so, why }, { false, "10.9.0.2 is the address of server02 and of the floating address" })
 end)
 
+test("preflight repeats a status check that times out, and no other", function()
+    local function count_requests(seconds)
+        local host, policy, list
+        host, policy, list = unit({ name = "x.service" }, function()
+            host.time = host.time + seconds
+            return { ok = false, unknown = true, detail = "no answer" }
+        end)
+        local checks = host.require "preflight".make_checks(policy, { list = list })
+        equal(select(2, checks[#checks].run(host.group.nodes[1])), "can't get the status: no answer")
+        return #host.requests
+    end
+    equal({ count_requests(5), count_requests(0.1) }, { 3, 1 })
+end)
+
 -- Runs the autostart check. A unit that starts at boot would run in addition to that on the active node.
 local function check_autostart(host, policy, fields)
     for _, one in ipairs(host.require "preflight".make_checks(policy, {})) do
