@@ -234,7 +234,7 @@ script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop peers/peer-runs-outside-its-unit
         failover/reboot-with-a-socket services/status-command-hangs services/init-script-stops-late
         services/unit-states services/unit-leftovers services/unit-starts-its-daemon-with-su
-        services/status-finds-a-stale-pid-file)
+        services/status-finds-a-stale-pid-file failover/node-hangs-behind-sshd)
   script(live/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 script(live/fencing/self-fence-drill.sh LONG ALONE BUILDS programs)
