@@ -445,11 +445,12 @@ end
 
 -- Repeats a status check that times out, because the daemon tolerates that too, and the other checks load the node.
 local function fetch_status_with_retries(list, node)
-    local fetch, statuses, why = resource.make_status_checker(list), nil, nil
+    local fetch = resource.make_status_checker(list)
+    local statuses, why, terminated
     for _ = 1, 3 do
         local began = now()
-        statuses, why = fetch(node)
-        if statuses or not resource.has_status_timed_out(began) then
+        statuses, why, terminated = fetch(node)
+        if statuses or not (terminated or resource.has_status_timed_out(began)) then
             break
         end
     end

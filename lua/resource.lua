@@ -231,8 +231,8 @@ local function parse_resource_status(r, node, text)
     return status or { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
 end
 
--- Fetches the status of a resource that can't be part of the node's combined status request. Returns nil and why if the
--- node does not answer.
+-- Fetches the status of a resource that can't be part of the node's combined status request. On failure, returns what a
+-- status checker does.
 local function request_status_separately(r, node)
     if type(r.status) == "function" then
         local state, detail = r.status(node)
@@ -244,7 +244,7 @@ local function request_status_separately(r, node)
     end
     local result = send_resource_command(r, "status", node, resource.status_timeout)
     if result.unknown then
-        return nil, remote.format_error(result)
+        return nil, remote.format_error(result), result.terminated
     end
     if result.failed and (result.out or ""):find "^no interface" then
         return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
@@ -275,11 +275,12 @@ end
 ---@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean?, grant: integer? }
 
 --- Returns a function that checks these resources, and the listeners on these ports, with one request. The function
---- waits, and returns nil and why if the node does not answer. It calls `on_found` as soon as a response shows an
---- exclusive resource or a listener. For `reuse_since`, see status_cache.make_caching_requester.
+--- waits. If it gets no status, it returns nil, why, and whether the node reported that it terminated a slow check. It
+--- calls `on_found` as soon as a response shows an exclusive resource or a listener. For `reuse_since`, see
+--- status_cache.make_caching_requester.
 ---@param list Resource[]  resources with the same `login`
 ---@param ports? integer[]  if given, even if empty, the request also gets the node's boot ID
----@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?
+---@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?, boolean?
 function resource.make_status_checker(list, ports)
     local items, item_of, addresses, is_watched = {}, {}, {}, {}
     for i, r in ipairs(list) do
@@ -302,7 +303,7 @@ function resource.make_status_checker(list, ports)
             local result
             answer, result = request_batch(node, resource.status_timeout, reuse_since)
             if not answer then
-                return nil, remote.format_error(result)
+                return nil, remote.format_error(result), result.terminated
             end
             statuses.requested_at = answer.requested_at
         end
@@ -324,17 +325,17 @@ function resource.make_status_checker(list, ports)
             call_back_if_resource_not_stopped(r.exclusive and on_found, statuses[i])
         end
         for i, r in ipairs(list) do
-            local why
+            local why, terminated
             if is_watched[i] and answer and node.transport == "ssh" then
                 if not answer[r] then -- Cache the IP address's status with the node's combined status response.
-                    answer[r], why = request_status_separately(r, node)
+                    answer[r], why, terminated = request_status_separately(r, node)
                 end
                 statuses[i] = answer[r] and tables.merge({}, answer[r])
             elseif not item_of[i] then
-                statuses[i], why = request_status_separately(r, node)
+                statuses[i], why, terminated = request_status_separately(r, node)
             end
             if not statuses[i] then
-                return nil, why
+                return nil, why, terminated
             elseif statuses[i].unstarted then
                 assume_stopped_if_dependency_stopped(statuses, i)
             end
@@ -362,7 +363,8 @@ function resource.status(r, node)
     return status and status.state, status and status.detail or why
 end
 
---- Returns true if a status check that has just failed ran into its timeout.
+--- Returns true if a status check that has just failed took its whole timeout. A check that the node terminates
+--- usually ends earlier.
 ---@param began number  the value of `now()` when the check began
 ---@return boolean
 function resource.has_status_timed_out(began)

@@ -363,15 +363,27 @@ function List:fetch_node_shutdown_state(node, statuses, periodic, ends)
     end
 end
 
+-- Returns true if the latest result of any probe of an exclusive resource is a pass.
+function List:does_any_service_probe_pass(node)
+    for i, r in ipairs(self) do
+        if r.exclusive and tables.find(self.probes_of[i], function(name) return node[name].last == "ok" end) then
+            return true
+        end
+    end
+    return false
+end
+
 -- Records a status check that began at `began` and failed with the error `why`. A timeout suggests a hung node. Another
--- error, such as a refused login, does so only if a probe of the service fails too. If no other node answers either,
--- the fault may be the controller's.
-function List:store_failed_status_check(node, began, why)
+-- error, such as a refused login, does so only if a probe of the service fails too. A node that has `terminated` the
+-- check itself, or whose service passes a probe, is only slow. If no other node answers either, the fault may be the
+-- controller's.
+function List:store_failed_status_check(node, began, why, terminated)
     local seen, does_other_answer = self.seen[node], false
     local is_suspect = resource.has_status_timed_out(began)
     for _, name in ipairs(self.own) do
         is_suspect = is_suspect or node[name].failed
     end
+    is_suspect = is_suspect and not terminated and not self:does_any_service_probe_pass(node)
     seen.answers = false
     for _, other in ipairs(group.nodes) do
         does_other_answer = does_other_answer or self.seen[other].answers
@@ -419,12 +431,12 @@ function List:fetch_node_status(node, periodic)
     local began = now()
     local reuse_since = periodic and (self:is_node_status_as_expected(node) and self.seen[node].changed_at or math.huge)
         or nil
-    local statuses, why = owner.checker(node, reuse_since,
+    local statuses, why, terminated = owner.checker(node, reuse_since,
         node.clear and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
         self.seen[node].hook_event = nil
-        self:store_failed_status_check(node, began, why)
+        self:store_failed_status_check(node, began, why, terminated)
         for i in ipairs(self) do -- While the node does not answer, only the probes decide its health.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false

@@ -231,6 +231,7 @@ foreach(name failed-unit-shows-its-journal groups-with-different-logins hostile-
   script(live/cases/${name}.sh ALL BUILDS programs COST 40)
 endforeach()
 script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
+script(live/failover/slow-status-is-not-a-hang.sh LONG ALONE BUILDS programs COST 60)
 foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop peers/peer-runs-outside-its-unit
         failover/reboot-with-a-socket services/status-command-hangs services/init-script-stops-late
         services/unit-states services/unit-leftovers services/unit-starts-its-daemon-with-su

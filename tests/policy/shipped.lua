@@ -270,17 +270,17 @@ test("no two servers have the same address", function()
 end)
 
 test("preflight repeats a status check that times out, and no other", function()
-    local function count_requests(seconds)
+    local function count_requests(seconds, terminated)
         local host, policy, list
         host, policy, list = unit({ name = "x.service" }, function()
             host.time = host.time + seconds
-            return { ok = false, unknown = true, detail = "no answer" }
+            return { ok = false, unknown = true, terminated = terminated, detail = "no answer" }
         end)
         local checks = host.require "preflight".make_checks(policy, { list = list })
         equal(select(2, checks[#checks].run(host.group.nodes[1])), "can't get the status: no answer")
         return #host.requests
     end
-    equal({ count_requests(5), count_requests(0.1) }, { 3, 1 })
+    equal({ count_requests(5), count_requests(4.5, true), count_requests(0.1) }, { 3, 3, 1 })
 end)
 
 -- Runs the autostart check. A unit that starts at boot would run in addition to that on the active node.

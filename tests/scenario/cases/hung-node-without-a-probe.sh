@@ -39,4 +39,11 @@ moves "the login fails at once, and the service hangs" 0.5 'refuse_login "server
 RESOURCES="<unit name='worker.service'/>" configure default.lua
 moves "Linux hangs later" 60 'hang_disk "server01"' || exit
 stays "the login is refused" 'refuse_login "server01"' || exit
-stays "both nodes hang" 'hang_disk "server01", hang_disk "server02"'
+stays "both nodes hang" 'hang_disk "server01", hang_disk "server02"' || exit
+
+# The service has no port, but a check command, whose timeout is longer than that of the status.
+RESOURCES="<unit name='worker.service' check='true'/>" configure default.lua
+moves "Linux hangs, and so does the check" 60 'hang_disk "server01"' || exit
+SETTINGS='<set name="status_deadline" value="1"/>' RESOURCES="<unit name='worker.service' check='true'/>" \
+    configure default.lua
+stays "the status times out, but the check passes" 'slow("controller", "server01", 0.7)'
