@@ -249,9 +249,14 @@ void belief_remap_resources_on_reload(
     n->whole = are_all_resources_up(new_rules, n);
 }
 
+void belief_invalidate_shutdown_proof(struct group *g, int node)
+{
+    g->node[node].shutdown_evidence_ms = g->now_ms;
+}
+
 void belief_invalidate_node_status(struct group *g, int node, const char *why)
 {
-    g->node[node].evidence_ms = g->now_ms;
+    g->node[node].evidence_ms = g->node[node].shutdown_evidence_ms = g->now_ms;
     set_node_running_status(g, node, GROUP_UNSURE, why);
 }
 
@@ -312,6 +317,19 @@ static void apply_node_status_reply(
     }
 }
 
+static bool is_proof_of_shutdown(const struct group *g, const struct group_status *status)
+{
+    if (status == NULL || !status->stopped_at_shutdown || status->listener[0] != '\0') {
+        return false;
+    }
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->rules.resource[i].exclusive && status->resource[i].state != GROUP_RESOURCE_STOPPED) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A status reply long after its deadline is ignored: it predates a suspend of this machine. */
 void belief_apply_status_check(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
@@ -319,7 +337,8 @@ void belief_apply_status_check(
 {
     struct group_node *n = &g->node[node];
 
-    if (requested_ms < n->evidence_ms) {
+    if (requested_ms <
+        (is_proof_of_shutdown(g, status) ? n->shutdown_evidence_ms : n->evidence_ms)) {
         return;
     }
     if (status == NULL) {
@@ -327,7 +346,12 @@ void belief_apply_status_check(
         node_update_health(g, node);
         return;
     }
-    n->evidence_ms = requested_ms;
+    if (requested_ms > n->shutdown_evidence_ms) {
+        n->shutdown_evidence_ms = requested_ms;
+    }
+    if (requested_ms > n->evidence_ms) {
+        n->evidence_ms = requested_ms;
+    }
     apply_node_status_reply(g, node, status, detail);
     if (n->running == GROUP_YES || n->listener[0] != '\0') {
         belief_apply_stop_or_run_evidence(

@@ -102,6 +102,8 @@ void belief_apply_status_check(
     int64_t requested_ms, const char *detail);
 void belief_set_resource_state(
     struct group *g, int node, int resource, enum group_resource_state state, const char *detail);
+/* Invalidates any proof of a shutdown in the status checks that are in flight. */
+void belief_invalidate_shutdown_proof(struct group *g, int node);
 /* Invalidates the node's last status, and the results of status checks that are in flight. */
 void belief_invalidate_node_status(struct group *g, int node, const char *why);
 void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, int node);

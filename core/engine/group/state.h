@@ -97,6 +97,9 @@ struct group_node {
     int64_t running_seen_ms, status_since_ms; /* last and first check with this status */
     char status_why[GROUP_TEXT_MAX / 2];
     int64_t evidence_ms; /* status checks that were sent before this time are stale */
+    /* The same for the proof of a shutdown, which the node won't repeat. The end of any start or
+     * remediation advances this time; that of a successful stop does not. */
+    int64_t shutdown_evidence_ms;
 
     int64_t failing_ms;     /* when a resource went down without Baton stopping it; 0: none did */
     bool abandoned;         /* the owner is unreachable, and a failover is wanted */

@@ -208,6 +208,9 @@ static void end_step_attempt(
 {
     struct group_step_state *step = &g->operation.step;
 
+    if (step_is_starting_resource(g)) {
+        belief_invalidate_shutdown_proof(g, step->node);
+    }
     step->status = status;
     step->ended_ms = g->now_ms;
     SET_TEXT(step->detail, detail);

@@ -71,6 +71,7 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
     hash = hash_mix(hash, (uint64_t)n->start_fails);
     hash = hash_time_left(hash, now_ms, n->start_backoff_ms);
     hash = hash_elapsed_time(hash, now_ms, n->evidence_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->shutdown_evidence_ms);
     for (i = 0; i < g->rules.n_remediations; i++) {
         hash = hash_mix(hash, (uint64_t)n->remediation_tries[i]);
         if (n->remediation_tries[i] > 0) {

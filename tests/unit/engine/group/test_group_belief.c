@@ -196,6 +196,59 @@ TEST(a_shutdown_ends_a_start_so_that_the_next_status_is_proof)
     ck_assert(fixture_is_running(&s, 0));
 }
 
+/* Delivers the response to a status check that was sent at `began_ms`: all is stopped. */
+static void report_stopped(int node, int64_t began_ms, bool at_shutdown)
+{
+    struct group_status status = {.stopped_at_shutdown = at_shutdown};
+    struct group_event ev = {
+        GROUP_EV_STATUS,
+        .u.status = {.node = node, .began_ms = began_ms, .status = &status, .detail = "stopped"}};
+
+    for (int i = 0; i < s.rules.n_resources; i++) {
+        status.resource[i].state = GROUP_RESOURCE_STOPPED;
+    }
+    fixture_send_event(&s, &ev, NULL);
+}
+
+TEST(a_finished_stop_step_does_not_make_the_proof_of_a_shutdown_stale)
+{
+    int64_t began_ms = s.now_ms;
+
+    s.status_check_ms = 4000;
+    run_command(GROUP_CMD_FAILOVER, 1);
+    fixture_run_until(&s, group_find_resource_in_state(s.group, 0, GROUP_RESOURCE_STOPPED) >= 0);
+    fixture_set_running(&s, 0, false);
+    s.node[0].dirty = false;
+    report_stopped(0, began_ms, false);
+    ck_assert_int_eq(s.group->node[0].running, GROUP_YES);
+    report_stopped(0, began_ms, true);
+    ck_belief(0, GROUP_CLEAR);
+}
+
+TEST(a_finished_start_step_makes_the_proof_of_a_shutdown_stale)
+{
+    int64_t began_ms = s.now_ms;
+
+    s.status_check_ms = 4000;
+    run_command(GROUP_CMD_FAILOVER, 1);
+    fixture_run_until(&s, s.group->owner == 1 && s.group->operation.row == NULL);
+    report_stopped(1, began_ms, true);
+    ck_assert_int_eq(s.group->node[1].running, GROUP_YES);
+    ck_belief(1, GROUP_MAY_RUN);
+}
+
+TEST(a_remediation_makes_the_proof_of_a_shutdown_stale)
+{
+    int64_t began_ms = s.now_ms;
+
+    s.status_check_ms = 4000;
+    s.group->rules.remediation[FIXTURE_ACTION].on_any = true;
+    ck_assert_int_eq(fixture_remediate(&s, 1, FIXTURE_ACTION, NULL), BATON_OK);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_STOP));
+    report_stopped(1, began_ms, true);
+    ck_belief(1, GROUP_MAY_RUN);
+}
+
 TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
 {
     s.group->rules.n_fences = 1;
