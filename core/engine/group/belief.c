@@ -336,9 +336,11 @@ void belief_apply_status_check(
     int64_t requested_ms, const char *detail)
 {
     struct group_node *n = &g->node[node];
+    bool is_starting = operation_is_on_node(g, node) && step_is_starting_resource(g);
+    /* During a start, the report of a shutdown proves nothing, but it must end that start. */
+    bool is_proof = !is_starting && is_proof_of_shutdown(g, status);
 
-    if (requested_ms <
-        (is_proof_of_shutdown(g, status) ? n->shutdown_evidence_ms : n->evidence_ms)) {
+    if (requested_ms < (is_proof ? n->shutdown_evidence_ms : n->evidence_ms)) {
         return;
     }
     if (status == NULL) {
@@ -355,9 +357,7 @@ void belief_apply_status_check(
     apply_node_status_reply(g, node, status, detail);
     if (n->running == GROUP_YES || n->listener[0] != '\0') {
         belief_apply_stop_or_run_evidence(
-            g, fx, node,
-            operation_is_on_node(g, node) && step_is_starting_resource(g) ? EVIDENCE_START
-                                                                          : EVIDENCE_SEEN);
+            g, fx, node, is_starting ? EVIDENCE_START : EVIDENCE_SEEN);
     } else if (n->stranger) {
         set_node_running_status(g, node, GROUP_UNSURE, fencing_token_missing_text);
     } else if (g->now_ms - requested_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {

@@ -5,7 +5,8 @@
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_up records
-lab_configure_elements settle=1 failback=false <<END
+# With the default of three attempts, the restart could give up before the node reports its shutdown.
+lab_configure_elements settle=1 failback=false start_attempts=30 <<END
 <resources><address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/><unit name="records" port="$SERVICE_PORT"/></resources>
 END
 unit=baton-$LAB_GROUP-shutdown.service

@@ -249,6 +249,21 @@ TEST(a_remediation_makes_the_proof_of_a_shutdown_stale)
     ck_belief(1, GROUP_MAY_RUN);
 }
 
+TEST(a_shutdown_report_that_a_failed_attempt_overtakes_still_ends_the_start)
+{
+    int64_t began_ms;
+
+    s.status_check_ms = 4000;
+    s.node[1].start_fails = true;
+    run_command(GROUP_CMD_FAILOVER, 1);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
+    began_ms = s.now_ms;
+    fixture_run_until(&s, s.group->operation.step.status == GROUP_STEP_RESTING);
+    report_stopped(1, began_ms, true);
+    ck_traced("server02 does not serve: it is shutting down");
+    ck_belief(1, GROUP_MAY_RUN);
+}
+
 TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
 {
     s.group->rules.n_fences = 1;
