@@ -330,17 +330,30 @@ static bool is_proof_of_shutdown(const struct group *g, const struct group_statu
     return true;
 }
 
-/* A status reply long after its deadline is ignored: it predates a suspend of this machine. */
+/* Returns true if something happened on the node after the request that may contradict `status`. */
+static bool is_status_stale(
+    const struct group *g, const struct group_node *n, const struct group_status *status,
+    int64_t requested_ms, bool is_starting)
+{
+    bool is_recent = requested_ms >= n->evidence_ms;
+
+    if (!is_proof_of_shutdown(g, status)) {
+        return !is_recent;
+    }
+    /* During a start, the report of a shutdown can't clear the node, and only ends that start. So
+     * it is safe to accept one that overlaps a failed attempt. */
+    return requested_ms < n->shutdown_evidence_ms && !(is_starting && is_recent);
+}
+
+/* A "stopped" long after the deadline counts as unknown: it predates a suspend of this machine. */
 void belief_apply_status_check(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
     int64_t requested_ms, const char *detail)
 {
     struct group_node *n = &g->node[node];
     bool is_starting = operation_is_on_node(g, node) && step_is_starting_resource(g);
-    /* During a start, the report of a shutdown proves nothing, but it must end that start. */
-    bool is_proof = !is_starting && is_proof_of_shutdown(g, status);
 
-    if (requested_ms < (is_proof ? n->shutdown_evidence_ms : n->evidence_ms)) {
+    if (is_status_stale(g, n, status, requested_ms, is_starting)) {
         return;
     }
     if (status == NULL) {

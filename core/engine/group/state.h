@@ -97,8 +97,8 @@ struct group_node {
     int64_t running_seen_ms, status_since_ms; /* last and first check with this status */
     char status_why[GROUP_TEXT_MAX / 2];
     int64_t evidence_ms; /* status checks that were sent before this time are stale */
-    /* The same for the proof of a shutdown, which the node won't repeat. The end of any start or
-     * remediation advances this time; that of a successful stop does not. */
+    /* The same for the proof of a shutdown, which the node repeats only for a second. The end of a
+     * step that may start a resource advances this time; that of a successful stop does not. */
     int64_t shutdown_evidence_ms;
 
     int64_t failing_ms;     /* when a resource went down without Baton stopping it; 0: none did */
@@ -229,7 +229,7 @@ struct group_move {
     struct group_step_state *steps; /* array of group.steps_max entries */
 };
 
-enum group_blocked { /* reasons why the group makes no move */
+enum group_blocked { /* why the group can't move; a policy error blocks only a running service */
     GROUP_BLOCKED_NONE = 0,
     GROUP_BLOCKED_SPLIT_BRAIN, /* several nodes serve, and no record names the owner */
     GROUP_BLOCKED_UNCONFIRMED, /* a node can't be confirmed stopped */

@@ -264,6 +264,21 @@ TEST(a_shutdown_report_that_a_failed_attempt_overtakes_still_ends_the_start)
     ck_belief(1, GROUP_MAY_RUN);
 }
 
+TEST(a_shutdown_report_that_the_stop_of_a_restart_overtakes_still_ends_the_start)
+{
+    int64_t began_ms;
+
+    s.node[0].resource[0] = (struct fixture_resource){GROUP_RESOURCE_FAILED, .by_probe = true};
+    s.node[0].start_hangs = true;
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, NULL), BATON_OK);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_STOP));
+    s.status_check_ms = 4000;
+    began_ms = s.now_ms;
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
+    report_stopped(0, began_ms, true);
+    ck_traced("repair failed: the node is shutting down");
+}
+
 TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
 {
     s.group->rules.n_fences = 1;
