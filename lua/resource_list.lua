@@ -374,16 +374,16 @@ function List:does_any_service_probe_pass(node)
 end
 
 -- Records a status check that began at `began` and failed with the error `why`. A timeout suggests a hung node. Another
--- error, such as a refused login, does so only if a probe of the service fails too. A node that has `terminated` the
--- check itself, or whose service passes a probe, is only slow. If no other node answers either, the fault may be the
--- controller's.
+-- error, such as a refused login or a check that the node has `terminated` itself, does so only if a probe of the
+-- service fails too. A node whose service passes a probe is only slow. If no other node answers either, the fault may
+-- be the controller's.
 function List:store_failed_status_check(node, began, why, terminated)
     local seen, does_other_answer = self.seen[node], false
-    local is_suspect = resource.has_status_timed_out(began)
+    local is_suspect = not terminated and resource.has_status_timed_out(began)
     for _, name in ipairs(self.own) do
         is_suspect = is_suspect or node[name].failed
     end
-    is_suspect = is_suspect and not terminated and not self:does_any_service_probe_pass(node)
+    is_suspect = is_suspect and not self:does_any_service_probe_pass(node)
     seen.answers = false
     for _, other in ipairs(group.nodes) do
         does_other_answer = does_other_answer or self.seen[other].answers

@@ -269,6 +269,20 @@ test("no two servers have the same address", function()
     equal({ so, why }, { false, "10.9.0.2 is the address of server02 and of the floating address" })
 end)
 
+test("a node that terminates its status checks is hung only if its service fails a probe too", function()
+    local function is_hung(probe_result)
+        local host, policy, list = unit { name = "x.service", port = "80" }
+        local node = prepare_node(host, policy, "server01", { owns_group = true, service = observed(probe_result) })
+        list.seen[host.group.nodes[2]].answers = true
+        for _ = 1, 10 do
+            host.time = host.time + 5
+            list:store_failed_status_check(node, host.time - 5, "timed out", true)
+        end
+        return list:explain_hang(node) ~= nil
+    end
+    equal({ is_hung "ok", is_hung "unknown", is_hung "failed" }, { false, false, true })
+end)
+
 test("preflight repeats a status check that times out, and no other", function()
     local function count_requests(seconds, terminated)
         local host, policy, list
