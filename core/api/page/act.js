@@ -119,7 +119,7 @@ export function render_command_dialog({ group: now, move, rows }) {
     if (ask.error && now?.name === ask.group.name && now.epoch !== ask.epoch) refresh_dialog(now);
     const { what, group, sent, busy, error, to } = ask, choices = what === "failover" ? list_targets(ask) : [];
     const close = el("button", { type: "button", "data-do": "close", "data-key": "close" }, sent ? "Close" : "Cancel");
-    patch_children(box, [el("form.stack", { "data-on": "order" },
+    patch_children(box, [el("form.stack", { "data-on": "command" },
         el("h2", { id: "ask-title" }, what === "confirm-stopped" ? `${ask.node} is off` : `${titles[what]}: ${ask.node ?? group.name}`),
         sent ? el("div.stack", { "data-key": "sent" }, render_move_progress(move)) : el("div.stack", { "data-key": "ask" },
             choices.length > 1 && el("fieldset", null, el("legend", null, "To"), choices.map(node => el("label.check", null,
@@ -129,7 +129,7 @@ export function render_command_dialog({ group: now, move, rows }) {
             el("label", null, el("span", null, "Reason, for the history"),
                 el("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" }))),
         error && el("p.bad", { role: "alert", "data-key": "error" }, create_icon("fail"), " ", error),
-        el("div.orders", { "data-key": "buttons" }, close,
+        el("div.buttons", { "data-key": "buttons" }, close,
             !sent && el("button.main", { "data-key": "go", disabled: Boolean(busy || ask.late) },
                 to && what !== "drill" ? `${titles[what]} to ${to}` : what === "confirm-stopped" ? "It is off" : titles[what])))]);
 }

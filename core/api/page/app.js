@@ -261,7 +261,7 @@ document.addEventListener("submit", async event => {
     if (what === "login") {
         set_token(given.get("token").trim());
         start_session();
-    } else if (what === "order") {
+    } else if (what === "command") {
         schedule_render();
         await submit_command_dialog(given);
         reload_group();

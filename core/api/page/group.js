@@ -44,13 +44,13 @@ export function list_commands(group) {
 
 function render_command_bar(group, me, lost) {
     if (me.role !== "operator")
-        return el("p.soft", { "data-key": "orders" }, `You are ${me.name}, an observer: you see everything and can change nothing.`);
-    const all = Object.entries(list_commands(group)).filter(([, order]) => order);
+        return el("p.soft", { "data-key": "commands" }, `You are ${me.name}, an observer: you see everything and can change nothing.`);
+    const all = Object.entries(list_commands(group)).filter(([, command]) => command);
     const no = new Map(); // reason → commands that are unavailable for that reason
     for (const [, { no: reason, noun }] of all) if (reason) no.set(reason, [...(no.get(reason) ?? []), noun]);
-    return el("div.orders", { "data-key": "orders" },
-        all.filter(([, order]) => !order.no).map(([what, order]) =>
-            render_button(what, order.label, { "data-key": what, disabled: Boolean(lost) })),
+    return el("div.buttons", { "data-key": "commands" },
+        all.filter(([, command]) => !command.no).map(([what, command]) =>
+            render_button(what, command.label, { "data-key": what, disabled: Boolean(lost) })),
         no.size > 0 && el("p.soft", { "data-key": "no" },
             [...no].map(([reason, nouns]) => `No ${nouns.join(", ").replace(/, (?=\w+$)/, " or ")} now: ${reason}.`).join(" ")));
 }
@@ -62,7 +62,7 @@ function render_planned_drill(group, me) {
     const drill = group.drill?.planned;
     return drill && el("div.note.move", { "data-key": "planned" },
         el("p", null, el("b", null, `A drill is planned for ${format_time(Date.parse(drill.at))}. `), drill.why),
-        me.role === "operator" && el("div.orders", null, render_button("cancel", "Cancel the drill…")));
+        me.role === "operator" && el("div.buttons", null, render_button("cancel", "Cancel the drill…")));
 }
 
 function render_maintenance_note(group, node, me, lost) {
@@ -71,7 +71,7 @@ function render_maintenance_note(group, node, me, lost) {
         el("p", null, el("b", null, `${node.name} is in maintenance since ${format_time(Date.parse(node.maintenance_since))}`,
             until ? `, until ${format_time(Date.parse(until))}. ` : ". "), capitalize(node.maintenance)),
         node.maintenance_forgotten && el("p", null, `Was it forgotten? It has lasted ${format_duration(node.maintenance_for_ms)} and has no end.`),
-        can_change_maintenance(group, node, me) && el("div.orders", null,
+        can_change_maintenance(group, node, me) && el("div.buttons", null,
             render_button("maintenance-end", "End maintenance…", more), render_button("maintenance-until", until ? "Change its end…" : "Set an end…", more)));
 }
 
@@ -93,7 +93,7 @@ function render_outage_note(group, me, summary) {
         el("p.reason", null, summary.need, ["failover", "start"].includes(group.move?.kind) && el("span.detail", null, capitalize(group.move.why))),
         todo && el("p", null, el("b", null, "What to do: "), todo,
             group.blocked && el("span.detail", null, `Waiting since ${format_time(Date.parse(group.blocked.since))}.`)),
-        me.role === "operator" && risk && el("div.orders", null,
+        me.role === "operator" && risk && el("div.buttons", null,
             node && node.status !== "running" && !group.peers
                 && render_button("confirm-stopped", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
             render_button("resume", group.blocked.name === "unconfirmed" ? "Check again…" : "Resume…")));
@@ -173,7 +173,7 @@ function render_node_card(group, node, me, lost) {
         node.stop_error && el("p.bad", null, `The last stop failed: ${node.stop_error}`),
         node.listener && el("p.bad", null, `Unexpected listener: ${node.listener}`),
         el("ul.probes", null, node.probes.map(one => render_probe(group, node, one))),
-        can_begin_maintenance(group, node, me) && el("div.orders", null, render_button("maintenance", "Maintenance…",
+        can_begin_maintenance(group, node, me) && el("div.buttons", null, render_button("maintenance", "Maintenance…",
             { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
 }
 

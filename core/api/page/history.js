@@ -72,7 +72,7 @@ export function render_history_page(filter, groups) {
             render_select("node", "Server", list([...nodes].sort()), filter.node),
             render_select("kind", "What", Object.keys(kinds).map(name => [name, name]), filter.kind ?? "Main events"),
             render_select("time", "When", Object.keys(spans).map(name => [name, name]), filter.time ?? "Last day")),
-        el("p.orders", { "data-key": "export" },
+        el("p.buttons", { "data-key": "export" },
             el("button", { type: "button", "data-do": "csv" }, "Export CSV"), el("button", { type: "button", "data-do": "json" }, "Export JSON"),
             el("span.soft", { role: "status" }, shown.error ?? (shown.busy ? "Loading…" : `${shown.rows.length}${shown.more ? " newest" : ""} rows`))),
         [...days].map(([name, rows]) => el("section.day", { "data-key": name }, el("h2", null, name), render_history_rows(rows))),

@@ -14,8 +14,8 @@ const bends = { "Active Standby": 116, "FailingOver Degraded": 112, "Degraded Fa
 // Returns the point where the line from `at` to `to` leaves the box centred on `middle`.
 function find_box_exit(at, middle, to) {
     const part = [WIDE, HIGH].map((size, i) => {
-        const way = to[i] - at[i];
-        return way ? (middle[i] + Math.sign(way) * (size / 2 + 2) - at[i]) / way : Infinity;
+        const delta = to[i] - at[i];
+        return delta ? (middle[i] + Math.sign(delta) * (size / 2 + 2) - at[i]) / delta : Infinity;
     });
     return at.map((value, i) => Math.round(value + (to[i] - value) * Math.min(...part)));
 }
@@ -47,8 +47,8 @@ export function render_state_machine(rows, { nodes }, taken) {
     for (const edge of edges)
         if (edge.from !== edge.to && places[edge.from] && places[edge.to]) pairs.set(`${edge.from} ${edge.to}`, edge);
     const shown = [...pairs.values()].filter(({ from, to }) => (from !== "Unknown" && to !== "Unknown") || lit.has("Unknown") && from === "Unknown");
-    const get_edge_class = ({ from, to }) => (taken?.from === from && taken.to === to ? "taken" : lit.has(from) ? "open" : "way");
-    const order = ["way", "open", "taken"];
+    const get_edge_class = ({ from, to }) => (taken?.from === from && taken.to === to ? "taken" : lit.has(from) ? "open" : "other");
+    const order = ["other", "open", "taken"];
     shown.sort((a, b) => order.indexOf(get_edge_class(a)) - order.indexOf(get_edge_class(b)));
     return [
         el("svg.machine", { viewBox: "0 0 380 280", role: "img", "aria-label": nodes.map(node => `${node.name} is ${node.state}`).join(", ") },

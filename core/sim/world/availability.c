@@ -51,7 +51,7 @@ int count_replaced_machines_serving(const struct sim *sim)
     return count;
 }
 
-int find_floating_ip_holder(const struct sim *sim, const struct sim_address *address)
+int find_node_with_address(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -74,8 +74,7 @@ int find_floating_ip_holder(const struct sim *sim, const struct sim_address *add
 
 int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address)
 {
-    return address->stolen || address->missed ? GROUP_NOBODY
-                                              : find_floating_ip_holder(sim, address);
+    return address->stolen || address->missed ? GROUP_NOBODY : find_node_with_address(sim, address);
 }
 
 /* True if the latency and loss rate of the client's link to the node are acceptable. */

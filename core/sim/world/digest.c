@@ -194,7 +194,7 @@ uint64_t sim_hash_state(const struct sim *sim)
         const struct sim_address *address = &sim->address[i];
 
         hash = digest_mix(
-            hash, (uint64_t)(find_floating_ip_holder(sim, address) + 1) |
+            hash, (uint64_t)(find_node_with_address(sim, address) + 1) |
                       (uint64_t)address->stolen << 8 | (uint64_t)address->will_miss << 9 |
                       (uint64_t)address->missed << 10);
     }

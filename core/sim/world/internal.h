@@ -329,7 +329,7 @@ void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instan
 /* Returns the number of replaced machines (SIM_REPLACE) that still serve. */
 int count_replaced_machines_serving(const struct sim *sim);
 /* Returns the node that added this floating address last and still has it, or GROUP_NOBODY. */
-int find_floating_ip_holder(const struct sim *sim, const struct sim_address *address);
+int find_node_with_address(const struct sim *sim, const struct sim_address *address);
 /* Returns the node that clients reach at this floating address, or GROUP_NOBODY. */
 int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address);
 

@@ -107,7 +107,7 @@ await runTest("each probe has a non-empty chart", () => page.waitForFunction(() 
     return canvas.length === 2 && canvas.every(one => one.width > 20
         && one.getContext("2d").getImageData(0, 0, one.width, one.height).data.some(value => value));
 }));
-await runTest("the resources of a healthy group follow the headline", () => checkOrder(page, "verdict", "resources", "orders", "columns"));
+await runTest("the resources of a healthy group follow the headline", () => checkOrder(page, "verdict", "resources", "commands", "columns"));
 await runTest("the resources are in start order, with their state on each node", () =>
     showsResources(page, "volume test|running|stopped", "service test|running|stopped"));
 const guards = page.locator("[data-key=why] .why"), diagram = page.locator("svg.machine");
@@ -295,7 +295,7 @@ await runTest("the reason for a blocked group and the advice come first, then th
     await shows(page, "[data-key=outage]", /server01 does not answer.*What to do: Is server01 off\?/);
     await shows(page, ".resources td", "was running");
     await page.locator("[data-key=waiting]").waitFor({ state: "detached" });
-    await checkOrder(page, "verdict", "outage", "resources", "orders");
+    await checkOrder(page, "verdict", "outage", "resources", "commands");
 });
 await runTest("a page with an outage has no accessibility violation", () => checkAccessibility(page));
 await runTest("an outage has the same order on a phone, and fits", async () => {
