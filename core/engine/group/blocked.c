@@ -1,4 +1,4 @@
-/* Blocks and unblocks a group. A blocked group makes no move, and reports the reason. */
+/* Blocks and unblocks a group. A blocked group reports why it can't move. */
 #include "base/text.h"
 #include "engine/group/memory.h"
 #include "internal.h"

@@ -54,7 +54,8 @@ void lockout_free(struct lockout *lockout)
 
 const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered)
 {
-    return remembered ? lockout->advice : "Baton tries a refused password at most twice in 30 min";
+    return remembered ? lockout->advice
+                      : "Baton tries a refused password at most twice per server in 30 min";
 }
 
 /* Only 16 bits of the password's hash are kept: enough to detect a new password, too few to recover
