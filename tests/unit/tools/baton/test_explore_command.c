@@ -111,7 +111,7 @@ TEST(failure_is_written_as_a_scenario_that_simulate_replays)
 {
     static char text[65536];
 
-    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 1);
     ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(
         strstr(out, "failure.lua reproduces the failure (split-brain): baton simulate baton.xml "));
@@ -126,7 +126,7 @@ TEST(the_sequence_comes_first_and_statistics_with_verbose)
 {
     static char plain[65536];
 
-    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 1);
     ck_assert_msg(
         strstr(out, "At ") == out && strstr(out, "server01") < strchr(out, '\n'), "%s", out);
     ck_assert_ptr_eq(strstr(out, "\nAs a result, "), strchr(out, '\n'));
@@ -144,7 +144,7 @@ TEST(split_brain_appears_in_every_report_format)
 {
     static char text[1 << 20];
 
-    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 1);
     ck_assert_int_eq(
         run_baton("simulate baton.xml failure.lua --json --html page.html --junit report.xml"), 1);
     ck_assert_ptr_nonnull(strstr(out, "two nodes serve"));
@@ -175,7 +175,7 @@ TEST(fence_hook_without_a_program_gives_a_warning)
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict --time 1", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
     write_config_with("policies/postfix-floating-ip.lua", "<fence kind=\"hook\"/>");
-    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 0);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 0);
     ck_assert_msg(strstr(err, warning) != NULL, "%s", err);
     ck_assert_int_eq(run_baton(simulate), 0);
     ck_assert_msg(strstr(err, warning) != NULL, "%s", err);
@@ -201,7 +201,7 @@ TEST(start_hook_without_a_program_gives_a_warning)
     fclose(file);
     run_baton("policy check hooked.lua --config baton.xml --time 1");
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
-    run_baton("explore baton.xml --faults 1 --depth 2"); /* explores a different policy */
+    run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"); /* explores a different policy */
     ck_assert_msg(strstr(err, warning) == NULL, "%s", err);
 }
 
