@@ -46,8 +46,12 @@ check "the paths are rewritten" cmp "$share/Service/domainlist.xml" <(domainlist
 
 reset_servers
 mkdir "$share/Service" && cp -a "$etc"/{domainlist.xml,mailconfig.xml,Settings} "$share/Service/"
-check "migrate succeeds with system files that were copied manually" to_the_end migrate
-check "the mail is copied all the same" same_mail
+check "migrate fails if the share has system files that Baton did not copy" exits 1 migrate --yes
+check "the error names one of them" printed "Baton did not copy $LAB_SHARE/Service/domainlist.xml"
+check "no mail is copied" test ! -e "$share/Domains"
+rm -r "$share/Service"
+check "migrate succeeds without them" to_the_end migrate
+check "the share has all mail" same_mail
 
 # ---- A changed file with the same size and time --------------------------------------------------------
 
@@ -64,6 +68,9 @@ check "a changed file with its old size and time is copied again" same_mail
 
 reset_servers
 mkdir -p "$share/archive" "$share/Spool" && echo theirs | tee "$share/archive/1" "$share/Spool/theirs" >"$share/Spool/1.eml"
+check "migrate fails if a file on the share is newer than the source's" exits 1 migrate --yes
+check "the error names the newer file" printed "$LAB_SHARE/Spool/1.eml is newer than the file on server01"
+touch -r "$mail/Spool/1.eml" -d "2 days ago" "$share/Spool/1.eml"
 check "a share that others use" exits 1 migrate --yes
 check "migrate stops because the share's Spool has mail" printed "Before this migration there was mail in $LAB_SHARE/Spool"
 check "replaced files are kept in .baton-replaced" test "$(aside)" = 1.eml
