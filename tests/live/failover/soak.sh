@@ -10,7 +10,8 @@ RANDOM=${BATON_SOAK_SEED:-1}
 
 # A fenced server stays off until somebody switches it on.
 boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
-is_well_again() { lab_each boot_if_off && lab_all_well server01; }
+# Either server may be active: each unplanned move delays the next failback further.
+is_well_again() { lab_each boot_if_off && { lab_all_well server01 || lab_all_well server02; }; }
 
 probes() { # prints "PROBE@NODE COUNT" lines
     lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
@@ -52,8 +53,12 @@ break_something() {
     esac >/dev/null 2>&1
 }
 
+# A Postfix that delivers no mail delays each RCPT TO after the 100th by a second, and a probe never overlaps itself.
+disable_flow_control() { lab_on "$1" postconf -e in_flow_delay=0 && lab_on "$1" postfix reload; }
+
 LAB_CLIENT_EVERY_MS=500
 lab_up mail
+require "Postfix's flow control is off" lab_each disable_flow_control
 lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 fence=hook
 check "no probe is left out at the start" no_probe_is_left_out
 
