@@ -99,7 +99,7 @@ foreach(folder baton migrate manual completion systemd monitoring)
 endforeach()
 add_subdirectory(policies)
 
-# In the build folder, the programs find the Lua library and the policies of this tree: see config_shipped_file_path().
+# In the build folder, the programs find the Lua library and the policies of this tree: see config_shipped_path().
 foreach(folder core/programs/batond tools/baton tools/migrate)
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/${folder})
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/lua ${PROJECT_BINARY_DIR}/${folder}/baton-lua SYMBOLIC)

@@ -422,7 +422,7 @@ end
 ---@return boolean? runs  true: a resource runs; false: all are stopped; nil: unknown
 ---@return string detail
 ---@return number? fraction  the share of the single-node resources that are running, from 0 to 1
----@return table? status  a flat list, for resources_parse_status_result in core/engine/policy/resources.c
+---@return table? status  a flat list, for resources_parse_status in core/engine/policy/resources.c
 function List:fetch_node_status(node, periodic)
     local recorded = self:get_start_record().old[node]
     local owner = recorded or self

@@ -25,7 +25,7 @@ static struct controller *submit_command(
     const char *node_name)
 {
     struct baton_error error = {0};
-    struct controller *controller = control_find_group_or_send_error(client, command->group);
+    struct controller *controller = control_require_group(client, command->group);
     const struct group *group;
     enum baton_err err;
     char by[256], known[512];
@@ -38,20 +38,20 @@ static struct controller *submit_command(
     node = group_find_node(group, node_name);
     format_requester(client, command, by, sizeof by);
     if (what == GROUP_CMD_CONFIRM_STOPPED && group->peers != NULL && node != group->peers->self) {
-        err = controller_mark_server_removed(controller, node_name, by, command->reason, &error);
+        err = controller_remove_server(controller, node_name, by, command->reason, &error);
     } else if (node_name != NULL && node == GROUP_NOBODY) {
         err = baton_fail(
             &error, BATON_NOT_FOUND, "group \"%s\" has no node \"%.64s\"; it has: %s", group->name,
-            node_name, names_join_with_commas(NODES_OF(group), known, sizeof known));
+            node_name, names_join(NODES_OF(group), known, sizeof known));
     } else if (what == GROUP_CMD_MAINTENANCE) {
         err = controller_start_maintenance(
             controller, node, command->until_ms, by, command->reason, &error);
     } else {
-        err = controller_run_operator_command(
+        err = controller_run_command(
             controller, what, node, command->force, by, command->reason, &error);
     }
     if (err != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return NULL;
     }
     return controller;
@@ -71,7 +71,7 @@ static void run_move_command(
     if (controller == NULL) {
         return;
     }
-    if (control_respond_if_move_forwarded(
+    if (control_peers_respond(
             client, controller, before, what == GROUP_CMD_MAINTENANCE ? NULL : to, command->wait)) {
         return;
     }
@@ -103,25 +103,24 @@ void actions_failback(struct control_client *client, const struct command *comma
     run_move_command(client, command, GROUP_CMD_FAILBACK, NULL);
 }
 
-static void send_fence_drill_preview(
-    struct control_client *client, const struct controller *controller)
+static void send_drill_preview(struct control_client *client, const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     struct baton_error error = {0};
     char warning[CONTROLLER_WARNING_MAX];
 
     if (controller_preview_fence_drill(controller, warning, &error) != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return;
     }
     control_send_ok(
         client, json_pack(
                     "{s:s,s:o}", "active_node", group_node_name(group, group->owner), "text",
-                    text_to_json_string(warning)));
+                    text_to_json(warning)));
 }
 
 /* Schedules a drill for `at`, or cancels the scheduled drill if `at` is NULL, and responds. */
-static void schedule_or_cancel_drill(
+static void schedule_drill(
     struct control_client *client, struct controller *controller, const struct command *command)
 {
     struct world *world = client->control->setup.world;
@@ -131,22 +130,21 @@ static void schedule_or_cancel_drill(
 
     format_requester(client, command, by, sizeof by);
     if (command->at == NULL) {
-        controller_cancel_scheduled_drill(controller, by, command->reason, &error);
+        controller_cancel_drill(controller, by, command->reason, &error);
     } else if (
         datetime_parse_future(command->at, world->ops->wall_ms(world), &at_ms, &error) ==
         BATON_OK) {
         controller_schedule_drill(controller, at_ms, by, command->reason, &error);
     }
     if (error.code != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return;
     }
     control_wait_for_journal(
-        client, controller,
-        json_pack("{s:o}", "drill", control_drill_state_to_json(controller, world)));
+        client, controller, json_pack("{s:o}", "drill", control_drill_to_json(controller, world)));
 }
 
-void actions_start_or_schedule_drill(struct control_client *client, const struct command *command)
+void actions_drill(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find_group(client->control, command->group, &error);
@@ -160,7 +158,7 @@ void actions_start_or_schedule_drill(struct control_client *client, const struct
             "or \"dry_run\", and can't have \"at\" or \"cancel\"; \"node\" and \"dry_run\" are "
             "valid only with \"fence\"");
     } else if (command->dry_run && controller != NULL) {
-        send_fence_drill_preview(client, controller);
+        send_drill_preview(client, controller);
     } else if (command->at == NULL && !command->cancel) {
         controller = submit_command(
             client, command, command->fence ? GROUP_CMD_FENCE_DRILL : GROUP_CMD_DRILL,
@@ -169,28 +167,27 @@ void actions_start_or_schedule_drill(struct control_client *client, const struct
             control_wait_for_drill(client, controller);
         } else if (controller != NULL) {
             control_send_ok(
-                client,
-                json_pack("{s:o}", "drill", control_drill_state_to_json(controller, world)));
+                client, json_pack("{s:o}", "drill", control_drill_to_json(controller, world)));
         }
     } else if (controller == NULL) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
     } else if (command->wait || (command->at != NULL && command->cancel)) {
         control_send_error(
             client, BATON_INVALID,
             "a failover drill request may have only one of the keys \"wait\", \"at\" and "
             "\"cancel\"");
     } else {
-        schedule_or_cancel_drill(client, controller, command);
+        schedule_drill(client, controller, command);
     }
 }
 
-static void submit_command_and_await_journal(
+static void run_journaled_command(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node)
 {
     const struct controller *controller = submit_command(client, command, what, node);
 
-    if (controller != NULL && !control_wait_for_etcd_write(client, controller, what)) {
+    if (controller != NULL && !control_peers_await_write(client, controller, what)) {
         control_wait_for_journal(client, controller, NULL);
     }
 }
@@ -202,7 +199,7 @@ void actions_pause(struct control_client *client, const struct command *command)
     if (controller == NULL) {
         return;
     }
-    if (control_wait_for_etcd_write(client, controller, GROUP_CMD_PAUSE)) {
+    if (control_peers_await_write(client, controller, GROUP_CMD_PAUSE)) {
         client->wait.awaits_idle = true;
         client->wait.reports_move = command->wait;
         return;
@@ -217,7 +214,7 @@ void actions_pause(struct control_client *client, const struct command *command)
 
 void actions_resume(struct control_client *client, const struct command *command)
 {
-    submit_command_and_await_journal(client, command, GROUP_CMD_RESUME, NULL);
+    run_journaled_command(client, command, GROUP_CMD_RESUME, NULL);
 }
 
 void actions_confirm_stopped(struct control_client *client, const struct command *command)
@@ -228,10 +225,10 @@ void actions_confirm_stopped(struct control_client *client, const struct command
             "confirm-stopped needs \"node\" and \"reason\": say how you know that the node is off");
         return;
     }
-    submit_command_and_await_journal(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
+    run_journaled_command(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
 }
 
-void actions_set_maintenance(struct control_client *client, const struct command *command)
+void actions_maintenance(struct control_client *client, const struct command *command)
 {
     const struct controller *controller = control_find_group(client->control, command->group, NULL);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
@@ -248,21 +245,21 @@ void actions_set_maintenance(struct control_client *client, const struct command
         control_send_error(
             client, BATON_INVALID, "maintenance needs \"node\", and either \"reason\" or \"end\"");
     } else if (command->end) {
-        submit_command_and_await_journal(client, command, GROUP_CMD_MAINTAINED, command->node);
+        run_journaled_command(client, command, GROUP_CMD_MAINTAINED, command->node);
     } else if (node != GROUP_NOBODY && group->owner == node && !only_until) {
         run_move_command(client, command, GROUP_CMD_MAINTENANCE, command->node);
     } else {
-        submit_command_and_await_journal(client, command, GROUP_CMD_MAINTENANCE, command->node);
+        run_journaled_command(client, command, GROUP_CMD_MAINTENANCE, command->node);
     }
 }
 
-void actions_announce_addresses(struct control_client *client, const struct command *command)
+void actions_announce(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
     struct controller *controller = control_find_group(client->control, command->group, &error);
 
     if (controller == NULL || controller_announce_address(controller, &error) != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return;
     }
     control_send_ok(
@@ -273,18 +270,17 @@ void actions_announce_addresses(struct control_client *client, const struct comm
 }
 
 /* Records in each reloaded group's history who requested the reload, and why. */
-static void record_reload_in_group_history(const struct control_async *async)
+static void record_reload(const struct control_async *async)
 {
     const struct control_setup *setup = async->setup;
     struct baton_error ignored;
     int i;
 
     for (i = 0; i < setup->n_controllers; i++) {
-        if (setup->reload_was_group_skipped != NULL &&
-            setup->reload_was_group_skipped(setup->reload_arg, i)) {
+        if (setup->reload_was_skipped != NULL && setup->reload_was_skipped(setup->reload_arg, i)) {
             continue;
         }
-        controller_run_operator_command(
+        controller_run_command(
             setup->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, async->by,
             async->reason[0] != '\0' ? async->reason : NULL, &ignored);
     }
@@ -292,13 +288,13 @@ static void record_reload_in_group_history(const struct control_async *async)
 
 static void send_reload_response(struct control_client *client, const char *warnings)
 {
-    const char *api = api_get_listener_error_text(client->control->api);
-    json_t *lines = control_split_lines_to_json(warnings);
+    const char *api = api_listener_error(client->control->api);
+    json_t *lines = control_json_lines(warnings);
 
     if (api[0] != '\0') {
         char *line = text_format_alloc("warning: <api> is not in effect: %s", api);
 
-        json_array_append_new(lines, text_to_json_string(line));
+        json_array_append_new(lines, text_to_json(line));
         free(line);
     }
     control_send_ok(
@@ -311,15 +307,15 @@ static void on_reload_done(void *arg, const struct baton_error *failed, const ch
     struct control_client *client;
 
     if (failed == NULL) {
-        record_reload_in_group_history(arg);
+        record_reload(arg);
     }
-    client = control_end_async_request(arg);
+    client = control_end_async(arg);
 
     if (client == NULL) {
         return;
     }
     if (failed != NULL) {
-        control_send_baton_error(client, failed);
+        control_send_failure(client, failed);
     } else {
         send_reload_response(client, warnings);
     }
@@ -328,7 +324,7 @@ static void on_reload_done(void *arg, const struct baton_error *failed, const ch
 void actions_reload(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
-    struct control_async *async = control_begin_async_request(client);
+    struct control_async *async = control_begin_async(client);
 
     format_requester(client, command, async->by, sizeof async->by);
     snprintf(

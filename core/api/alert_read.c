@@ -119,7 +119,7 @@ static bool is_same_host(const char *host, size_t len, const char *known)
     return len == known_len || (host[known_len] == '.' && strpbrk(known, ".:") == NULL);
 }
 
-int alert_find_node_by_host(const char *text, const struct site *site)
+int alert_find_node(const char *text, const struct site *site)
 {
     const char *host = strstr(text, "://");
     size_t len;
@@ -150,7 +150,7 @@ int alert_find_node_by_host(const char *text, const struct site *site)
 
 /* Parses an RFC 3339 time. Returns 0 if it is invalid, or in the year 1, which Alertmanager uses
  * for "not yet". */
-static int64_t parse_alert_time(const char *text)
+static int64_t parse_time(const char *text)
 {
     int64_t wall_ms;
 
@@ -183,7 +183,7 @@ static const char *const field_names[FIELDS][12] = {
 };
 
 /* Returns the member `name` of `from`, ignoring case; NULL if it is missing or not a string. */
-static const char *get_json_string_ignoring_case(const json_t *from, const char *name)
+static const char *get_member(const json_t *from, const char *name)
 {
     const char *key;
     json_t *value;
@@ -197,12 +197,12 @@ static const char *get_json_string_ignoring_case(const json_t *from, const char 
     return NULL;
 }
 
-static const char *find_alert_field_value(const json_t *from, enum field field)
+static const char *find_field(const json_t *from, enum field field)
 {
     int i;
 
     for (i = 0; i < 12 && field_names[field][i] != NULL; i++) {
-        const char *text = get_json_string_ignoring_case(from, field_names[field][i]);
+        const char *text = get_member(from, field_names[field][i]);
 
         if (text != NULL && text[0] != '\0') {
             return text;
@@ -213,38 +213,38 @@ static const char *find_alert_field_value(const json_t *from, enum field field)
 
 /* Returns the first node of the group that one of the alert's host fields names. Some of those
  * fields may hold names that Baton does not know. */
-static int find_node_named_in_alert_fields(const json_t *from, const struct site *site)
+static int find_named_node(const json_t *from, const struct site *site)
 {
     int i, node = GROUP_NOBODY;
 
     for (i = 0; i < 12 && node == GROUP_NOBODY && field_names[NODE][i] != NULL; i++) {
-        const char *text = get_json_string_ignoring_case(from, field_names[NODE][i]);
+        const char *text = get_member(from, field_names[NODE][i]);
 
-        node = text != NULL ? alert_find_node_by_host(text, site) : GROUP_NOBODY;
+        node = text != NULL ? alert_find_node(text, site) : GROUP_NOBODY;
     }
     return node;
 }
 
 /* Checks that the alert's field "node", if present, names a node of the group. */
-static enum baton_err check_alert_node_field(
+static enum baton_err check_node_field(
     const json_t *from, const struct site *site, struct baton_error *error)
 {
-    const char *text = get_json_string_ignoring_case(from, "node");
+    const char *text = get_member(from, "node");
     char known[256];
 
-    if (text == NULL || text[0] == '\0' || alert_find_node_by_host(text, site) != GROUP_NOBODY) {
+    if (text == NULL || text[0] == '\0' || alert_find_node(text, site) != GROUP_NOBODY) {
         return BATON_OK;
     }
     return baton_fail(
         error, BATON_NOT_FOUND,
         "group \"%s\" has no node \"%.64s\"; it has: %s. For an alarm about the service, name no "
         "node",
-        site->group, text, names_join_with_commas(NODES_OF(site), known, sizeof known));
+        site->group, text, names_join(NODES_OF(site), known, sizeof known));
 }
 
 /* Checks that all host fields of an alert are strings. Any other type would be ignored, and the
  * alert would then apply to the whole service. */
-static enum baton_err check_host_field_types(const json_t *object, struct baton_error *error)
+static enum baton_err check_host_fields(const json_t *object, struct baton_error *error)
 {
     const char *key;
     json_t *value;
@@ -271,7 +271,7 @@ static enum baton_err parse_flat_alert(
     const json_t *from, const struct site *site, struct alert_list *out, struct baton_error *error)
 {
     struct alert_read *alert = calloc(1, sizeof *alert);
-    const char *status = find_alert_field_value(from, STATUS);
+    const char *status = find_field(from, STATUS);
 
     out->alert = alert;
     out->count = 1;
@@ -282,20 +282,20 @@ static enum baton_err parse_flat_alert(
             "them. Example: " EXAMPLE_ALERT,
             status[0] != '\0' ? "status \"" : "no status", status, status[0] != '\0' ? "\"" : "");
     }
-    if (check_alert_node_field(from, site, error) != BATON_OK) {
+    if (check_node_field(from, site, error) != BATON_OK) {
         return BATON_NOT_FOUND;
     }
-    alert->node = find_node_named_in_alert_fields(from, site);
-    if (alert->node == GROUP_NOBODY && alert_is_placeholder(find_alert_field_value(from, NODE))) {
+    alert->node = find_named_node(from, site);
+    if (alert->node == GROUP_NOBODY && alert_is_placeholder(find_field(from, NODE))) {
         /* Ignore an alert whose host is a placeholder, or it would apply to the whole service. */
-        status = find_alert_field_value(from, NODE);
+        status = find_field(from, NODE);
         alert->status = ALERT_NEITHER;
     }
     copy_trimmed(alert->raw_status, sizeof alert->raw_status, status);
-    copy_trimmed(alert->name, sizeof alert->name, find_alert_field_value(from, NAME));
-    copy_trimmed(alert->text, sizeof alert->text, find_alert_field_value(from, TEXT));
-    copy_trimmed(alert->by, sizeof alert->by, find_alert_field_value(from, BY));
-    alert->since_ms = parse_alert_time(find_alert_field_value(from, SINCE));
+    copy_trimmed(alert->name, sizeof alert->name, find_field(from, NAME));
+    copy_trimmed(alert->text, sizeof alert->text, find_field(from, TEXT));
+    copy_trimmed(alert->by, sizeof alert->by, find_field(from, BY));
+    alert->since_ms = parse_time(find_field(from, SINCE));
     return BATON_OK;
 }
 
@@ -341,7 +341,7 @@ static enum baton_err parse_form_alert(
             decode_url(name);
             decode_url(value);
             name += strspn(name, " \t\r\n");
-            if (get_json_string_ignoring_case(form, name) == NULL) {
+            if (get_member(form, name) == NULL) {
                 json_object_set_new_nocheck(form, name, json_string_nocheck(value));
             }
             count++;
@@ -355,8 +355,7 @@ static enum baton_err parse_form_alert(
 
 /* ---- Alertmanager ----------------------------------------------------------------------- */
 
-static void set_name_from_alertmanager_labels(
-    struct alert_read *alert, json_t *from, const json_t *labels)
+static void build_alert_name(struct alert_read *alert, json_t *from, const json_t *labels)
 {
     const char *name = json_string_value(json_object_get(labels, "alertname"));
     const char *fingerprint = json_string_value(json_object_get(from, "fingerprint"));
@@ -382,17 +381,17 @@ static enum baton_err parse_alertmanager_alert(
             "each of \"alerts\" needs a \"status\", firing or resolved, and \"labels\", as in the "
             "webhook of Alertmanager, version 4");
     }
-    if (check_host_field_types(labels, error) != BATON_OK) {
+    if (check_host_fields(labels, error) != BATON_OK) {
         return BATON_INVALID;
     }
     copy_trimmed(alert->raw_status, sizeof alert->raw_status, status);
     copy_trimmed(alert->by, sizeof alert->by, "Alertmanager");
-    set_name_from_alertmanager_labels(alert, from, labels);
-    alert->node = find_node_named_in_alert_fields(labels, site);
-    copy_trimmed(alert->text, sizeof alert->text, find_alert_field_value(annotations, TEXT));
+    build_alert_name(alert, from, labels);
+    alert->node = find_named_node(labels, site);
+    copy_trimmed(alert->text, sizeof alert->text, find_field(annotations, TEXT));
     since = json_string_value(
         json_object_get(from, alert->status == ALERT_CLEAR ? "endsAt" : "startsAt"));
-    alert->since_ms = since != NULL ? parse_alert_time(since) : 0;
+    alert->since_ms = since != NULL ? parse_time(since) : 0;
     return BATON_OK;
 }
 
@@ -425,7 +424,7 @@ static enum baton_err parse_alertmanager_list(
 /* ---- Any format ------------------------------------------------------------------------ */
 
 /* Converts integer values to strings. Many senders use numeric alert IDs: {"AlertID":17}. */
-static void convert_integers_to_strings(json_t *object)
+static void stringify_integers(json_t *object)
 {
     const char *key;
     json_t *value;
@@ -460,8 +459,8 @@ static enum baton_err parse_json_body(
     } else if (alerts != NULL) {
         err = parse_alertmanager_list(alerts, site, out, error);
     } else {
-        convert_integers_to_strings(root);
-        err = check_host_field_types(root, error);
+        stringify_integers(root);
+        err = check_host_fields(root, error);
         err = err == BATON_OK ? parse_flat_alert(root, site, out, error) : err;
     }
     json_decref(root);

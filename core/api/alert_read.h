@@ -53,6 +53,6 @@ bool alert_is_placeholder(const char *text);
 
 /* Returns the index of the node that `text` names, or GROUP_NOBODY. Accepts the node's name (with
  * or without a domain) or its address, also with a port or inside a URL. */
-int alert_find_node_by_host(const char *text, const struct site *site);
+int alert_find_node(const char *text, const struct site *site);
 
 #endif

@@ -82,25 +82,24 @@ void control_log(struct control *control, enum world_level level, const char *fo
 struct controller *control_find_group(
     const struct control *control, const char *name, struct baton_error *error);
 /* Like control_find_group, but sends the error as the client's response. */
-struct controller *control_find_group_or_send_error(
-    struct control_client *client, const char *name);
+struct controller *control_require_group(struct control_client *client, const char *name);
 
 /* Returns true if the group's history can be queried from this daemon. That includes a group that
  * is now assigned to another member of the controller pool, because this daemon may have run it
  * before. */
-bool control_is_known_group(
+bool control_knows_group(
     const struct control *control, const char *name, struct baton_error *error);
 
 /* Each control_send_ function below sends the final response to an API request. control_send_ok
  * steals the reference to `line`, a JSON object of extra keys or NULL. */
 void control_send_ok(struct control_client *client, json_t *line);
 void control_send_error(struct control_client *client, enum baton_err code, const char *text);
-void control_send_baton_error(struct control_client *client, const struct baton_error *error);
+void control_send_failure(struct control_client *client, const struct baton_error *error);
 
 /* Marks an API client as waiting for a journal query or reload. Returns the callback's argument. */
-struct control_async *control_begin_async_request(struct control_client *client);
+struct control_async *control_begin_async(struct control_client *client);
 /* Frees `async`. Returns the waiting client, or NULL if the API has been shut down meanwhile. */
-struct control_client *control_end_async_request(struct control_async *async);
+struct control_client *control_end_async(struct control_async *async);
 
 /* ---- http/response.c ------------------------------------------------------------------- */
 
@@ -112,13 +111,13 @@ const char *api_get_header(struct evhttp_request *request, const char *name); /*
 /* ---- control_wait.c ------------------------------------------------------------------- */
 
 /* Makes an API client wait until the group has moved to node `wanted` (GROUP_NOBODY: any other). */
-void control_wait_init_for_move(
+void control_wait_init(
     struct control_client *client, const struct controller *controller, int wanted);
 /* Defers the response until the move that `controller` has just begun has ended. */
 void control_wait_for_move(struct control_client *client, const struct controller *controller);
 /* Passes a group's event record to an API client that awaits a move. `line` is the record as JSON,
  * borrowed. */
-void control_wait_handle_group_event(
+void control_wait_on_event(
     struct control_client *client, const struct group_record *record, json_t *line);
 /* Defers the API response until a drill's failover and failback have both ended. */
 void control_wait_for_drill(struct control_client *client, const struct controller *controller);
@@ -134,29 +133,28 @@ void control_wait_for_pause(
     struct control_client *client, const struct controller *controller, json_t *answer,
     bool reports_move);
 /* Handles the result of a journal write for the group. `why_not` is the error, or NULL. */
-void control_wait_handle_journal_write(
+void control_wait_on_write(
     struct control_client *client, const struct controller *controller, const char *why_not);
 /* Sends the result of a move to the API client that was waiting for it, and ends the wait. */
-void control_wait_send_move_result(struct control_client *client, bool completed, const char *text);
+void control_wait_finish(struct control_client *client, bool completed, const char *text);
 
 /* ---- control_peers.c ------------------------------------------------------------------ */
 
 /* If an accepted move was forwarded to another peer, handles the response (see control.h) and
  * returns true. `previous_move_id` is the group's move ID before the command. `to` is the target
  * node, or NULL for any other node. */
-bool control_respond_if_move_forwarded(
+bool control_peers_respond(
     struct control_client *client, const struct controller *controller, int64_t previous_move_id,
     const char *to, bool wait);
 /* If the target node's batond has taken over a move that this batond began, starts polling for the
  * end of that move and returns true. */
-bool control_follow_move_on_other_peer(struct control_client *client);
+bool control_peers_follow_move(struct control_client *client);
 /* If a pause or resume must first be written to etcd, defers the response and returns true. */
-bool control_wait_for_etcd_write(
+bool control_peers_await_write(
     struct control_client *client, const struct controller *controller, enum group_command what);
 /* Responds to a pause or resume request once `record` reports its write to etcd. */
-void control_send_etcd_write_result(
-    struct control_client *client, const struct group_record *record);
-void control_on_forwarded_move_event(
+void control_peers_on_write(struct control_client *client, const struct group_record *record);
+void control_peers_on_event(
     struct control_client *client, const struct group_record *record, json_t *line);
 
 /* ---- control_json.c, and the files that it calls --------------------------------------------- */
@@ -166,30 +164,29 @@ void control_on_forwarded_move_event(
  * question marks. The key names are stable; openapi.json describes them in the schema Group
  * and the schemas that it refers to. In peer mode a node also has "alive" (its batond is
  * reporting) and "blocked", and another peer's values are those that it reported last. */
-json_t *control_group_status_to_json(const struct controller *controller, struct world *world);
+json_t *control_json_status(const struct controller *controller, struct world *world);
 /* Returns the group's alert state: {"down":"nothing|failover","clear":"nothing|failback",
  * "firing":[{"node":NODE|null,"name","by","for_ms"}],"wanted":null|"failover|failback",
  * "last":null|{"text","result","for_ms"}}. */
-json_t *control_alert_state_to_json(const struct group *group);
+json_t *control_alerts_to_json(const struct group *group);
 /* Returns the state of peer mode, or JSON null without peers. See the schema Peers in openapi.json.
  */
-json_t *control_peer_mode_status_to_json(const struct controller *controller, struct world *world);
+json_t *control_peers_to_json(const struct controller *controller, struct world *world);
 /* Returns the state of the group's drills. See the schema Drill in openapi.json. */
-json_t *control_drill_state_to_json(const struct controller *controller, struct world *world);
+json_t *control_drill_to_json(const struct controller *controller, struct world *world);
 /* Returns the readiness checks and their results. See the schema Readiness in openapi.json. */
-json_t *control_readiness_to_json(
+json_t *control_json_readiness(
     const struct readiness *readiness, const struct group *group, struct world *world);
-json_t *control_move_start_event_to_json(
+json_t *control_json_move_start(
     const struct controller *controller, struct world *world, const struct group_move *move);
-json_t *control_group_event_to_json(
+json_t *control_json_event(
     const struct controller *controller, struct world *world, const struct group_record *record);
-json_t *control_split_lines_to_json(
-    const char *text); /* returns an array with one string per line */
+json_t *control_json_lines(const char *text); /* returns an array with one string per line */
 /* Formats a time as RFC 3339 in UTC, with milliseconds. */
 json_t *control_json_time(int64_t wall_ms);
 /* Convert a time, a text or a node index to JSON; 0, "" and a negative index give JSON null. */
 json_t *control_json_optional_time(int64_t wall_ms);
-json_t *control_json_optional_text(const char *text);
-json_t *control_json_node_name(const struct group *group, int node);
+json_t *control_json_text(const char *text);
+json_t *control_json_node(const struct group *group, int node);
 
 #endif

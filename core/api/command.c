@@ -46,7 +46,7 @@ static const struct key {
     {"epoch", COUNT, offsetof(struct command, epoch)},
 };
 
-static bool is_in_word_list(const char *words, const char *name)
+static bool is_listed(const char *words, const char *name)
 {
     size_t len = strlen(name);
     const char *at = words;
@@ -61,7 +61,7 @@ static bool is_in_word_list(const char *words, const char *name)
 }
 
 /* Replaces control characters in a JSON string: an operator's reason must be one history line. */
-static const char *replace_json_control_chars(json_t *value)
+static const char *sanitize_string(json_t *value)
 {
     char *plain = strdup(json_string_value(value));
 
@@ -82,7 +82,7 @@ static bool parse_future_time(const json_t *value, int64_t wall_ms, int64_t *at_
            *at_ms > 0;
 }
 
-static bool parse_request_parameter(
+static bool parse_parameter(
     enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
 {
     const char *text = json_string_value(value);
@@ -90,7 +90,7 @@ static bool parse_request_parameter(
     bool good = true;
 
     if (kind == TEXT && text != NULL) {
-        *(const char **)field = replace_json_control_chars(value);
+        *(const char **)field = sanitize_string(value);
     } else if (kind == FLAG && json_is_boolean(typed)) {
         *(bool *)field = json_is_true(typed);
     } else if (kind == TIME && !in_query) {
@@ -107,7 +107,7 @@ static bool parse_request_parameter(
     return good;
 }
 
-enum baton_err command_parse_parameters(
+enum baton_err command_parse(
     json_t *given, bool in_query, const char *allowed, int64_t wall_ms, struct command *command,
     struct baton_error *error)
 {
@@ -124,7 +124,7 @@ enum baton_err command_parse_parameters(
 
         /* Reject unknown keys: ignoring a typo would run a command that the caller did not
          * intend. */
-        if (!is_in_word_list(allowed, name)) {
+        if (!is_listed(allowed, name)) {
             return baton_fail(
                 error, BATON_INVALID, "unknown key \"%.64s\" in the request; it takes: %s", name,
                 allowed[0] != '\0' ? allowed : "nothing");
@@ -132,8 +132,7 @@ enum baton_err command_parse_parameters(
         while (strcmp(key->name, name) != 0) {
             key++;
         }
-        if (!parse_request_parameter(
-                key->kind, value, in_query, wall_ms, (char *)command + key->offset)) {
+        if (!parse_parameter(key->kind, value, in_query, wall_ms, (char *)command + key->offset)) {
             return baton_fail(error, BATON_INVALID, "\"%s\" must be %s", name, kinds[key->kind]);
         }
     }

@@ -17,18 +17,18 @@ struct command {
 /* Parses the JSON object `given` into `command`, whose strings then point into `given`. If
  * `in_query` is set, all values are strings and are converted. `allowed` lists the accepted keys,
  * separated by spaces. `wall_ms` is the base of relative times. BATON_INVALID names the bad key. */
-enum baton_err command_parse_parameters(
+enum baton_err command_parse(
     json_t *given, bool in_query, const char *allowed, int64_t wall_ms, struct command *command,
     struct baton_error *error);
 
 typedef void command_fn(struct control_client *client, const struct command *command);
 
-command_fn queries_answer_liveness_check, queries_get_caller_identity, queries_get_state_machine,
-    queries_list_groups, queries_send_group_status, queries_get_history;
-command_fn actions_failover, actions_failback, actions_start_or_schedule_drill, actions_pause,
-    actions_resume, actions_confirm_stopped;
-command_fn actions_set_maintenance, actions_announce_addresses, actions_reload;
+command_fn queries_liveness, queries_whoami, queries_machine, queries_groups, queries_status,
+    queries_history;
+command_fn actions_failover, actions_failback, actions_drill, actions_pause, actions_resume,
+    actions_confirm_stopped;
+command_fn actions_maintenance, actions_announce, actions_reload;
 command_fn control_receive_alerts; /* parses the request body itself; see alert_read.h */
-command_fn control_create_api_token, control_remove_api_token, control_list_api_tokens;
+command_fn control_token_add, control_token_remove, control_token_list;
 
 #endif

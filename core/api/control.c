@@ -22,7 +22,7 @@ void control_log(struct control *control, enum world_level level, const char *fo
     control->setup.world->ops->log(control->setup.world, &line);
 }
 
-struct control_async *control_begin_async_request(struct control_client *client)
+struct control_async *control_begin_async(struct control_client *client)
 {
     client->async = calloc(1, sizeof *client->async);
     client->async->client = client;
@@ -30,7 +30,7 @@ struct control_async *control_begin_async_request(struct control_client *client)
     return client->async;
 }
 
-struct control_client *control_end_async_request(struct control_async *async)
+struct control_client *control_end_async(struct control_async *async)
 {
     struct control_client *client = async->client;
 
@@ -57,15 +57,15 @@ void control_send_error(struct control_client *client, enum baton_err code, cons
     control_send_response(
         client, json_pack(
                     "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", baton_err_name(code), "text",
-                    text_to_json_string(text)));
+                    text_to_json(text)));
 }
 
-void control_send_baton_error(struct control_client *client, const struct baton_error *error)
+void control_send_failure(struct control_client *client, const struct baton_error *error)
 {
     control_send_error(client, error->code, error->text);
 }
 
-static bool is_controller_pool_group(const struct control *control, const char *name)
+static bool is_pool_group(const struct control *control, const char *name)
 {
     return control->setup.pool != NULL &&
            pool_assigned_controller(control->setup.pool, name) != NULL;
@@ -73,20 +73,18 @@ static bool is_controller_pool_group(const struct control *control, const char *
 
 /* Sets the error for a group that belongs to the controller pool but does not run here. If this
  * controller can't reach etcd, the others may be cut off too, so the error names no other one. */
-static void set_group_not_here_error(
-    const struct pool *pool, const char *name, struct baton_error *error)
+static void fail_remote_group(const struct pool *pool, const char *name, struct baton_error *error)
 {
     const char *whose = pool_assigned_controller(pool, name);
     struct pool_state state;
 
-    controller_pool_get_state(pool, &state);
+    pool_get_state(pool, &state);
     if (state.proven_ms == 0) {
         baton_fail(
             error, BATON_ELSEWHERE,
             "group %s is not managed by the controller %s, which manages no group now: %s", name,
-            pool_own_controller_name(pool),
-            state.why[0] != '\0' ? state.why : "etcd has not answered yet");
-    } else if (strcmp(whose, pool_own_controller_name(pool)) == 0) {
+            pool_own_name(pool), state.why[0] != '\0' ? state.why : "etcd has not answered yet");
+    } else if (strcmp(whose, pool_own_name(pool)) == 0) {
         baton_fail(
             error, BATON_ELSEWHERE,
             "group %s has no controller yet: %s is about to take it over; try again", name, whose);
@@ -110,10 +108,10 @@ struct controller *control_find_group(
         if (strcmp(group, name) == 0) {
             return setup->controller[i];
         }
-        names_append_with_comma(known, sizeof known, group);
+        names_append(known, sizeof known, group);
     }
-    if (is_controller_pool_group(control, name)) {
-        set_group_not_here_error(setup->pool, name, error);
+    if (is_pool_group(control, name)) {
+        fail_remote_group(setup->pool, name, error);
         return NULL;
     }
     baton_fail(
@@ -122,22 +120,20 @@ struct controller *control_find_group(
     return NULL;
 }
 
-struct controller *control_find_group_or_send_error(struct control_client *client, const char *name)
+struct controller *control_require_group(struct control_client *client, const char *name)
 {
     struct baton_error error;
     struct controller *controller = control_find_group(client->control, name, &error);
 
     if (controller == NULL) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
     }
     return controller;
 }
 
-bool control_is_known_group(
-    const struct control *control, const char *name, struct baton_error *error)
+bool control_knows_group(const struct control *control, const char *name, struct baton_error *error)
 {
-    return is_controller_pool_group(control, name) ||
-           control_find_group(control, name, error) != NULL;
+    return is_pool_group(control, name) || control_find_group(control, name, error) != NULL;
 }
 
 void control_add_controller(struct control *control, struct controller *const *all)
@@ -146,7 +142,7 @@ void control_add_controller(struct control *control, struct controller *const *a
 
     control->setup.controller = all;
     metrics_add_group(control->metrics, controller);
-    api_start_publishing_group(control->api, controller);
+    api_add_group(control->api, controller);
 }
 
 void control_remove_controller(struct control *control, const struct controller *controller)
@@ -155,11 +151,11 @@ void control_remove_controller(struct control *control, const struct controller 
 
     control->setup.n_controllers--;
     metrics_remove_group(control->metrics, controller);
-    api_stop_publishing_group(control->api, controller);
+    api_remove_group(control->api, controller);
     DL_FOREACH_SAFE(control->clients, client, next)
     {
         if (client->wait.controller == controller) {
-            control_wait_send_move_result(
+            control_wait_finish(
                 client, false,
                 "another controller watches this group now: get the result from that controller");
         }
@@ -184,7 +180,7 @@ enum baton_err control_new(
     }
     for (int i = 0; i < setup->n_controllers; i++) {
         metrics_add_group(control->metrics, setup->controller[i]);
-        api_start_publishing_group(control->api, setup->controller[i]);
+        api_add_group(control->api, setup->controller[i]);
     }
     if (setup->health_address != NULL) {
         control->health = health_new(control, setup->health_address, setup->health_port);
@@ -205,17 +201,17 @@ void control_free(struct control *control)
     free(control);
 }
 
-void control_reload_tokens_and_api(struct control *control, const struct config_api *config)
+void control_reload(struct control *control, const struct config_api *config)
 {
     struct baton_error bad = {0};
 
-    if (tokens_reload_from_file(control->tokens, &bad) != BATON_OK) {
+    if (tokens_reload(control->tokens, &bad) != BATON_OK) {
         control_log(control, WORLD_ALERT, "%s", bad.text);
     }
     api_configure(control->api, config);
 }
 
-void control_dispatch_group_event(
+void control_dispatch(
     struct control *control, const struct controller *controller, const struct group_record *record)
 {
     struct control_client *client;
@@ -227,13 +223,13 @@ void control_dispatch_group_event(
     if (record->kind == GROUP_REC_WRITTEN) { /* a journal write has finished */
         DL_FOREACH(control->clients, client)
         {
-            control_wait_handle_journal_write(
+            control_wait_on_write(
                 client, controller, record->outcome == GROUP_OK ? NULL : record->text);
         }
         return;
     }
-    metrics_count_group_event(control->metrics, controller, record);
-    api_queue_event_for_subscribers(control->api, controller, record);
+    metrics_count_event(control->metrics, controller, record);
+    api_publish_event(control->api, controller, record);
     if (record->kind == GROUP_REC_OBSERVED) {
         return; /* single probe results are not sent to waiting clients */
     }
@@ -243,9 +239,9 @@ void control_dispatch_group_event(
             continue;
         }
         if (line == NULL) {
-            line = control_group_event_to_json(controller, control->setup.world, record);
+            line = control_json_event(controller, control->setup.world, record);
         }
-        control_wait_handle_group_event(client, record, line);
+        control_wait_on_event(client, record, line);
     }
     json_decref(line);
 }

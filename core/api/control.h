@@ -57,9 +57,9 @@ struct control_setup {
      * before it returns, and with an error if the daemon stops first. */
     void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
     /* Returns true if the last configuration reload skipped group number `index`. May be NULL. */
-    bool (*reload_was_group_skipped)(void *arg, int index);
+    bool (*reload_was_skipped)(void *arg, int index);
     void *reload_arg;
-    const struct config_api *api; /* <api> settings; borrowed until control_reload_tokens_and_api */
+    const struct config_api *api; /* <api> settings; borrowed until control_reload */
     const char *state_directory;  /* holds the API's certificate and tokens */
     /* listen address of the load balancer health check; copied; or NULL */
     const char *health_address;
@@ -84,10 +84,10 @@ void control_add_controller(struct control *control, struct controller *const *a
 void control_remove_controller(struct control *control, const struct controller *controller);
 
 /* Applies the <api> configuration after a reload, and rereads the API tokens. */
-void control_reload_tokens_and_api(struct control *control, const struct config_api *api);
+void control_reload(struct control *control, const struct config_api *api);
 
 /* Passes a group's event record on to the metrics, the event streams and the waiting clients. */
-void control_dispatch_group_event(
+void control_dispatch(
     struct control *control, const struct controller *controller,
     const struct group_record *record);
 

@@ -25,7 +25,7 @@ static struct controller_alert_reply submit_alert(
     snprintf(
         by, sizeof by, "%s%s%s via %s%s", alert->by, alert->by[0] != '\0' ? " (" : "", client->who,
         client->via, alert->by[0] != '\0' ? ")" : "");
-    controller_handle_external_alarm(
+    controller_handle_alert(
         controller,
         &(struct controller_alert){.down = alert->status == ALERT_DOWN,
                                    .node = alert->node,
@@ -37,7 +37,7 @@ static struct controller_alert_reply submit_alert(
     return answer;
 }
 
-static json_t *alert_result_to_json(
+static json_t *result_to_json(
     const struct group *group, const struct alert_read *alert,
     const struct controller_alert_reply *answer)
 {
@@ -45,9 +45,8 @@ static json_t *alert_result_to_json(
 
     return json_pack(
         "{s:s,s:o,s:o,s:s,s:o}", "status", words[alert->status], "node",
-        control_json_node_name(group, alert->node), "name", text_to_json_string(alert->name),
-        "result", controller_alert_result_name(answer->end), "text",
-        text_to_json_string(answer->text));
+        control_json_node(group, alert->node), "name", text_to_json(alert->name), "result",
+        controller_alert_result_name(answer->end), "text", text_to_json(answer->text));
 }
 
 /* Submits "down" alerts before recoveries, because a recovery counts only if no other alert is
@@ -69,7 +68,7 @@ static void submit_alerts(
 
                 json_array_set_new(
                     alerts, (size_t)i,
-                    alert_result_to_json(controller_group(controller), &list->alert[i], &answer));
+                    result_to_json(controller_group(controller), &list->alert[i], &answer));
             }
         }
     }
@@ -89,8 +88,8 @@ void control_receive_alerts(struct control_client *client, const struct command 
     if (controller == NULL ||
         alert_parse_body(
             api_get_header(client->request, "Content-Type"), body, strlen(body),
-            policy_get_group_config(controller_policy(controller)), &list, &error) != BATON_OK) {
-        control_send_baton_error(client, &error);
+            policy_site(controller_policy(controller)), &list, &error) != BATON_OK) {
+        control_send_failure(client, &error);
     } else {
         submit_alerts(client, controller, &list);
         alert_list_free(&list);
@@ -100,7 +99,7 @@ void control_receive_alerts(struct control_client *client, const struct command 
 
 /* ---- Alert state as JSON --------------------------------------------------------------- */
 
-json_t *control_alert_state_to_json(const struct group *group)
+json_t *control_alerts_to_json(const struct group *group)
 {
     const struct group_alerts *a = &group->alerts;
     json_t *firing = json_array(), *last = json_null();
@@ -110,16 +109,15 @@ json_t *control_alert_state_to_json(const struct group *group)
         const struct group_alert *alert = &a->alert[i];
 
         json_array_append_new(
-            firing,
-            json_pack(
-                "{s:o,s:o,s:o,s:I}", "node", control_json_node_name(group, alert->node), "name",
-                text_to_json_string(alert->name), "by", text_to_json_string(alert->by), "for_ms",
-                (json_int_t)(group->now_ms - alert->began_ms)));
+            firing, json_pack(
+                        "{s:o,s:o,s:o,s:I}", "node", control_json_node(group, alert->node), "name",
+                        text_to_json(alert->name), "by", text_to_json(alert->by), "for_ms",
+                        (json_int_t)(group->now_ms - alert->began_ms)));
     }
     if (a->heard_ms != 0) {
         last = json_pack(
-            "{s:o,s:o,s:I}", "text", text_to_json_string(a->summary), "result",
-            text_to_json_string(a->done), "for_ms", (json_int_t)(group->now_ms - a->heard_ms));
+            "{s:o,s:o,s:I}", "text", text_to_json(a->summary), "result", text_to_json(a->done),
+            "for_ms", (json_int_t)(group->now_ms - a->heard_ms));
     }
     return json_pack(
         "{s:s,s:s,s:o,s:o,s:o}", "down", group->rules.alert_failover ? "failover" : "nothing",

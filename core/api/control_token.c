@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-void control_create_api_token(struct control_client *client, const struct command *command)
+void control_token_add(struct control_client *client, const struct command *command)
 {
     const char *name = command->name, *role = command->role;
     struct control *control = client->control;
@@ -20,28 +20,28 @@ void control_create_api_token(struct control_client *client, const struct comman
             "a token needs a \"name\" and a \"role\": observer can read, operator can also act");
         return;
     }
-    if (tokens_generate_and_save(
+    if (tokens_add(
             control->tokens, name, may_act, world->ops->wall_ms(world), command->expires_ms, text,
             &error) != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return;
     }
     control_send_ok(client, json_pack("{s:s,s:s,s:s}", "name", name, "role", role, "token", text));
 }
 
-void control_remove_api_token(struct control_client *client, const struct command *command)
+void control_token_remove(struct control_client *client, const struct command *command)
 {
     const char *name = command->name;
     struct baton_error error;
 
     if (tokens_remove(client->control->tokens, name != NULL ? name : "", &error) != BATON_OK) {
-        control_send_baton_error(client, &error);
+        control_send_failure(client, &error);
         return;
     }
     control_send_ok(client, NULL);
 }
 
-void control_list_api_tokens(struct control_client *client, const struct command *command)
+void control_token_list(struct control_client *client, const struct command *command)
 {
     const struct tokens *tokens = client->control->tokens;
     json_t *list = json_array();
@@ -49,7 +49,7 @@ void control_list_api_tokens(struct control_client *client, const struct command
 
     (void)command;
     for (i = 0; i < tokens_count(tokens); i++) {
-        const struct token *token = tokens_get_by_index(tokens, i);
+        const struct token *token = tokens_get(tokens, i);
 
         json_array_append_new(
             list, json_pack(
@@ -60,6 +60,5 @@ void control_list_api_tokens(struct control_client *client, const struct command
     }
     control_send_ok(
         client,
-        json_pack(
-            "{s:o,s:o}", "tokens", list, "api", api_listener_status_to_json(client->control->api)));
+        json_pack("{s:o,s:o}", "tokens", list, "api", api_listener_to_json(client->control->api)));
 }

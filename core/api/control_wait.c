@@ -20,7 +20,7 @@ void control_wait_reset(struct control_client *client)
     memset(&client->wait, 0, sizeof client->wait);
 }
 
-void control_wait_send_move_result(struct control_client *client, bool completed, const char *text)
+void control_wait_finish(struct control_client *client, bool completed, const char *text)
 {
     const struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -29,29 +29,28 @@ void control_wait_send_move_result(struct control_client *client, bool completed
 
     json_object_set_new(line, "ok", json_boolean(completed));
     if (wait->drill) {
-        json_object_set_new(line, "drill", control_drill_state_to_json(wait->controller, world));
+        json_object_set_new(line, "drill", control_drill_to_json(wait->controller, world));
     }
     if (!wait->forwarded && !wait->drill) {
         json_object_set_new(line, "move_id", json_integer((json_int_t)wait->move_id));
     }
-    json_object_set_new(line, "active_node", control_json_node_name(group, group->owner));
+    json_object_set_new(line, "active_node", control_json_node(group, group->owner));
     json_object_set_new(line, "epoch", json_integer((json_int_t)group->epoch));
     json_object_set_new(
         line, "took_ms", json_integer((json_int_t)(world_now_ms(world) - wait->began_ms)));
     if (completed) {
-        json_object_set_new(line, "text", text_to_json_string(text));
+        json_object_set_new(line, "text", text_to_json(text));
     } else {
         json_object_set_new(
             line, "error",
             json_pack(
-                "{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text",
-                text_to_json_string(text)));
+                "{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text", text_to_json(text)));
     }
     control_wait_reset(client);
     control_send_response(client, line);
 }
 
-static void on_move_end_notice_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_notice_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct control_client *client = arg;
     const struct group *group = controller_group(client->wait.controller);
@@ -59,16 +58,16 @@ static void on_move_end_notice_timeout(evutil_socket_t fd, short what, void *arg
 
     (void)fd;
     (void)what;
-    if (!serves && control_follow_move_on_other_peer(client)) {
+    if (!serves && control_peers_follow_move(client)) {
         return;
     }
-    control_wait_send_move_result(
+    control_wait_finish(
         client, serves,
         serves ? "the move has ended, and the node that owns the group is Active"
                : "the move has ended, but no node is Active; see `baton status`");
 }
 
-void control_wait_init_for_move(
+void control_wait_init(
     struct control_client *client, const struct controller *controller, int wanted)
 {
     struct control_wait *wait = &client->wait;
@@ -87,15 +86,15 @@ void control_wait_for_move(struct control_client *client, const struct controlle
     const struct group *group = controller_group(controller);
     const struct group_move *move = &group->move;
 
-    control_wait_init_for_move(client, controller, move->target);
+    control_wait_init(client, controller, move->target);
     wait->move_id = move->id;
-    wait->timer = evtimer_new(client->control->setup.base, on_move_end_notice_timeout, client);
+    wait->timer = evtimer_new(client->control->setup.base, on_notice_timeout, client);
     if (move->kind == GROUP_MOVE_NONE) {
         evtimer_add(wait->timer, &final_notice_timeout);
         return;
     }
     control_send_progress(
-        client, control_move_start_event_to_json(controller, client->control->setup.world, move));
+        client, control_json_move_start(controller, client->control->setup.world, move));
 }
 
 void control_wait_for_drill(struct control_client *client, const struct controller *controller)
@@ -135,7 +134,7 @@ static bool describe_running_move(const struct group *group, char *text, size_t 
 
 /* Sends the deferred response once the command is in the journal and, for a pause, no move is
  * running. If `why_not` has a journal error, responds at once with a warning. */
-static void respond_if_command_journaled(struct control_client *client, const char *why_not)
+static void try_respond(struct control_client *client, const char *why_not)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -200,11 +199,11 @@ void control_wait_for_pause(
     client->wait.awaits_idle = true;
 }
 
-void control_wait_handle_journal_write(
+void control_wait_on_write(
     struct control_client *client, const struct controller *controller, const char *why_not)
 {
     if (client->wait.controller == controller && client->wait.answer != NULL) {
-        respond_if_command_journaled(client, why_not);
+        try_respond(client, why_not);
     }
 }
 
@@ -212,7 +211,7 @@ void control_wait_handle_journal_write(
 
 /* Sends progress lines for the steps of a move that produce no event record: the grant of
  * ownership, and skipped steps. */
-static void send_progress_for_eventless_steps(
+static void send_silent_steps(
     struct control_client *client, const struct group_record *record, const struct group_move *move)
 {
     struct control_wait *wait = &client->wait;
@@ -226,31 +225,29 @@ static void send_progress_for_eventless_steps(
         text_copy(silent.text, sizeof silent.text, move->steps[wait->next_step].detail);
         if (move->steps[wait->next_step].status >= GROUP_STEP_DONE) {
             control_send_progress(
-                client, control_group_event_to_json(
-                            wait->controller, client->control->setup.world, &silent));
+                client,
+                control_json_event(wait->controller, client->control->setup.world, &silent));
         }
     }
     wait->next_step = record->step + 1;
 }
 
 /* Makes a client that waits for a drill follow its next move (the failback has a new move ID). */
-static void track_next_move_of_drill(
-    struct control_client *client, const struct group_record *record)
+static void follow_drill(struct control_client *client, const struct group_record *record)
 {
     struct control_wait *wait = &client->wait;
     const struct group_move *move = &controller_group(wait->controller)->move;
 
-    if (wait->drill && group_record_describes_step(record) && move->kind != GROUP_MOVE_NONE &&
+    if (wait->drill && group_record_is_step(record) && move->kind != GROUP_MOVE_NONE &&
         move->id != wait->move_id) {
         wait->move_id = move->id;
         wait->next_step = 0;
         control_send_progress(
-            client,
-            control_move_start_event_to_json(wait->controller, client->control->setup.world, move));
+            client, control_json_move_start(wait->controller, client->control->setup.world, move));
     }
 }
 
-static bool is_move_end_notice(const struct control_wait *wait, const struct group_record *record)
+static bool is_end_notice(const struct control_wait *wait, const struct group_record *record)
 {
     if (wait->drill) {
         return group_record_is_notice(record) && (record->notice == GROUP_NOTICE_DRILLED ||
@@ -261,33 +258,33 @@ static bool is_move_end_notice(const struct control_wait *wait, const struct gro
             record->notice == GROUP_NOTICE_FAILED);
 }
 
-void control_wait_handle_group_event(
+void control_wait_on_event(
     struct control_client *client, const struct group_record *record, json_t *line)
 {
     struct control_wait *wait = &client->wait;
     const struct group_move *move = &controller_group(wait->controller)->move;
 
     if (wait->answer != NULL) {
-        respond_if_command_journaled(client, NULL);
+        try_respond(client, NULL);
         return;
     }
     if (wait->in_store) {
-        control_send_etcd_write_result(client, record);
+        control_peers_on_write(client, record);
         return;
     }
     if (wait->forwarded) {
-        control_on_forwarded_move_event(client, record, line);
+        control_peers_on_event(client, record, line);
         return;
     }
-    track_next_move_of_drill(client, record);
-    if (group_record_describes_step(record) && record->move_id == wait->move_id) {
-        send_progress_for_eventless_steps(client, record, move);
+    follow_drill(client, record);
+    if (group_record_is_step(record) && record->move_id == wait->move_id) {
+        send_silent_steps(client, record, move);
         control_send_progress(client, json_copy(line));
     } else if (group_record_is_notice(record)) {
         control_send_progress(client, json_copy(line));
     }
-    if (is_move_end_notice(wait, record)) {
-        control_wait_send_move_result(
+    if (is_end_notice(wait, record)) {
+        control_wait_finish(
             client,
             record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_DRILLED,
             record->text);

@@ -43,8 +43,7 @@ static bool parse_duration(const char *text, int64_t *span_ms)
 
 /* Converts `date` with `seconds_of`, which is mktime or timegm. Returns false for years before
  * 1970, and for a date that does not exist: those functions normalise 30 February to 2 March. */
-static bool convert_to_epoch_ms(
-    const struct tm *date, time_t (*seconds_of)(struct tm *), int64_t *wall_ms)
+static bool to_wall_ms(const struct tm *date, time_t (*seconds_of)(struct tm *), int64_t *wall_ms)
 {
     struct tm real = *date;
 
@@ -54,7 +53,7 @@ static bool convert_to_epoch_ms(
 }
 
 /* Parses a date and an optional time of day. Returns the rest of `text`, or NULL on error. */
-static const char *parse_leading_date_and_time(const char *text, struct tm *date, int *ms)
+static const char *scan_date(const char *text, struct tm *date, int *ms)
 {
     const char *rest = strptime(text, "%Y-%m-%d", date);
     int unit = 100;
@@ -78,26 +77,26 @@ bool datetime_parse_rfc3339(const char *text, int64_t *wall_ms)
 {
     struct tm date = {0}, zone = {0};
     int ms = 0;
-    const char *rest = parse_leading_date_and_time(text, &date, &ms);
+    const char *rest = scan_date(text, &date, &ms);
 
     rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
-    if (rest == NULL || *rest != '\0' || !convert_to_epoch_ms(&date, timegm, wall_ms)) {
+    if (rest == NULL || *rest != '\0' || !to_wall_ms(&date, timegm, wall_ms)) {
         return false;
     }
     *wall_ms += ms - zone.tm_gmtoff * 1000;
     return true;
 }
 
-static bool parse_date_and_optional_time(const char *text, int64_t *wall_ms)
+static bool parse_date(const char *text, int64_t *wall_ms)
 {
     struct tm date = {.tm_isdst = -1};
     int ms = 0;
-    const char *rest = parse_leading_date_and_time(text, &date, &ms);
+    const char *rest = scan_date(text, &date, &ms);
 
     if (rest == NULL || *rest != '\0') {
         return datetime_parse_rfc3339(text, wall_ms);
     }
-    if (!convert_to_epoch_ms(&date, mktime, wall_ms)) {
+    if (!to_wall_ms(&date, mktime, wall_ms)) {
         return false;
     }
     *wall_ms += ms;
@@ -105,7 +104,7 @@ static bool parse_date_and_optional_time(const char *text, int64_t *wall_ms)
 }
 
 /* Parses "HH:MM" as the next occurrence of that local time. */
-static bool parse_next_time_of_day(const char *text, int64_t now_ms, int64_t *wall_ms)
+static bool parse_time_of_day(const char *text, int64_t now_ms, int64_t *wall_ms)
 {
     time_t now = (time_t)(now_ms / 1000);
     struct tm local, given = {0};
@@ -141,7 +140,7 @@ enum baton_err datetime_parse_past(
         *wall_ms = now_ms - span_ms;
         return BATON_OK;
     }
-    return parse_date_and_optional_time(text, wall_ms)
+    return parse_date(text, wall_ms)
                ? BATON_OK
                : fail_invalid_time(
                      text,
@@ -159,8 +158,7 @@ enum baton_err datetime_parse_future(
         *wall_ms = now_ms + span_ms;
         return BATON_OK;
     }
-    return parse_next_time_of_day(text, now_ms, wall_ms) ||
-                   parse_date_and_optional_time(text, wall_ms)
+    return parse_time_of_day(text, now_ms, wall_ms) || parse_date(text, wall_ms)
                ? BATON_OK
                : fail_invalid_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
 }

@@ -34,7 +34,7 @@ struct health {
     struct caller caller[CALLERS_MAX];
 };
 
-static void free_event_and_close_fd(struct event **event)
+static void close_event(struct event **event)
 {
     if (*event != NULL) {
         int fd = event_get_fd(*event);
@@ -47,7 +47,7 @@ static void free_event_and_close_fd(struct event **event)
 
 /* Returns true if this node serves the group that the request's path names. Any HTTP method is
  * accepted, because HAProxy uses OPTIONS by default. */
-static bool is_group_served_by_this_node(const struct control *control, const char *request)
+static bool is_served_here(const struct control *control, const char *request)
 {
     const struct control_setup *setup = &control->setup;
     const char *path = request + strcspn(request, " \n");
@@ -69,15 +69,14 @@ static bool is_group_served_by_this_node(const struct control *control, const ch
     return false;
 }
 
-static void send_health_response(const struct caller *caller, int fd)
+static void send_response(const struct caller *caller, int fd)
 {
     char answer[128];
     int len = snprintf(
         answer, sizeof answer,
         "HTTP/1.1 %s\r\nContent-Length: 0\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n",
-        is_group_served_by_this_node(caller->health->control, caller->request)
-            ? "200 OK"
-            : "503 Service Unavailable");
+        is_served_here(caller->health->control, caller->request) ? "200 OK"
+                                                                 : "503 Service Unavailable");
 
     /* The response fits into a new socket's send buffer. An error means that the client has
      * gone. */
@@ -86,7 +85,7 @@ static void send_health_response(const struct caller *caller, int fd)
 
 /* Responds only after the end of the headers: closing with unread bytes would reset the
  * connection. */
-static void on_health_request_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct caller *caller = arg;
     ssize_t n = (what & EV_READ) != 0
@@ -100,13 +99,13 @@ static void on_health_request_readable(evutil_socket_t fd, short what, void *arg
             strstr(caller->request, "\n\n") == NULL) {
             return;
         }
-        send_health_response(caller, fd);
+        send_response(caller, fd);
     }
-    free_event_and_close_fd(&caller->readable);
+    close_event(&caller->readable);
 }
 
 /* Accepts one connection per loop iteration, so that a flood can't delay a lease renewal. */
-static void on_health_connection(evutil_socket_t listener, short what, void *arg)
+static void on_accept(evutil_socket_t listener, short what, void *arg)
 {
     struct health *health = arg;
     /* cppcheck-suppress nullPointer ; accept4 allows NULL for the address */
@@ -122,16 +121,16 @@ static void on_health_connection(evutil_socket_t listener, short what, void *arg
         return;
     }
     caller = &health->caller[health->next++ % CALLERS_MAX];
-    free_event_and_close_fd(&caller->readable);
+    close_event(&caller->readable);
     caller->health = health;
     caller->used = 0;
-    caller->readable = event_new(
-        health->control->setup.base, fd, EV_READ | EV_PERSIST, on_health_request_readable, caller);
+    caller->readable =
+        event_new(health->control->setup.base, fd, EV_READ | EV_PERSIST, on_readable, caller);
     event_add(caller->readable, &request_timeout);
 }
 
 /* Opens a listening socket on `where`. Returns the descriptor, or -1 with errno set. */
-static int open_listen_socket(const char *where)
+static int open_listener(const char *where)
 {
     struct sockaddr_storage address = {0};
     int len = sizeof address, fd, why;
@@ -149,10 +148,10 @@ static int open_listen_socket(const char *where)
     return -1;
 }
 
-static void ensure_health_port_listening(struct health *health)
+static void ensure_listener(struct health *health)
 {
     if (health->listener == NULL) {
-        int fd = open_listen_socket(health->where);
+        int fd = open_listener(health->where);
 
         if (fd < 0) {
             if (!health->warned) {
@@ -168,17 +167,17 @@ static void ensure_health_port_listening(struct health *health)
         control_log(
             health->control, WORLD_INFO, "the health endpoint for load balancers listens on %s",
             health->where);
-        health->listener = event_new(
-            health->control->setup.base, fd, EV_READ | EV_PERSIST, on_health_connection, health);
+        health->listener =
+            event_new(health->control->setup.base, fd, EV_READ | EV_PERSIST, on_accept, health);
     }
     event_add(health->listener, NULL);
 }
 
-static void on_listen_retry_timer(evutil_socket_t fd, short what, void *arg)
+static void on_retry(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    ensure_health_port_listening(arg);
+    ensure_listener(arg);
 }
 
 struct health *health_new(struct control *control, const char *address, int port)
@@ -189,9 +188,9 @@ struct health *health_new(struct control *control, const char *address, int port
     snprintf(
         health->where, sizeof health->where, strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d",
         address, port);
-    health->tick = event_new(control->setup.base, -1, EV_PERSIST, on_listen_retry_timer, health);
+    health->tick = event_new(control->setup.base, -1, EV_PERSIST, on_retry, health);
     event_add(health->tick, &each_second);
-    ensure_health_port_listening(health);
+    ensure_listener(health);
     return health;
 }
 
@@ -201,9 +200,9 @@ void health_free(struct health *health)
         return;
     }
     for (int i = 0; i < CALLERS_MAX; i++) {
-        free_event_and_close_fd(&health->caller[i].readable);
+        close_event(&health->caller[i].readable);
     }
-    free_event_and_close_fd(&health->listener);
+    close_event(&health->listener);
     event_free(health->tick);
     free(health);
 }

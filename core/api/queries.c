@@ -3,13 +3,13 @@
 #include "api/status/fsm_json.h"
 #include "engine/pool/pool.h"
 
-void queries_answer_liveness_check(struct control_client *client, const struct command *command)
+void queries_liveness(struct control_client *client, const struct command *command)
 {
     (void)command;
     control_send_ok(client, NULL);
 }
 
-void queries_get_caller_identity(struct control_client *client, const struct command *command)
+void queries_whoami(struct control_client *client, const struct command *command)
 {
     struct world *world = client->control->setup.world;
 
@@ -21,32 +21,31 @@ void queries_get_caller_identity(struct control_client *client, const struct com
                     control_json_time(world->ops->wall_ms(world))));
 }
 
-void queries_get_state_machine(struct control_client *client, const struct command *command)
+void queries_machine(struct control_client *client, const struct command *command)
 {
     (void)command;
-    control_send_ok(client, json_pack("{s:o}", "machine", fsm_transitions_to_json()));
+    control_send_ok(client, json_pack("{s:o}", "machine", fsm_json_transitions()));
 }
 
-static json_t *controller_pool_to_json(const struct pool *pool)
+static json_t *pool_to_json(const struct pool *pool)
 {
     json_t *running = json_array();
     struct pool_state state;
     int i;
 
-    controller_pool_get_state(pool, &state);
+    pool_get_state(pool, &state);
     for (i = 0; i < state.n_controllers; i++) {
-        json_array_append_new(
-            running, text_to_json_string(pool_get_controller_name_by_index(pool, i)));
+        json_array_append_new(running, text_to_json(pool_controller_name(pool, i)));
     }
     return json_pack(
-        "{s:o,s:o,s:i,s:i,s:o,s:o}", "self", text_to_json_string(pool_own_controller_name(pool)),
-        "running", running, "groups", state.n_groups, "here", state.n_here, "other",
-        control_json_optional_text(state.other), "error", control_json_optional_text(state.why));
+        "{s:o,s:o,s:i,s:i,s:o,s:o}", "self", text_to_json(pool_own_name(pool)), "running", running,
+        "groups", state.n_groups, "here", state.n_here, "other", control_json_text(state.other),
+        "error", control_json_text(state.why));
 }
 
 /* Adds the groups to the response: all, or at most `limit` after skipping `after`. If more remain,
  * the response's "after" is the offset of the next page. */
-static void add_paginated_groups(
+static void add_groups(
     json_t *answer, const struct control_setup *setup, const struct command *command)
 {
     json_t *groups = json_array();
@@ -57,20 +56,19 @@ static void add_paginated_groups(
         json_object_set_new(answer, "after", json_integer(end));
     }
     for (i = command->after; i < end; i++) {
-        json_array_append_new(
-            groups, control_group_status_to_json(setup->controller[i], setup->world));
+        json_array_append_new(groups, control_json_status(setup->controller[i], setup->world));
     }
     json_object_set_new(answer, "groups", groups);
 }
 
-void queries_list_groups(struct control_client *client, const struct command *command)
+void queries_groups(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
     struct controller *only = NULL;
     json_t *answer;
 
     if (command->group != NULL) {
-        only = control_find_group_or_send_error(client, command->group);
+        only = control_require_group(client, command->group);
         if (only == NULL) {
             return;
         }
@@ -79,45 +77,45 @@ void queries_list_groups(struct control_client *client, const struct command *co
         "{s:s,s:o}", "version", BATON_VERSION, "time",
         control_json_time(setup->world->ops->wall_ms(setup->world)));
     if (only == NULL) {
-        add_paginated_groups(answer, setup, command);
+        add_groups(answer, setup, command);
     } else {
         json_object_set_new(
-            answer, "groups", json_pack("[o]", control_group_status_to_json(only, setup->world)));
+            answer, "groups", json_pack("[o]", control_json_status(only, setup->world)));
     }
     if (setup->pool != NULL) {
-        json_object_set_new(answer, "controllers", controller_pool_to_json(setup->pool));
+        json_object_set_new(answer, "controllers", pool_to_json(setup->pool));
     }
     control_send_ok(client, answer);
 }
 
-void queries_send_group_status(struct control_client *client, const struct command *command)
+void queries_status(struct control_client *client, const struct command *command)
 {
-    struct controller *controller = control_find_group_or_send_error(client, command->group);
+    struct controller *controller = control_require_group(client, command->group);
     struct world *world = client->control->setup.world;
 
     if (controller != NULL) {
         control_send_ok(
-            client, json_pack("{s:o}", "group", control_group_status_to_json(controller, world)));
+            client, json_pack("{s:o}", "group", control_json_status(controller, world)));
     }
 }
 
 static void on_history_rows(void *arg, json_t *rows, const struct baton_error *failed)
 {
-    struct control_client *client = control_end_async_request(arg);
+    struct control_client *client = control_end_async(arg);
 
     if (client == NULL) {
         json_decref(rows);
         return;
     }
     if (failed != NULL) {
-        control_send_baton_error(client, failed);
+        control_send_failure(client, failed);
         json_decref(rows);
     } else {
         control_send_ok(client, json_pack("{s:o}", "rows", rows));
     }
 }
 
-void queries_get_history(struct control_client *client, const struct command *command)
+void queries_history(struct control_client *client, const struct command *command)
 {
     struct journal_query query = {
         .group = command->group,
@@ -133,12 +131,10 @@ void queries_get_history(struct control_client *client, const struct command *co
     };
     struct baton_error error;
 
-    if (command->group != NULL &&
-        !control_is_known_group(client->control, command->group, &error)) {
-        control_send_baton_error(client, &error);
+    if (command->group != NULL && !control_knows_group(client->control, command->group, &error)) {
+        control_send_failure(client, &error);
         return;
     }
     journal_query_history(
-        client->control->setup.journal, &query, on_history_rows,
-        control_begin_async_request(client));
+        client->control->setup.journal, &query, on_history_rows, control_begin_async(client));
 }

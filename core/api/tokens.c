@@ -77,8 +77,7 @@ static bool parse_token(json_t *object, struct token *token)
     return token->may_act || strcmp(role, roles[0]) == 0;
 }
 
-static enum baton_err get_token_file_load_error(
-    const struct tokens *tokens, struct baton_error *error)
+static enum baton_err check_loaded(const struct tokens *tokens, struct baton_error *error)
 {
     return tokens->load_error.code == BATON_OK
                ? BATON_OK
@@ -130,12 +129,12 @@ static enum baton_err read_token_file(struct tokens *tokens, struct baton_error 
     return err;
 }
 
-enum baton_err tokens_reload_from_file(struct tokens *tokens, struct baton_error *error)
+enum baton_err tokens_reload(struct tokens *tokens, struct baton_error *error)
 {
     tokens->count = 0;
     tokens->load_error = (struct baton_error){0};
     read_token_file(tokens, &tokens->load_error);
-    return get_token_file_load_error(tokens, error);
+    return check_loaded(tokens, error);
 }
 
 /* Replaces the token file atomically: writes a temporary file, syncs it, and renames it. */
@@ -184,7 +183,7 @@ enum baton_err tokens_open(const char *directory, struct tokens **out, struct ba
     *out = tokens;
     tokens->directory = strdup(directory);
     tokens->file = text_format_alloc("%s/" TOKENS_FILE, directory);
-    return tokens_reload_from_file(tokens, error);
+    return tokens_reload(tokens, error);
 }
 
 void tokens_free(struct tokens *tokens)
@@ -196,7 +195,7 @@ void tokens_free(struct tokens *tokens)
     }
 }
 
-const struct token *tokens_find_unexpired_by_secret(
+const struct token *tokens_find(
     const struct tokens *tokens, const char *text, int64_t wall_ms, bool *expired)
 {
     unsigned char wanted[32];
@@ -219,7 +218,7 @@ const struct token *tokens_find_unexpired_by_secret(
     return found;
 }
 
-static bool is_valid_token_name(const char *name)
+static bool is_valid_name(const char *name)
 {
     size_t i;
 
@@ -231,17 +230,17 @@ static bool is_valid_token_name(const char *name)
     return i > 0 && i < TOKEN_NAME_MAX;
 }
 
-enum baton_err tokens_generate_and_save(
+enum baton_err tokens_add(
     struct tokens *tokens, const char *name, bool may_act, int64_t wall_ms, int64_t expires_ms,
     char text[TOKEN_TEXT_SIZE], struct baton_error *error)
 {
     struct token *token = &tokens->token[tokens->count];
     unsigned char bytes[RANDOM_BYTES];
 
-    if (get_token_file_load_error(tokens, error) != BATON_OK) {
+    if (check_loaded(tokens, error) != BATON_OK) {
         return tokens->load_error.code;
     }
-    if (!is_valid_token_name(name)) {
+    if (!is_valid_name(name)) {
         return baton_fail(
             error, BATON_INVALID,
             "\"%.64s\" is not a valid token name: letters, digits and . _ - @, %d at most", name,
@@ -283,7 +282,7 @@ enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct bat
     int at = names_find(NAMES_OF(tokens->token, tokens->count), name);
     struct token removed;
 
-    if (get_token_file_load_error(tokens, error) != BATON_OK) {
+    if (check_loaded(tokens, error) != BATON_OK) {
         return tokens->load_error.code;
     }
     if (at < 0) {
@@ -305,7 +304,7 @@ int tokens_count(const struct tokens *tokens)
     return tokens->count;
 }
 
-const struct token *tokens_get_by_index(const struct tokens *tokens, int index)
+const struct token *tokens_get(const struct tokens *tokens, int index)
 {
     return &tokens->token[index];
 }

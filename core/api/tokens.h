@@ -31,22 +31,22 @@ struct tokens;
 enum baton_err tokens_open(const char *directory, struct tokens **out, struct baton_error *error);
 /* Rereads the token file. After an error, tokens can't be added or removed until a read
  * succeeds. */
-enum baton_err tokens_reload_from_file(struct tokens *tokens, struct baton_error *error);
+enum baton_err tokens_reload(struct tokens *tokens, struct baton_error *error);
 void tokens_free(struct tokens *tokens); /* accepts NULL */
 
 /* Returns the API token whose secret is `text`, valid until the tokens change. Returns NULL if the
  * token is unknown or has expired; `*expired` distinguishes the two. */
-const struct token *tokens_find_unexpired_by_secret(
+const struct token *tokens_find(
     const struct tokens *tokens, const char *text, int64_t wall_ms, bool *expired);
 
 /* Creates a token and writes its secret to `text`. On BATON_OK the token is on disk; otherwise
  * nothing has changed. Returns BATON_REFUSED if the name is in use. */
-enum baton_err tokens_generate_and_save(
+enum baton_err tokens_add(
     struct tokens *tokens, const char *name, bool may_act, int64_t wall_ms, int64_t expires_ms,
     char text[TOKEN_TEXT_SIZE], struct baton_error *error);
 enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct baton_error *error);
 
 int tokens_count(const struct tokens *tokens);
-const struct token *tokens_get_by_index(const struct tokens *tokens, int index);
+const struct token *tokens_get(const struct tokens *tokens, int index);
 
 #endif

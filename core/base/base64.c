@@ -22,7 +22,7 @@ void base64_encode_into(char *text, const char *data, size_t len)
     }
 }
 
-static int decode_base64_digit(char letter)
+static int decode_digit(char letter)
 {
     if (letter >= 'A' && letter <= 'Z') {
         return letter - 'A';
@@ -47,7 +47,7 @@ size_t base64_decode_into(char *data, const char *text, size_t len)
     n -= n > 0 && text[n - 1] == '=' ? 1 : 0;
     n -= n > 0 && text[n - 1] == '=' ? 1 : 0;
     for (size_t i = 0; i < n; i++) {
-        int value = decode_base64_digit(text[i]);
+        int value = decode_digit(text[i]);
 
         if (value < 0) {
             return SIZE_MAX;

@@ -27,7 +27,7 @@ const char *date_format(int64_t wall_ms, bool with_ms, char text[DATE_SIZE])
     return text;
 }
 
-static void format_duration_in_two_units(
+static void format_two_units(
     char *text, size_t size, long long large, const char *unit, long long small,
     const char *small_unit)
 {
@@ -49,11 +49,11 @@ const char *date_format_duration(int64_t ms, char *text, size_t size)
     } else if (s < 60) {
         snprintf(text, size, "%lld s", s);
     } else if (s < 3600) {
-        format_duration_in_two_units(text, size, s / 60, "min", s % 60, "s");
+        format_two_units(text, size, s / 60, "min", s % 60, "s");
     } else if (s < 86400) {
-        format_duration_in_two_units(text, size, s / 3600, "h", s % 3600 / 60, "min");
+        format_two_units(text, size, s / 3600, "h", s % 3600 / 60, "min");
     } else {
-        format_duration_in_two_units(text, size, s / 86400, "d", s % 86400 / 3600, "h");
+        format_two_units(text, size, s / 86400, "d", s % 86400 / 3600, "h");
     }
     return text;
 }

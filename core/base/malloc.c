@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-_Noreturn void memory_exit_out_of_memory(size_t wanted)
+_Noreturn void memory_fail(size_t wanted)
 {
     /* stderr is unbuffered, so fprintf needs no memory. */
     fprintf(
@@ -36,7 +36,7 @@ void *malloc(size_t size)
     void *block = __libc_malloc(size);
 
     if (block == NULL) {
-        memory_exit_out_of_memory(size);
+        memory_fail(size);
     }
     return block;
 }
@@ -46,7 +46,7 @@ void *calloc(size_t count, size_t size)
     void *block = __libc_calloc(count, size);
 
     if (block == NULL) {
-        memory_exit_out_of_memory(size > 0 && count > SIZE_MAX / size ? SIZE_MAX : count * size);
+        memory_fail(size > 0 && count > SIZE_MAX / size ? SIZE_MAX : count * size);
     }
     return block;
 }
@@ -56,7 +56,7 @@ void *realloc(void *block, size_t size)
     void *resized = __libc_realloc(block, size);
 
     if (resized == NULL && size > 0) {
-        memory_exit_out_of_memory(size);
+        memory_fail(size);
     }
     return resized; /* NULL if `size` was 0, which frees the block */
 }

@@ -50,7 +50,7 @@ static size_t find_size_class(size_t size, size_t *rounded)
     return class + step - 1;
 }
 
-static bool is_block_in_arena(const void *block)
+static bool is_in_arena(const void *block)
 {
     return arena != NULL && (const char *)block >= (const char *)arena &&
            (const char *)block < (const char *)arena + arena->size;
@@ -62,7 +62,7 @@ static void *allocate_from_arena(size_t size)
     struct head *head;
 
     if (size > arena->size) {
-        memory_exit_out_of_memory(size);
+        memory_fail(size);
     }
     class = find_size_class(size, &rounded);
     if (arena->free_list[class] != NULL) {
@@ -72,7 +72,7 @@ static void *allocate_from_arena(size_t size)
         return block;
     }
     if (arena->size - arena->used < rounded + sizeof *head) {
-        memory_exit_out_of_memory(size);
+        memory_fail(size);
     }
     head = (struct head *)((char *)arena + arena->used);
     head->class = (uint32_t)class;
@@ -80,7 +80,7 @@ static void *allocate_from_arena(size_t size)
     return head + 1;
 }
 
-static size_t get_block_capacity(const void *block)
+static size_t block_capacity(const void *block)
 {
     size_t class = ((const struct head *)block - 1)->class;
     size_t over = class - SMALL / STEP;
@@ -99,7 +99,7 @@ void *memory_calloc(size_t count, size_t size)
         return calloc(count, size);
     }
     if (size != 0 && count > SIZE_MAX / size) {
-        memory_exit_out_of_memory(SIZE_MAX);
+        memory_fail(SIZE_MAX);
     }
     block = allocate_from_arena(count * size);
     return memset(block, 0, count * size);
@@ -109,15 +109,15 @@ void *memory_resize(void *block, size_t size)
 {
     void *resized;
 
-    if (block == NULL ? !in_use : !is_block_in_arena(block)) {
+    if (block == NULL ? !in_use : !is_in_arena(block)) {
         return realloc(block, size);
     }
-    if (block != NULL && size <= get_block_capacity(block)) {
+    if (block != NULL && size <= block_capacity(block)) {
         return block;
     }
     resized = allocate_from_arena(size);
     if (block != NULL) {
-        memcpy(resized, block, get_block_capacity(block));
+        memcpy(resized, block, block_capacity(block));
         memory_free(block);
     }
     return resized;
@@ -128,7 +128,7 @@ void memory_free(void *block)
     struct free_block *freed = block;
     size_t class;
 
-    if (!is_block_in_arena(block)) {
+    if (!is_in_arena(block)) {
         free(block);
         return;
     }
@@ -153,7 +153,7 @@ void memory_select_arena(void *region, size_t size)
     }
 }
 
-size_t memory_region_used_bytes(const void *region)
+size_t memory_arena_used(const void *region)
 {
     return ((const struct arena *)region)->used;
 }

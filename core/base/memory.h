@@ -21,7 +21,7 @@
 #define MEMORY_EXIT 71
 
 /* Prints that `wanted` bytes could not be allocated, and exits the process. */
-_Noreturn void memory_exit_out_of_memory(size_t wanted);
+_Noreturn void memory_fail(size_t wanted);
 
 /* Allocates `count` times `size` zeroed bytes, which the caller frees with memory_free. */
 void *memory_calloc(size_t count, size_t size);
@@ -41,6 +41,6 @@ void memory_free(void *block);
 void memory_select_arena(void *region, size_t size);
 
 /* Returns the number of bytes in use at the start of `region`, which is the size of a snapshot. */
-size_t memory_region_used_bytes(const void *region);
+size_t memory_arena_used(const void *region);
 
 #endif

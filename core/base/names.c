@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* Returns the name of array element `i`, or NULL if that name is not set yet. */
-static const char *get_name_at_array_index(struct names names, int i)
+static const char *name_at(struct names names, int i)
 {
     const void *member = (const char *)names.first + (size_t)i * names.size + names.offset;
 
@@ -14,26 +14,25 @@ static const char *get_name_at_array_index(struct names names, int i)
 int names_find(struct names names, const char *name)
 {
     for (int i = 0; name != NULL && i < names.count; i++) {
-        if (get_name_at_array_index(names, i) != NULL &&
-            strcmp(get_name_at_array_index(names, i), name) == 0) {
+        if (name_at(names, i) != NULL && strcmp(name_at(names, i), name) == 0) {
             return i;
         }
     }
     return -1;
 }
 
-void names_append_with_comma(char *text, size_t size, const char *name)
+void names_append(char *text, size_t size, const char *name)
 {
     size_t len = strlen(text);
 
     snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", name);
 }
 
-const char *names_join_with_commas(struct names names, char *text, size_t size)
+const char *names_join(struct names names, char *text, size_t size)
 {
     text[0] = '\0';
     for (int i = 0; i < names.count; i++) {
-        names_append_with_comma(text, size, get_name_at_array_index(names, i));
+        names_append(text, size, name_at(names, i));
     }
     return text;
 }

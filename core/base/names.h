@@ -31,10 +31,10 @@ struct names {
 int names_find(struct names names, const char *name);
 
 /* Joins all names into `text`, as in "server01, server02", truncating if needed. Returns `text`. */
-const char *names_join_with_commas(struct names names, char *text, size_t size);
+const char *names_join(struct names names, char *text, size_t size);
 
 /* Appends `name` to the comma-separated list in `text`. */
-void names_append_with_comma(char *text, size_t size, const char *name);
+void names_append(char *text, size_t size, const char *name);
 
 #define NAMES_COMPARED_MAX  64 /* longer names are compared by their prefix */
 #define NAMES_TYPO_DISTANCE 2  /* largest edit distance that counts as a typo */

@@ -85,13 +85,13 @@ struct site {
 };
 
 /* Returns the value of the attribute `name`, or NULL if the element has none. */
-const char *site_get_element_attribute(const struct site_element *element, const char *name);
+const char *site_element_attribute(const struct site_element *element, const char *name);
 
-int site_count_group_floating_ips(const struct site *site);
+int site_count_floating_ips(const struct site *site);
 
-/* Returns floating address `i` of the group; `i` must be less than site_count_group_floating_ips().
+/* Returns floating address `i` of the group; `i` must be less than site_count_floating_ips().
  */
-struct site_floating_ip site_get_floating_ip_by_index(const struct site *site, int i);
+struct site_floating_ip site_get_floating_ip(const struct site *site, int i);
 
 #define SITE_ADDRESSES_TEXT_MAX (SITE_ADDRESSES_MAX * 50)
 /* Joins all floating addresses with spaces: "10.9.0.100/24 fd00::100/64". Returns `text`. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Copies `from` up to the first delimiter in `ends`, and returns the delimiter's position. */
-static const char *copy_until_delimiter(const char *from, const char *ends, char *to, size_t size)
+static const char *copy_field(const char *from, const char *ends, char *to, size_t size)
 {
     size_t len = strcspn(from, ends), kept = len < size ? len : size - 1;
 
@@ -12,24 +12,24 @@ static const char *copy_until_delimiter(const char *from, const char *ends, char
     return from + len;
 }
 
-bool stop_list_read_header_line(const char **at, struct stop_list_line *line)
+bool stop_list_read_header(const char **at, struct stop_list_line *line)
 {
     const char *end;
 
     if (**at != '#') {
         return false;
     }
-    end = copy_until_delimiter(*at + 1, " \n", line->key, sizeof line->key);
-    end = copy_until_delimiter(end + (*end == ' '), "\n", line->value, sizeof line->value);
+    end = copy_field(*at + 1, " \n", line->key, sizeof line->key);
+    end = copy_field(end + (*end == ' '), "\n", line->value, sizeof line->value);
     *at = end + (*end == '\n');
     return true;
 }
 
-bool stop_list_has_header_key(const char *list, const char *key)
+bool stop_list_has_key(const char *list, const char *key)
 {
     struct stop_list_line line;
 
-    while (stop_list_read_header_line(&list, &line)) {
+    while (stop_list_read_header(&list, &line)) {
         if (strcmp(line.key, key) == 0) {
             return true;
         }
@@ -37,11 +37,11 @@ bool stop_list_has_header_key(const char *list, const char *key)
     return false;
 }
 
-const char *stop_list_get_shell_script(const char *list)
+const char *stop_list_script(const char *list)
 {
     struct stop_list_line line;
 
-    while (stop_list_read_header_line(&list, &line)) {
+    while (stop_list_read_header(&list, &line)) {
     }
     return list;
 }

@@ -25,12 +25,12 @@ struct stop_list_line {
 };
 
 /* Parses the stop script's header line at `*at` and advances `*at`; false after the last one. */
-bool stop_list_read_header_line(const char **at, struct stop_list_line *line);
+bool stop_list_read_header(const char **at, struct stop_list_line *line);
 
 /* Returns true if the guardian's stop commands `list` have a header line with `key`. */
-bool stop_list_has_header_key(const char *list, const char *key);
+bool stop_list_has_key(const char *list, const char *key);
 
 /* Returns a pointer to the shell script that follows the header of `list`. */
-const char *stop_list_get_shell_script(const char *list);
+const char *stop_list_script(const char *list);
 
 #endif

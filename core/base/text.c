@@ -20,7 +20,7 @@ char *text_format_alloc(const char *format, ...)
     return text;
 }
 
-void text_appendf_truncating(struct text_buffer *buffer, const char *format, ...)
+void text_append(struct text_buffer *buffer, const char *format, ...)
 {
     size_t room = buffer->len < buffer->size ? buffer->size - buffer->len : 0;
     va_list args;
@@ -33,7 +33,7 @@ void text_appendf_truncating(struct text_buffer *buffer, const char *format, ...
 }
 
 /* Returns the length of the UTF-8 sequence that starts with `lead`; 0 if invalid (RFC 3629). */
-static size_t get_utf8_sequence_length(unsigned char lead)
+static size_t sequence_length(unsigned char lead)
 {
     return lead < 0x80   ? 1
            : lead < 0xC2 ? 0
@@ -45,7 +45,7 @@ static size_t get_utf8_sequence_length(unsigned char lead)
 
 /* Returns true if `second` is a valid second byte of a UTF-8 sequence after `lead`. Rejects
  * overlong encodings, UTF-16 surrogates and code points above U+10FFFF. */
-static bool is_valid_utf8_second_byte(unsigned char lead, unsigned char second)
+static bool is_valid_second_byte(unsigned char lead, unsigned char second)
 {
     unsigned char least = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
     unsigned char most = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
@@ -67,9 +67,9 @@ void text_repair_utf8(char *text)
     unsigned char *c = (unsigned char *)text;
 
     while (*c != '\0') {
-        size_t size = get_utf8_sequence_length(*c), i = 1;
+        size_t size = sequence_length(*c), i = 1;
 
-        while (i < size && (i == 1 ? is_valid_utf8_second_byte(*c, c[i]) : (c[i] & 0xC0) == 0x80)) {
+        while (i < size && (i == 1 ? is_valid_second_byte(*c, c[i]) : (c[i] & 0xC0) == 0x80)) {
             i++;
         }
         if (i < size && c[i] == '\0') {
@@ -82,24 +82,24 @@ void text_repair_utf8(char *text)
     }
 }
 
-static bool is_byte_in_range(unsigned char byte, unsigned char first, unsigned char last)
+static bool is_in_range(unsigned char byte, unsigned char first, unsigned char last)
 {
     return byte >= first && byte <= last;
 }
 
 /* Returns the length in bytes of the control character at `c`, or 0 if there is none. Includes the
  * C1 controls and Unicode's Bidi_Control characters, which can disguise a line by reordering it. */
-static size_t get_control_char_length(const unsigned char *c)
+static size_t control_length(const unsigned char *c)
 {
     if (*c < ' ' || *c == 0x7F) {
         return 1;
     }
-    if ((c[0] == 0xC2 && is_byte_in_range(c[1], 0x80, 0x9F)) || (c[0] == 0xD8 && c[1] == 0x9C)) {
+    if ((c[0] == 0xC2 && is_in_range(c[1], 0x80, 0x9F)) || (c[0] == 0xD8 && c[1] == 0x9C)) {
         return 2;
     }
-    return c[0] == 0xE2 && ((c[1] == 0x80 && (is_byte_in_range(c[2], 0x8E, 0x8F) ||
-                                              is_byte_in_range(c[2], 0xAA, 0xAE))) ||
-                            (c[1] == 0x81 && is_byte_in_range(c[2], 0xA6, 0xA9)))
+    return c[0] == 0xE2 && ((c[1] == 0x80 &&
+                             (is_in_range(c[2], 0x8E, 0x8F) || is_in_range(c[2], 0xAA, 0xAE))) ||
+                            (c[1] == 0x81 && is_in_range(c[2], 0xA6, 0xA9)))
                ? 3
                : 0;
 }
@@ -110,7 +110,7 @@ void text_replace_controls(char *text, const char *keep)
     char *to = text;
 
     while (*from != '\0') {
-        size_t size = get_control_char_length(from);
+        size_t size = control_length(from);
 
         *to++ = (char)(size > 1 || (size == 1 && strchr(keep, *from) == NULL) ? ' ' : *from);
         from += size > 1 ? size : 1;

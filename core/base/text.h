@@ -23,7 +23,7 @@ struct text_buffer {
     size_t len; /* untruncated length, as snprintf returns it; may exceed `size` */
 };
 
-void text_appendf_truncating(struct text_buffer *buffer, const char *format, ...)
+void text_append(struct text_buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Makes `text` valid UTF-8 in place: replaces each invalid byte with '?', and removes an incomplete

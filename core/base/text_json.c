@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-json_t *text_to_json_string(const char *text)
+json_t *text_to_json(const char *text)
 {
     json_t *string = json_string(text);
     char *copy;

@@ -5,6 +5,6 @@
 #include <jansson.h>
 
 /* Returns `text` as a JSON string, with invalid UTF-8 repaired. Never returns NULL. */
-json_t *text_to_json_string(const char *text);
+json_t *text_to_json(const char *text);
 
 #endif

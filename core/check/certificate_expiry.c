@@ -87,7 +87,7 @@ struct survey { /* summary of the certificates of one group */
 /* ---- Reading one certificate ------------------------------------------------------------ */
 
 /* Stores the expiry time of a server's certificate. A failed TLS handshake keeps the old time. */
-static void on_server_cert_expiry_fetched(void *arg, int64_t ends_ms)
+static void on_fetched(void *arg, int64_t ends_ms)
 {
     struct cached *cached = arg;
 
@@ -96,26 +96,25 @@ static void on_server_cert_expiry_fetched(void *arg, int64_t ends_ms)
     cached->ends_ms = ends_ms != 0 ? ends_ms : cached->ends_ms;
 }
 
-static void refresh_cached_expiry_time(struct cached *cached, enum source source)
+static void refresh_cache(struct cached *cached, enum source source)
 {
     struct expiry *expiry = cached->expiry;
 
     if (source == FILE_OF_SSH) {
-        cached->ends_ms = certificate_read_ssh_expiry(cached->name);
+        cached->ends_ms = certificate_ssh_expiry(cached->name);
     } else if (source != SERVER_OF_ETCD && source != SERVER_OF_WINRM) {
-        cached->ends_ms = certificate_read_pem_expiry(cached->name);
+        cached->ends_ms = certificate_pem_expiry(cached->name);
         cached->loaded_ms = cached->loaded_ms != 0 ? cached->loaded_ms : cached->ends_ms;
     } else if (cached->handshake == NULL) {
-        cached->handshake = handshake_fetch_certificate_expiry(
+        cached->handshake = handshake_start(
             expiry->live, cached->name,
-            source == SERVER_OF_ETCD ? config_etcd(expiry->config) : NULL,
-            on_server_cert_expiry_fetched, cached);
+            source == SERVER_OF_ETCD ? config_etcd(expiry->config) : NULL, on_fetched, cached);
         expiry->handshakes += cached->handshake != NULL;
     }
 }
 
 /* Adds the certificate of the file or URL `name` (may be NULL) to the group's expiry summary. */
-static void track_earliest_expiry(struct survey *survey, const struct use *use, const char *name)
+static void track_expiry(struct survey *survey, const struct use *use, const char *name)
 {
     struct cached *cached;
     int64_t ends_ms;
@@ -132,7 +131,7 @@ static void track_earliest_expiry(struct survey *survey, const struct use *use, 
     }
     if (llabs(survey->now_ms - cached->checked_ms) >= CACHE_MS) {
         cached->checked_ms = survey->now_ms;
-        refresh_cached_expiry_time(cached, use->source);
+        refresh_cache(cached, use->source);
     }
     survey->count++;
     ends_ms = cached->ends_ms;
@@ -148,45 +147,44 @@ static void track_earliest_expiry(struct survey *survey, const struct use *use, 
     }
 }
 
-static void track_expiry_if_file_readable(
-    struct survey *survey, const struct use *use, const char *file)
+static void track_file(struct survey *survey, const struct use *use, const char *file)
 {
     if (access(file, R_OK) == 0) {
-        track_earliest_expiry(survey, use, file);
+        track_expiry(survey, use, file);
     }
 }
 
 /* ---- The certificates that a group depends on ------------------------------------------- */
 
-static void track_peer_etcd_and_api_cert_expiry(struct survey *survey)
+static void track_daemon(struct survey *survey)
 {
     const struct config *config = survey->expiry->config;
     const struct config_etcd *etcd = config_etcd(config);
 
     if (config->peers != NULL) {
-        track_earliest_expiry(survey, &peer, config->peers->failsafe_certificate);
-        track_earliest_expiry(survey, &peer_ca, config->peers->failsafe_ca);
+        track_expiry(survey, &peer, config->peers->failsafe_certificate);
+        track_expiry(survey, &peer_ca, config->peers->failsafe_ca);
     }
     if (etcd != NULL) {
-        track_earliest_expiry(survey, &etcd_client, etcd->certificate_file);
-        track_earliest_expiry(survey, &etcd_ca, etcd->ca_file);
+        track_expiry(survey, &etcd_client, etcd->certificate_file);
+        track_expiry(survey, &etcd_ca, etcd->ca_file);
     }
     for (int i = 0; etcd != NULL && survey->expiry->live != NULL && i < etcd->n_endpoints; i++) {
         if (strncasecmp(etcd->endpoint[i], "https:", strlen("https:")) == 0) {
-            track_earliest_expiry(survey, &etcd_server, etcd->endpoint[i]);
+            track_expiry(survey, &etcd_server, etcd->endpoint[i]);
         }
     }
     if (config->api.enabled) {
-        track_earliest_expiry(survey, &api, config->api.certificate);
-        track_earliest_expiry(survey, &api_ca, config->api.client_ca);
+        track_expiry(survey, &api, config->api.certificate);
+        track_expiry(survey, &api_ca, config->api.client_ca);
     }
     if (config->api.enabled && config->api.certificate == NULL) {
-        track_expiry_if_file_readable(survey, &api_own, survey->expiry->api_file);
+        track_file(survey, &api_own, survey->expiry->api_file);
     }
 }
 
 /* Returns the home directory of the user who runs ssh; for root, that of the configured user. */
-static const char *find_ssh_user_home_directory(struct expiry *expiry)
+static const char *find_ssh_home(struct expiry *expiry)
 {
     struct passwd entry, *found = NULL;
     char buffer[4096];
@@ -203,7 +201,7 @@ static const char *find_ssh_user_home_directory(struct expiry *expiry)
 }
 
 /* Adds the ssh certificates: KEY-cert.pub for the configured key, or for each default key. */
-static void track_ssh_certificate_expiry(struct survey *survey, const struct config_node *node)
+static void track_ssh(struct survey *survey, const struct config_node *node)
 {
     static const char *const keys[] = {"rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"};
     size_t count = node->ssh.identity != NULL ? 1 : sizeof keys / sizeof keys[0];
@@ -212,28 +210,26 @@ static void track_ssh_certificate_expiry(struct survey *survey, const struct con
         char *file = node->ssh.identity != NULL
                          ? text_format_alloc("%s-cert.pub", node->ssh.identity)
                          : text_format_alloc(
-                               "%s/.ssh/id_%s-cert.pub",
-                               find_ssh_user_home_directory(survey->expiry), keys[i]);
+                               "%s/.ssh/id_%s-cert.pub", find_ssh_home(survey->expiry), keys[i]);
 
-        track_expiry_if_file_readable(survey, &ssh, file);
+        track_file(survey, &ssh, file);
         free(file);
     }
 }
 
-static void track_winrm_certificate_expiry(struct survey *survey, const struct config_node *node)
+static void track_winrm(struct survey *survey, const struct config_node *node)
 {
     struct world *live = survey->expiry->live;
-    char *url = live != NULL ? handshake_format_winrm_https_url(live, node) : NULL;
+    char *url = live != NULL ? handshake_winrm_url(live, node) : NULL;
 
-    track_earliest_expiry(survey, &winrm_ca, node->winrm.ca_file);
-    track_earliest_expiry(survey, &winrm_server, url);
+    track_expiry(survey, &winrm_ca, node->winrm.ca_file);
+    track_expiry(survey, &winrm_server, url);
     free(url);
 }
 
 /* ---- Formatting the result -------------------------------------------------------------- */
 
-static void fail_check_for_expiring_certificate(
-    const struct survey *survey, struct readiness_fact_result *result)
+static void report_expiring(const struct survey *survey, struct readiness_fact_result *result)
 {
     int64_t left_ms = survey->ends_ms - survey->now_ms, days = left_ms / DAY_MS;
     bool renewed = survey->first->ends_ms - survey->now_ms > WARN_MS;
@@ -255,23 +251,21 @@ static void fail_check_for_expiring_certificate(
 }
 
 /* Reports that no certificate expires soon, even if a server's certificate could not be fetched. */
-static void report_no_certificate_expiring(
-    const struct survey *survey, struct readiness_fact_result *result)
+static void report_valid(const struct survey *survey, struct readiness_fact_result *result)
 {
     struct text_buffer text = {result->detail, sizeof result->detail, 0};
     char date[DATE_SIZE];
 
     result->outcome = GROUP_OK;
     if (survey->first != NULL) {
-        text_appendf_truncating(
+        text_append(
             &text, "the first certificate expires on %.10s",
             date_format(survey->ends_ms, false, date));
     } else {
-        text_appendf_truncating(&text, "no certificate with an expiry date was found");
+        text_append(&text, "no certificate with an expiry date was found");
     }
     if (survey->unread != NULL) {
-        text_appendf_truncating(
-            &text, "; the certificate of %s could not be fetched", survey->unread->name);
+        text_append(&text, "; the certificate of %s could not be fetched", survey->unread->name);
     }
 }
 
@@ -280,22 +274,22 @@ int certificate_expiry_check(
 {
     struct survey survey = {.expiry = expiry, .now_ms = datetime_now()};
 
-    track_peer_etcd_and_api_cert_expiry(&survey);
+    track_daemon(&survey);
     for (int i = 0; i < group->n_nodes; i++) {
         if (group->node[i].transport == CONFIG_SSH) {
-            track_ssh_certificate_expiry(&survey, &group->node[i]);
+            track_ssh(&survey, &group->node[i]);
         } else if (group->node[i].transport == CONFIG_WINRM) {
-            track_winrm_certificate_expiry(&survey, &group->node[i]);
+            track_winrm(&survey, &group->node[i]);
         }
     }
     for (int i = 0; i < group->n_hosts; i++) {
-        track_winrm_certificate_expiry(&survey, &group->host[i]);
+        track_winrm(&survey, &group->host[i]);
     }
     result->ends_ms = survey.ends_ms;
     if (survey.first != NULL && survey.ends_ms - survey.now_ms <= WARN_MS) {
-        fail_check_for_expiring_certificate(&survey, result);
+        report_expiring(&survey, result);
     } else {
-        report_no_certificate_expiring(&survey, result);
+        report_valid(&survey, result);
     }
     return survey.count;
 }
@@ -313,7 +307,7 @@ struct expiry *certificate_expiry_new(
     return expiry;
 }
 
-bool certificate_expiry_is_fetching(const struct expiry *expiry)
+bool certificate_expiry_is_pending(const struct expiry *expiry)
 {
     return expiry->handshakes > 0;
 }

@@ -24,6 +24,6 @@ int certificate_expiry_check(
     struct expiry *expiry, const struct config_group *group, struct readiness_fact_result *result);
 
 /* Returns true while a TLS handshake with a server is pending, which takes at most 3 s. */
-bool certificate_expiry_is_fetching(const struct expiry *expiry);
+bool certificate_expiry_is_pending(const struct expiry *expiry);
 
 #endif

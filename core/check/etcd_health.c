@@ -39,7 +39,7 @@ struct etcd_health {
 
 /* Returns the node on which an etcd member runs, or GROUP_NOBODY. A member that advertises only
  * loopback URLs is on the machine that returned the member list. */
-static int find_node_of_etcd_member(
+static int find_member_node(
     const struct etcd_report *report, const struct etcd_member *member,
     const struct placement *placement)
 {
@@ -47,22 +47,22 @@ static int find_node_of_etcd_member(
     int node;
 
     for (int i = 0; i < member->n_urls; i++) {
-        if (!etcd_placement_is_loopback_url(member->url[i])) {
+        if (!etcd_placement_is_loopback(member->url[i])) {
             only_loopback = false;
-            node = etcd_placement_find_node_by_url(placement, member->url[i]);
+            node = etcd_placement_find_url(placement, member->url[i]);
             if (node != GROUP_NOBODY) {
                 return node;
             }
         }
     }
     node = only_loopback || report->n_members == 1
-               ? etcd_placement_find_node_by_url(placement, report->listed_by)
+               ? etcd_placement_find_url(placement, report->listed_by)
                : GROUP_NOBODY;
-    return node != GROUP_NOBODY ? node : etcd_placement_find_node_by_host(placement, member->name);
+    return node != GROUP_NOBODY ? node : etcd_placement_find_host(placement, member->name);
 }
 
 /* Returns true if an etcd member did not answer; this is known only for configured endpoints. */
-static bool is_etcd_member_down(const struct etcd_report *report, const struct etcd_member *member)
+static bool is_member_down(const struct etcd_report *report, const struct etcd_member *member)
 {
     for (int i = 0; i < report->n_servers; i++) {
         for (int j = 0; report->server[i].silent && j < member->n_urls; j++) {
@@ -76,7 +76,7 @@ static bool is_etcd_member_down(const struct etcd_report *report, const struct e
 
 /* Fails the check if all configured endpoints are on one node: etcd might survive that node, but
  * would be unreachable. */
-static void check_endpoints_not_on_one_node(
+static void check_endpoints(
     const struct etcd_report *report, const struct placement *placement,
     struct readiness_fact_result *result)
 {
@@ -86,7 +86,7 @@ static void check_endpoints_not_on_one_node(
     for (int i = 0; i < report->n_servers; i++) {
         endpoint[i] = report->server[i].url;
     }
-    store = etcd_count_members_per_node(placement, report->n_servers, endpoint);
+    store = etcd_placement_count(placement, report->n_servers, endpoint);
     for (int i = 0; i < placement->site->n_nodes; i++) {
         if (store.on_node[i] > 0 && store.on_node[i] == store.n_members) {
             result->outcome = GROUP_FAIL;
@@ -103,7 +103,7 @@ static void check_endpoints_not_on_one_node(
 
 /* Checks that etcd keeps its majority if any one node dies. Members on the group's nodes never
  * count as down, because a dead node is reported separately. */
-static void check_quorum_survives_node_loss(
+static void check_quorum(
     const struct etcd_report *report, const struct placement *placement,
     struct readiness_fact_result *result)
 {
@@ -112,16 +112,16 @@ static void check_quorum_survives_node_loss(
     int n_down = 0, node;
 
     for (int i = 0; i < report->n_members; i++) {
-        node = find_node_of_etcd_member(report, &report->member[i], placement);
+        node = find_member_node(report, &report->member[i], placement);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
-        } else if (is_etcd_member_down(report, &report->member[i])) {
+        } else if (is_member_down(report, &report->member[i])) {
             down = &report->member[i];
             n_down++;
         }
     }
     result->outcome = GROUP_FAIL;
-    if ((node = etcd_find_node_needed_for_quorum(&store, 0)) != GROUP_NOBODY) {
+    if ((node = etcd_placement_find_critical(&store, 0)) != GROUP_NOBODY) {
         SET_TEXT(
             result->detail,
             "if %s dies, etcd loses its majority and no node can take over: %s has %d of %d etcd "
@@ -130,7 +130,7 @@ static void check_quorum_survives_node_loss(
             store.n_members);
         SET_TEXT(result->advice, "run three etcd members on three machines; see baton-peers(7)");
     } else if (
-        down != NULL && (node = etcd_find_node_needed_for_quorum(&store, n_down)) != GROUP_NOBODY) {
+        down != NULL && (node = etcd_placement_find_critical(&store, n_down)) != GROUP_NOBODY) {
         SET_TEXT(
             result->detail,
             "if %s dies, etcd loses its majority and no node can take over: the etcd member %s "
@@ -142,31 +142,30 @@ static void check_quorum_survives_node_loss(
         SET_TEXT(
             result->detail, "etcd has %d member%s; no node is needed for a majority",
             store.n_members, store.n_members == 1 ? "" : "s");
-        check_endpoints_not_on_one_node(report, placement, result);
+        check_endpoints(report, placement, result);
     } else {
         result->outcome = GROUP_UNKNOWN;
         SET_TEXT(result->detail, "etcd has not listed its members: %.200s", report->error);
         SET_TEXT(result->advice, "check that etcd is running: etcdctl member list");
-        check_endpoints_not_on_one_node(report, placement, result);
+        check_endpoints(report, placement, result);
     }
 }
 
 /* ---- Space and compaction ------------------------------------------------------------------- */
 
-static void report_etcd_metrics_missing(struct readiness_fact_result *result)
+static void report_missing_metrics(struct readiness_fact_result *result)
 {
     result->outcome = GROUP_UNKNOWN;
     SET_TEXT(result->detail, "no endpoint of etcd has answered GET /metrics");
     SET_TEXT(result->advice, "check that etcd is running: etcdctl endpoint status");
 }
 
-static double get_quota_percent_used(const struct etcd_server *server)
+static double quota_used_percent(const struct etcd_server *server)
 {
     return 100 * (double)server->size_bytes / (double)server->quota_bytes;
 }
 
-static void check_etcd_space_quota(
-    const struct etcd_report *report, struct readiness_fact_result *result)
+static void check_quota(const struct etcd_report *report, struct readiness_fact_result *result)
 {
     const struct etcd_server *fullest = NULL;
 
@@ -174,7 +173,7 @@ static void check_etcd_space_quota(
         const struct etcd_server *server = &report->server[i];
 
         if (server->quota_bytes > 0 &&
-            (fullest == NULL || get_quota_percent_used(server) > get_quota_percent_used(fullest))) {
+            (fullest == NULL || quota_used_percent(server) > quota_used_percent(fullest))) {
             fullest = server;
         }
     }
@@ -185,20 +184,19 @@ static void check_etcd_space_quota(
             result->detail,
             "etcd is full (alarm NOSPACE) and accepts no writes, so no node can take over");
     } else if (fullest == NULL) {
-        report_etcd_metrics_missing(result);
+        report_missing_metrics(result);
     } else {
-        result->outcome = get_quota_percent_used(fullest) >= FULL_PERCENT ? GROUP_FAIL : GROUP_OK;
+        result->outcome = quota_used_percent(fullest) >= FULL_PERCENT ? GROUP_FAIL : GROUP_OK;
         SET_TEXT(
             result->detail, "%s%.100s uses %.0f%% of its quota of %.4g MiB",
             result->outcome == GROUP_FAIL ? "etcd is filling up: " : "", fullest->url,
-            get_quota_percent_used(fullest), (double)fullest->quota_bytes / (1 << 20));
+            quota_used_percent(fullest), (double)fullest->quota_bytes / (1 << 20));
     }
 }
 
 /* Checks that every etcd member has automatic compaction, because any member may become the leader,
  * which compacts. A member without that option is judged by how many revisions it retains. */
-static void check_auto_compaction_enabled(
-    const struct etcd_report *report, struct readiness_fact_result *result)
+static void check_compaction(const struct etcd_report *report, struct readiness_fact_result *result)
 {
     const struct etcd_server *unset = NULL;
     bool answered = false;
@@ -211,7 +209,7 @@ static void check_auto_compaction_enabled(
         unset = server->revision > 0 && !server->auto_compaction ? server : unset;
     }
     if (!answered) {
-        report_etcd_metrics_missing(result);
+        report_missing_metrics(result);
         return;
     }
     result->outcome = GROUP_OK;
@@ -236,23 +234,23 @@ static void check_auto_compaction_enabled(
     }
 }
 
-void etcd_health_evaluate_report(
+void etcd_health_evaluate(
     const struct etcd_report *report, enum readiness_fact fact, const struct placement *placement,
     struct readiness_fact_result *result)
 {
     if (fact == READINESS_ETCD_QUORUM) {
-        check_quorum_survives_node_loss(report, placement, result);
+        check_quorum(report, placement, result);
     } else if (fact == READINESS_ETCD_SPACE) {
-        check_etcd_space_quota(report, result);
+        check_quota(report, result);
     } else {
-        check_auto_compaction_enabled(report, result);
+        check_compaction(report, result);
     }
 }
 
 /* ---- DNS cache ------------------------------------------------------------------------------ */
 
 /* Caches the addresses of a host name. A failed lookup keeps the previous addresses. */
-static void on_name_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
+static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct name *name = arg;
 
@@ -264,8 +262,7 @@ static void on_name_resolved(void *arg, struct evutil_addrinfo *found, const cha
     }
 }
 
-static void resolve_host_name_cached(
-    void *arg, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
+static void resolve_cached(void *arg, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     struct etcd_health *health = arg;
     int64_t now_ms = world_now_ms(health->world);
@@ -280,8 +277,7 @@ static void resolve_host_name_cached(
     }
     if (name->query == NULL && now_ms - name->lookup_ms >= CACHE_MS) {
         name->lookup_ms = now_ms;
-        name->query = resolve_start_dns_lookup(
-            live_from_world(health->world), host, 0, on_name_resolved, name);
+        name->query = resolve_start(live_from_world(health->world), host, 0, on_resolved, name);
     }
     text_copy(addresses, PLACEMENT_ADDRESSES_MAX, name->addresses);
 }
@@ -289,7 +285,7 @@ static void resolve_host_name_cached(
 /* ---- Surveys of etcd's state ---------------------------------------------------------------- */
 
 /* Stores etcd's status report. The first time, also starts the DNS lookups for all groups. */
-static void cache_etcd_cluster_status_report(void *arg, const struct etcd_report *report)
+static void on_report(void *arg, const struct etcd_report *report)
 {
     struct etcd_health *health = arg;
     const struct config *config = live_from_world(health->world)->config;
@@ -299,34 +295,33 @@ static void cache_etcd_cluster_status_report(void *arg, const struct etcd_report
     health->report = *report;
     for (int i = 0; first && i < config->n_groups; i++) {
         struct site site = {0};
-        struct placement placement = {&site, health->peers, resolve_host_name_cached, health};
+        struct placement placement = {&site, health->peers, resolve_cached, health};
         struct readiness_fact_result result;
 
-        config_describe_group_for_policy(config, &config->group[i], &site);
-        check_quorum_survives_node_loss(report, &placement, &result);
+        config_describe_group(config, &config->group[i], &site);
+        check_quorum(report, &placement, &result);
     }
 }
 
-static void start_etcd_status_query(struct etcd_health *health)
+static void start_query(struct etcd_health *health)
 {
     health->surveyed_ms = world_now_ms(health->world);
-    health->survey = store_start_etcd_health_check(
-        live_from_world(health->world), cache_etcd_cluster_status_report, health);
+    health->survey = store_survey_start(live_from_world(health->world), on_report, health);
 }
 
 void etcd_health_check(
     struct etcd_health *health, enum readiness_fact fact, const struct site *site,
     struct readiness_fact_result *result)
 {
-    struct placement placement = {site, health->peers, resolve_host_name_cached, health};
+    struct placement placement = {site, health->peers, resolve_cached, health};
 
-    etcd_health_evaluate_report(&health->report, fact, &placement, result);
+    etcd_health_evaluate(&health->report, fact, &placement, result);
     if (health->survey == NULL && world_now_ms(health->world) - health->surveyed_ms >= CACHE_MS) {
-        start_etcd_status_query(health);
+        start_query(health);
     }
 }
 
-bool etcd_health_is_query_pending(const struct etcd_health *health)
+bool etcd_health_is_pending(const struct etcd_health *health)
 {
     if (health == NULL) {
         return false;
@@ -351,7 +346,7 @@ struct etcd_health *etcd_health_new(const struct config *config, struct world *l
     health->world = live;
     health->peers = config->peers != NULL;
     SET_TEXT(health->report.error, "no answer yet");
-    start_etcd_status_query(health);
+    start_query(health);
     return health;
 }
 
@@ -362,12 +357,12 @@ void etcd_health_free(struct etcd_health *health)
     if (health == NULL) {
         return;
     }
-    store_cancel_etcd_health_check(health->survey);
+    store_survey_cancel(health->survey);
     name = health->names;
     HASH_CLEAR(hh, health->names);
     for (; name != NULL; name = next) {
         next = name->hh.next;
-        resolve_cancel_dns_lookup(name->query);
+        resolve_cancel(name->query);
         free(name->name);
         free(name);
     }

@@ -18,14 +18,14 @@ struct etcd_health *etcd_health_new(const struct config *config, struct world *l
 void etcd_health_free(struct etcd_health *health);
 
 /* Returns true while a query of etcd's status or a DNS lookup is pending. `health` may be NULL. */
-bool etcd_health_is_query_pending(const struct etcd_health *health);
+bool etcd_health_is_pending(const struct etcd_health *health);
 
 void etcd_health_check(
     struct etcd_health *health, enum readiness_fact fact, const struct site *site,
     struct readiness_fact_result *result);
 
 /* Like etcd_health_check, but evaluates the given `report` instead of the cached one. */
-void etcd_health_evaluate_report(
+void etcd_health_evaluate(
     const struct etcd_report *report, enum readiness_fact fact, const struct placement *placement,
     struct readiness_fact_result *result);
 

@@ -68,7 +68,7 @@ static bool parse_numeric_host(const char *host, char addresses[PLACEMENT_ADDRES
         strcasecmp(host, "localhost") == 0 ? "127.0.0.1" : host, AI_NUMERICHOST, addresses);
 }
 
-static void find_host_ip_addresses(
+static void find_addresses(
     const struct placement *placement, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     if (!parse_numeric_host(host, addresses)) {
@@ -94,7 +94,7 @@ static bool has_loopback_address(const char *addresses)
     return strstr(addresses, " 127.") != NULL || has_common_address(" ::1 0.0.0.0 :: ", addresses);
 }
 
-static bool has_address_of_this_machine(const char *addresses)
+static bool has_local_address(const char *addresses)
 {
     struct ifaddrs *all = NULL;
     bool found = has_loopback_address(addresses);
@@ -115,7 +115,7 @@ static bool has_address_of_this_machine(const char *addresses)
 
 /* ---- Nodes ---------------------------------------------------------------------------------- */
 
-int etcd_placement_find_node_by_host(const struct placement *placement, const char *host)
+int etcd_placement_find_host(const struct placement *placement, const char *host)
 {
     for (int i = 0; i < placement->site->n_nodes; i++) {
         const struct site_node *node = &placement->site->node[i];
@@ -129,7 +129,7 @@ int etcd_placement_find_node_by_host(const struct placement *placement, const ch
     return GROUP_NOBODY;
 }
 
-bool etcd_placement_is_loopback_url(const char *url)
+bool etcd_placement_is_loopback(const char *url)
 {
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX];
 
@@ -137,28 +137,28 @@ bool etcd_placement_is_loopback_url(const char *url)
            has_loopback_address(addresses);
 }
 
-int etcd_placement_find_node_by_url(const struct placement *placement, const char *url)
+int etcd_placement_find_url(const struct placement *placement, const char *url)
 {
     const struct site *site = placement->site;
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX], of_node[PLACEMENT_ADDRESSES_MAX];
-    int node = etcd_placement_find_node_by_host(placement, extract_url_host(url, host));
+    int node = etcd_placement_find_host(placement, extract_url_host(url, host));
 
     if (node != GROUP_NOBODY) {
         return node;
     }
-    find_host_ip_addresses(placement, host, addresses);
+    find_addresses(placement, host, addresses);
     for (int i = 0; i < site->n_nodes; i++) {
-        find_host_ip_addresses(placement, site->node[i].address, of_node);
+        find_addresses(placement, site->node[i].address, of_node);
         if (has_common_address(addresses, of_node)) {
             return i;
         }
     }
-    return site->self != NULL && has_address_of_this_machine(addresses)
+    return site->self != NULL && has_local_address(addresses)
                ? names_find(NODES_OF(site), site->self)
                : GROUP_NOBODY;
 }
 
-struct run_store etcd_count_members_per_node(
+struct run_store etcd_placement_count(
     const struct placement *placement, int n_endpoints, const char *const *endpoint)
 {
     struct run_store store = {0};
@@ -167,12 +167,12 @@ struct run_store etcd_count_members_per_node(
     for (int i = 0; i < n_endpoints; i++) {
         int node;
 
-        if (placement->peers && etcd_placement_is_loopback_url(endpoint[i])) {
+        if (placement->peers && etcd_placement_is_loopback(endpoint[i])) {
             on_each = true;
             continue;
         }
         store.n_members++;
-        node = etcd_placement_find_node_by_url(placement, endpoint[i]);
+        node = etcd_placement_find_url(placement, endpoint[i]);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
         }
@@ -186,7 +186,7 @@ struct run_store etcd_count_members_per_node(
     return store;
 }
 
-int etcd_find_node_needed_for_quorum(const struct run_store *store, int n_down)
+int etcd_placement_find_critical(const struct run_store *store, int n_down)
 {
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
         if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
@@ -198,33 +198,31 @@ int etcd_find_node_needed_for_quorum(const struct run_store *store, int n_down)
 
 /* ---- Placement according to the configuration ----------------------------------------------- */
 
-static void resolve_host_name_blocking(
-    void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
+static void resolve_blocking(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     (void)arg;
     resolve_addresses(name, 0, addresses);
 }
 
-struct run_store etcd_count_configured_members(
+struct run_store etcd_placement_from_config(
     const struct config *config, const struct config_group *group)
 {
     const struct config_etcd *etcd = config_etcd(config);
     struct site site = {0};
-    struct placement placement = {&site, config->peers != NULL, resolve_host_name_blocking, NULL};
+    struct placement placement = {&site, config->peers != NULL, resolve_blocking, NULL};
 
     if (etcd == NULL) {
         return (struct run_store){0};
     }
-    config_describe_group_for_policy(config, group, &site);
+    config_describe_group(config, group, &site);
     site.self = group->self != GROUP_NOBODY ? site.self : NULL;
-    return etcd_count_members_per_node(
-        &placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
+    return etcd_placement_count(&placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
 }
 
-void etcd_placement_warn_of_quorum_risk(
+void etcd_placement_warn(
     const struct config *config, const struct config_group *group, const struct run_store *store)
 {
-    int node = etcd_find_node_needed_for_quorum(store, 0);
+    int node = etcd_placement_find_critical(store, 0);
 
     if (node == GROUP_NOBODY) {
         return;

@@ -29,28 +29,28 @@ void etcd_placement_format_addresses(
     const struct addrinfo *found, char addresses[PLACEMENT_ADDRESSES_MAX]);
 
 /* Returns true if the host of `url` is "localhost", a loopback or an unspecified address. */
-bool etcd_placement_is_loopback_url(const char *url);
+bool etcd_placement_is_loopback(const char *url);
 /* Returns the node whose address or name is `host`, ignoring a domain; else GROUP_NOBODY. */
-int etcd_placement_find_node_by_host(const struct placement *placement, const char *host);
+int etcd_placement_find_host(const struct placement *placement, const char *host);
 /* Returns the node that `url` refers to by name or address, else GROUP_NOBODY. Every address of
  * this machine refers to the local node, site->self. */
-int etcd_placement_find_node_by_url(const struct placement *placement, const char *url);
+int etcd_placement_find_url(const struct placement *placement, const char *url);
 
 /* Counts the etcd members per node, assuming one member per endpoint. In peer mode, a loopback
  * endpoint counts as one member on each node that has no other. */
-struct run_store etcd_count_members_per_node(
+struct run_store etcd_placement_count(
     const struct placement *placement, int n_endpoints, const char *const *endpoint);
 
 /* Returns the first node whose failure would cost etcd its majority, given that `n_down` members
  * outside the nodes are down as well. Returns GROUP_NOBODY if there is no such node. */
-int etcd_find_node_needed_for_quorum(const struct run_store *store, int n_down);
+int etcd_placement_find_critical(const struct run_store *store, int n_down);
 
 /* Counts the etcd members per node from the configured endpoints, without contacting etcd. Returns
  * all zero if no etcd is configured. Blocks during DNS lookups. */
-struct run_store etcd_count_configured_members(
+struct run_store etcd_placement_from_config(
     const struct config *config, const struct config_group *group);
 /* Prints a warning to stderr if etcd would lose its majority with one node of `group`. */
-void etcd_placement_warn_of_quorum_risk(
+void etcd_placement_warn(
     const struct config *config, const struct config_group *group, const struct run_store *store);
 
 #endif

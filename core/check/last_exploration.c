@@ -16,13 +16,13 @@
 #define EXPLORED_PATH_MAX  4096
 #define EXPLORED_BYTES_MAX ((size_t)64 * 1024) /* size limit; a normal file has about 500 bytes */
 
-static bool format_exploration_file_path(
+static bool format_path(
     const char *state_directory, const char *group, const char *suffix, char *path, size_t size)
 {
     return snprintf(path, size, "%s/explored/%s%s", state_directory, group, suffix) < (int)size;
 }
 
-static enum baton_err write_exploration_json_file(
+static enum baton_err write_file(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
@@ -36,9 +36,8 @@ static enum baton_err write_exploration_json_file(
         return baton_fail(
             error, BATON_IO, "%s: can't create the directory: %s", path, strerror(errno));
     }
-    if (!format_exploration_file_path(state_directory, group, ".json", path, sizeof path) ||
-        !format_exploration_file_path(
-            state_directory, group, ".new", temp_path, sizeof temp_path)) {
+    if (!format_path(state_directory, group, ".json", path, sizeof path) ||
+        !format_path(state_directory, group, ".new", temp_path, sizeof temp_path)) {
         return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
     snprintf(digest, sizeof digest, "%016" PRIx64, explored->digest);
@@ -59,7 +58,7 @@ static enum baton_err write_exploration_json_file(
     return BATON_OK;
 }
 
-enum baton_err last_exploration_save_result(
+enum baton_err last_exploration_save(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
@@ -67,15 +66,15 @@ enum baton_err last_exploration_save_result(
     struct owner_saved saved;
     enum baton_err err;
 
-    format_exploration_file_path(state_directory, group, ".json", path, sizeof path);
-    err = owner_impersonate_path_owner(path, TRUST_NO_USER, &saved)
-              ? write_exploration_json_file(state_directory, group, explored, error)
+    format_path(state_directory, group, ".json", path, sizeof path);
+    err = owner_impersonate(path, TRUST_NO_USER, &saved)
+              ? write_file(state_directory, group, explored, error)
               : baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
-    owner_end_impersonation(&saved);
+    owner_restore(&saved);
     return err;
 }
 
-enum baton_err last_exploration_load_result(
+enum baton_err last_exploration_load(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error)
 {
@@ -89,10 +88,10 @@ enum baton_err last_exploration_load_result(
     int fd;
 
     memset(explored, 0, sizeof *explored);
-    if (!format_exploration_file_path(state_directory, group, ".json", path, sizeof path)) {
+    if (!format_path(state_directory, group, ".json", path, sizeof path)) {
         return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
-    fd = owner_open_as_file_owner(path);
+    fd = owner_open_file(path);
     if (fd < 0) {
         return baton_fail(
             error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", path, strerror(errno));

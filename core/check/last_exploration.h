@@ -22,12 +22,12 @@ struct explored {
 };
 
 /* Atomically saves the result of `baton explore`. Creates STATE/explored, but not STATE. */
-enum baton_err last_exploration_save_result(
+enum baton_err last_exploration_save(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error);
 
 /* Reads the group's last `baton explore` result. Returns BATON_NOT_FOUND if there is none. */
-enum baton_err last_exploration_load_result(
+enum baton_err last_exploration_load(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error);
 

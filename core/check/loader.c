@@ -16,7 +16,7 @@
 
 /* ---- Files ---------------------------------------------------------------------------- */
 
-static enum baton_err check_file_type_mode_and_size(
+static enum baton_err check_file(
     const char *file, const struct stat *status, struct baton_error *error)
 {
     if (!S_ISREG(status->st_mode)) {
@@ -38,7 +38,7 @@ static enum baton_err check_file_type_mode_and_size(
 }
 
 /* Reads the whole file, and tries one byte more than `size` to detect a file that is growing. */
-static enum baton_err read_file_contents(
+static enum baton_err read_contents(
     int fd, const char *file, size_t size, char **text, size_t *len, struct baton_error *error)
 {
     char *buffer = malloc(size + 1);
@@ -71,10 +71,10 @@ enum baton_err loader_read_file(
         return baton_fail(
             error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", file, strerror(errno));
     }
-    err = fstat(fd, &status) == 0 ? check_file_type_mode_and_size(file, &status, error)
+    err = fstat(fd, &status) == 0 ? check_file(file, &status, error)
                                   : baton_fail(error, BATON_IO, "%s: %s", file, strerror(errno));
     if (err == BATON_OK) {
-        err = read_file_contents(fd, file, (size_t)status.st_size, text, len, error);
+        err = read_contents(fd, file, (size_t)status.st_size, text, len, error);
     }
     close(fd);
     return err;
@@ -87,7 +87,7 @@ static enum baton_err read_trusted_file(
     char why[1000];
 
     if (options->check_trust && access(file, F_OK) == 0 &&
-        !trust_check_file_and_parent_dirs(file, TRUST_FILE, why, sizeof why)) {
+        !trust_check_path(file, TRUST_FILE, why, sizeof why)) {
         return baton_fail(error, BATON_INVALID, "%s", why);
     }
     return loader_read_file(file, text, len, error);
@@ -100,8 +100,7 @@ static bool is_module_name(const char *name)
 }
 
 /* Sets `file` to the module's path in the first subdirectory, in name order, that contains it. */
-static void find_module_in_subdirectories(
-    const char *directory, const char *name, char *file, size_t size)
+static void find_module(const char *directory, const char *name, char *file, size_t size)
 {
     struct dirent **entries = NULL;
     int count = scandir(directory, &entries, NULL, alphasort);
@@ -139,7 +138,7 @@ enum baton_err loader_read_module(
             options->lua_directory);
     }
     if (!is_script && access(file, F_OK) != 0) {
-        find_module_in_subdirectories(options->lua_directory, name, file, file_size);
+        find_module(options->lua_directory, name, file, file_size);
     }
     return read_trusted_file(options, file, text, len, error);
 }
@@ -158,7 +157,7 @@ static uint64_t stub_get_random(struct world *world)
     return 4;
 }
 
-static uint64_t stub_start_io_request(
+static uint64_t stub_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     (void)world;
@@ -168,13 +167,13 @@ static uint64_t stub_start_io_request(
     return 1;
 }
 
-static void stub_cancel_io_request(struct world *world, uint64_t request)
+static void stub_cancel(struct world *world, uint64_t request)
 {
     (void)world;
     (void)request;
 }
 
-static void stub_write_journal_records(
+static void stub_write_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -187,7 +186,7 @@ static void stub_write_journal_records(
     (void)arg;
 }
 
-static void stub_record_probe_result(
+static void stub_record_probe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -200,23 +199,23 @@ static void stub_record_probe_result(
     (void)detail;
 }
 
-static void stub_write_log(struct world *world, const struct world_log *line)
+static void stub_log(struct world *world, const struct world_log *line)
 {
     (void)world;
     (void)line;
 }
 
-struct world *loader_get_noop_io_interface(void)
+struct world *loader_stub_world(void)
 {
     static const struct world_ops ops = {
         .now_ms = stub_get_time,
         .wall_ms = stub_get_time,
         .random = stub_get_random,
-        .start = stub_start_io_request,
-        .cancel = stub_cancel_io_request,
-        .record = stub_write_journal_records,
-        .observe = stub_record_probe_result,
-        .log = stub_write_log,
+        .start = stub_start,
+        .cancel = stub_cancel,
+        .record = stub_write_records,
+        .observe = stub_record_probe,
+        .log = stub_log,
     };
     static struct world world = {&ops};
 
@@ -227,7 +226,7 @@ struct world *loader_get_noop_io_interface(void)
 
 /* Implements the Lua function failover_settings(text). Copies the values to the C stack first,
  * because a push may raise a Lua error and leak them. */
-static int lua_parse_failover_settings(lua_State *L)
+static int lua_failover_settings(lua_State *L)
 {
     struct config_failover found;
     struct baton_error error;
@@ -235,8 +234,8 @@ static int lua_parse_failover_settings(lua_State *L)
     size_t len;
     const char *text = luaL_checklstring(L, 1, &len);
 
-    limits_charge_instructions(L, (lua_Integer)len + 1000);
-    if (config_parse_smartermail_xml(text, len, &found, &error) != BATON_OK) {
+    limits_charge(L, (lua_Integer)len + 1000);
+    if (config_parse_smartermail(text, len, &found, &error) != BATON_OK) {
         lua_pushnil(L);
         lua_pushstring(L, error.text);
         return 2;
@@ -261,9 +260,9 @@ static int lua_parse_failover_settings(lua_State *L)
     return 1;
 }
 
-void loader_add_lua_globals(lua_State *L)
+void loader_add_globals(lua_State *L)
 {
-    lua_register(L, "failover_settings", lua_parse_failover_settings);
+    lua_register(L, "failover_settings", lua_failover_settings);
 }
 
 /* ---- Loading -------------------------------------------------------------------------- */
@@ -276,7 +275,7 @@ enum baton_err loader_load_policy(
         .file = options->file,
         .read = loader_read_module,
         .read_arg = &reading,
-        .add_globals = options->add_globals != NULL ? options->add_globals : loader_add_lua_globals,
+        .add_globals = options->add_globals != NULL ? options->add_globals : loader_add_globals,
         .checks = options->checks,
     };
     char *text = NULL;
@@ -292,7 +291,7 @@ enum baton_err loader_load_policy(
     return err;
 }
 
-struct loader_options loader_make_policy_load_options(
+struct loader_options loader_make_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site)
 {
@@ -306,15 +305,15 @@ struct loader_options loader_make_policy_load_options(
         .checks = true,
     };
 
-    config_describe_group_for_policy(config, group, site);
+    config_describe_group(config, group, site);
     return options;
 }
 
-enum baton_err loader_load_group_policy(
+enum baton_err loader_load_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error)
 {
-    struct loader_options options = loader_make_policy_load_options(config, group, world, site);
+    struct loader_options options = loader_make_options(config, group, world, site);
 
     return loader_load_policy(&options, out, error);
 }

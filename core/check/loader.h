@@ -19,18 +19,18 @@ struct loader_options {
     struct policy_limits limits;
     struct world *world;
     bool check_trust; /* the policy will control real nodes: its files must pass
-                         trust_check_file_and_parent_dirs */
+                         trust_check_path */
     bool checks;      /* also load the standard readiness checks; see policy_source */
-    /* Callback that registers extra Lua globals for the policy; NULL: loader_add_lua_globals. */
+    /* Callback that registers extra Lua globals for the policy; NULL: loader_add_globals. */
     void (*add_globals)(struct lua_State *L);
 };
 
 /* Registers the Lua function failover_settings. [-0, +0] MAY_THROW */
-void loader_add_lua_globals(struct lua_State *L);
+void loader_add_globals(struct lua_State *L);
 
 /* Reads and runs a policy file, and validates its rules as group_new would. Refuses a file that is
  * not regular, too large or world-writable, because a policy runs commands on the nodes. With
- * `check_trust`, the whole path must also pass trust_check_file_and_parent_dirs. Fails with
+ * `check_trust`, the whole path must also pass trust_check_path. Fails with
  * BATON_NOT_FOUND, BATON_INVALID, BATON_LIMIT or BATON_IO; the message names the file and, if
  * known, the line. */
 enum baton_err loader_load_policy(
@@ -47,16 +47,16 @@ enum baton_err loader_read_module(
 
 /* Loads the policy of a configured group, with all readiness checks. Fills in `site`. Both `site`
  * and `config` must outlive the policy. */
-enum baton_err loader_load_group_policy(
+enum baton_err loader_load_group(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error);
 
-/* Returns the options of loader_load_group_policy, for a caller to adjust. Fills `site`. */
-struct loader_options loader_make_policy_load_options(
+/* Returns the options of loader_load_group, for a caller to adjust. Fills `site`. */
+struct loader_options loader_make_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site);
 
 /* Returns an I/O interface that does nothing, for loading a policy only to inspect it. */
-struct world *loader_get_noop_io_interface(void);
+struct world *loader_stub_world(void);
 
 #endif

@@ -12,25 +12,21 @@
 #define PROBES_SETTLE_MS 30000
 #define CPU_MAX_S        2 /* CPU time limit of the planned move, so that it can't delay a reload */
 
-static void warn_about_missing_hooks(
-    const struct policy_trial_setup *setup, struct policy_trial *out)
+static void warn_missing_hooks(const struct policy_trial_setup *setup, struct policy_trial *out)
 {
     char text[FACTS_HOOK_TEXT_MAX];
 
     if (setup->hooks_directory != NULL &&
-        readiness_is_required_hook_missing(
-            setup->hooks_directory, out->policy, text, sizeof text)) {
+        readiness_lacks_hook(setup->hooks_directory, out->policy, text, sizeof text)) {
         setup->found(
-            setup->arg, policy_file(out->policy), policy_get_top_level_table_line(out->policy),
-            text);
+            setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
         out->warnings++;
     }
 }
 
 /* Turns the explorer's result into a warning if the group is blocked even without faults. Such runs
  * prove nothing: the policy may be correct, but use commands that the simulator can't answer. */
-static void warn_if_group_always_blocked(
-    const struct policy_trial_setup *setup, struct policy_trial *out)
+static void warn_always_blocked(const struct policy_trial_setup *setup, struct policy_trial *out)
 {
     char text[GROUP_TEXT_MAX * 2];
 
@@ -40,14 +36,13 @@ static void warn_if_group_always_blocked(
     snprintf(
         text, sizeof text, "the policy was not explored (tested with faults), because %s",
         out->result.failure.text);
-    setup->found(
-        setup->arg, policy_file(out->policy), policy_get_top_level_table_line(out->policy), text);
+    setup->found(setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
     out->warnings++;
     out->explored = false;
     explore_result_fini(&out->result);
 }
 
-static int find_least_preferred_node(const struct site *site)
+static int find_least_preferred(const struct site *site)
 {
     int node = 0;
 
@@ -57,34 +52,34 @@ static int find_least_preferred_node(const struct site *site)
     return node;
 }
 
-static bool is_simulated_node_active(const struct run *run, int node)
+static bool is_active(const struct run *run, int node)
 {
-    const struct controller *controller = run_find_first_live_controller(run);
+    const struct controller *controller = run_first_controller(run);
 
     return controller != NULL && controller_group(controller)->node[node].state == FSM_ACTIVE;
 }
 
 /* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run fails
  * or exceeds the CPU time limit. */
-static bool simulate_until_active_or_timeout(struct run *run, int node, int64_t end_ms)
+static bool run_until_active(struct run *run, int node, int64_t end_ms)
 {
     clock_t limit = clock() + CPU_MAX_S * CLOCKS_PER_SEC;
     struct baton_error error;
     bool more = true;
 
     while (more) {
-        if (run_simulate_next_event(run, end_ms, &more, &error) != BATON_OK ||
-            is_simulated_node_active(run, node) || clock() > limit) {
+        if (run_next_event(run, end_ms, &more, &error) != BATON_OK || is_active(run, node) ||
+            clock() > limit) {
             return false;
         }
     }
     return true;
 }
 
-static const char *find_failed_move_step(const struct run *run)
+static const char *find_failed_step(const struct run *run)
 {
     const struct run_entry *entry;
-    int count = run_get_timeline_entries(run, &entry);
+    int count = run_get_entries(run, &entry);
 
     for (int i = 0; i < count; i++) {
         if (entry[i].kind == RUN_STEP && !entry[i].begins && entry[i].outcome == GROUP_FAIL) {
@@ -99,14 +94,14 @@ static const char *find_failed_move_step(const struct run *run)
  *
  * Returns true if the move starts a resource too early, or if a step fails and the target never
  * becomes active. `failure` then has the reason, and a scenario that the caller frees. */
-static bool simulated_planned_move_fails(
+static bool planned_move_fails(
     const struct run_setup *setup, const struct policy_table *table,
     struct explore_failure *failure)
 {
-    int target = find_least_preferred_node(setup->site);
+    int target = find_least_preferred(setup->site);
     const char *name = setup->site->node[target].name, *step = NULL;
     long long begin_s = (2 * table->rules.settle_ms + PROBES_SETTLE_MS) / 1000;
-    long long end_s = begin_s + policy_max_move_duration_ms(table) / 1000;
+    long long end_s = begin_s + policy_max_move_ms(table) / 1000;
     struct run_setup trial = *setup;
     struct scenario *scenario = NULL;
     struct run *run = NULL;
@@ -127,14 +122,13 @@ static bool simulated_planned_move_fails(
     }
     trial.scenario = scenario;
     trial.seed = 1;
-    if (run_new(&trial, &run, &error) == BATON_OK &&
-        simulate_until_active_or_timeout(run, target, end_s * 1000)) {
-        step = find_failed_move_step(run);
+    if (run_new(&trial, &run, &error) == BATON_OK && run_until_active(run, target, end_s * 1000)) {
+        step = find_failed_step(run);
     }
-    unsafe = run != NULL && run_get_simulator(run)->unsafe.at_ms >= 0;
+    unsafe = run != NULL && run_get_sim(run)->unsafe.at_ms >= 0;
     if (unsafe) {
         *failure = (struct explore_failure){.kind = EXPLORE_UNSAFE_START, .scenario = strdup(text)};
-        snprintf(failure->text, sizeof failure->text, "%s", run_get_simulator(run)->unsafe.text);
+        snprintf(failure->text, sizeof failure->text, "%s", run_get_sim(run)->unsafe.text);
     } else if (step != NULL) {
         *failure = (struct explore_failure){.kind = EXPLORE_FAILED_MOVE, .scenario = strdup(text)};
         snprintf(
@@ -147,19 +141,19 @@ static bool simulated_planned_move_fails(
 }
 
 /* Simulates a planned move. If it fails, its error replaces the result of the fault simulation. */
-static void fail_trial_if_planned_move_fails(const struct run_setup *run, struct policy_trial *out)
+static void check_planned_move(const struct run_setup *run, struct policy_trial *out)
 {
     struct explore_failure failure;
 
     if (out->explored && out->result.livelock[0] == '\0' &&
-        simulated_planned_move_fails(run, policy_get_parsed_definition(out->policy), &failure)) {
+        planned_move_fails(run, policy_definition(out->policy), &failure)) {
         free(out->result.failure.scenario);
         out->result.failure = failure;
         out->result.failed = true;
     }
 }
 
-enum baton_err policy_trial_lint_and_simulate(
+enum baton_err policy_trial_run(
     const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error)
 {
     struct explore_setup exploration = {
@@ -173,27 +167,27 @@ enum baton_err policy_trial_lint_and_simulate(
 
     memset(out, 0, sizeof *out);
     out->faults = exploration.faults;
-    err = simulation_load_from_policy_file(
+    err = simulation_load_policy(
         setup->file, setup->lua_directory, setup->limits, setup->site, &out->simulation, error);
     if (err != BATON_OK) {
         return err;
     }
-    simulation_enable_peer_mode(out->simulation, setup->peers);
+    simulation_enable_peers(out->simulation, setup->peers);
     out->simulation->store = setup->store;
-    simulation_fill_run_setup(out->simulation, &exploration.run);
+    simulation_fill_setup(out->simulation, &exploration.run);
     err = exploration.run.load(
-        exploration.run.load_arg, loader_get_noop_io_interface(), NULL, &out->simulation->site,
-        &out->policy, error);
+        exploration.run.load_arg, loader_stub_world(), NULL, &out->simulation->site, &out->policy,
+        error);
     if (err != BATON_OK) {
         return err;
     }
     out->warnings =
         lint_policy(out->policy, out->simulation->policy_text, setup->found, setup->arg);
-    warn_about_missing_hooks(setup, out);
+    warn_missing_hooks(setup, out);
     err = explore(&exploration, &out->result, error);
     out->explored = err == BATON_OK;
-    warn_if_group_always_blocked(setup, out);
-    fail_trial_if_planned_move_fails(&exploration.run, out);
+    warn_always_blocked(setup, out);
+    check_planned_move(&exploration.run, out);
     return err;
 }
 
@@ -206,8 +200,7 @@ void policy_trial_fini(struct policy_trial *trial)
     simulation_free(trial->simulation);
 }
 
-enum baton_err policy_trial_get_failure_error(
-    const struct policy_trial *trial, struct baton_error *error)
+enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton_error *error)
 {
     const struct policy *policy = trial->policy;
 
@@ -216,10 +209,10 @@ enum baton_err policy_trial_get_failure_error(
     }
     return baton_fail(
         error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy),
-        policy_get_top_level_table_line(policy), trial->result.failure.text);
+        policy_definition_line(policy), trial->result.failure.text);
 }
 
-void policy_trial_format_summary(const struct policy_trial *trial, char *text, size_t size)
+void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t size)
 {
     const struct explore_result *result = &trial->result;
     char what[64] = "single faults";
@@ -252,7 +245,7 @@ static uint64_t hash_string(uint64_t hash, const char *text)
     return (text_hash(hash, text) ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
 }
 
-static uint64_t hash_name_value_pairs(uint64_t hash, const struct world_pair *pair, int count)
+static uint64_t hash_pairs(uint64_t hash, const struct world_pair *pair, int count)
 {
     for (int i = 0; i < count; i++) {
         hash = hash_string(hash_string(hash, pair[i].name), pair[i].value);
@@ -260,17 +253,17 @@ static uint64_t hash_name_value_pairs(uint64_t hash, const struct world_pair *pa
     return hash_string(hash, NULL);
 }
 
-static uint64_t hash_config_elements(uint64_t hash, const struct site_element *element, int count)
+static uint64_t hash_elements(uint64_t hash, const struct site_element *element, int count)
 {
     for (int i = 0; i < count; i++) {
         hash = hash_string(hash, element[i].tag);
-        hash = hash_name_value_pairs(hash, element[i].attribute, element[i].n_attributes);
-        hash = hash_name_value_pairs(hash, element[i].setting, element[i].n_settings);
+        hash = hash_pairs(hash, element[i].attribute, element[i].n_attributes);
+        hash = hash_pairs(hash, element[i].setting, element[i].n_settings);
     }
     return hash;
 }
 
-uint64_t hash_policy_and_config(const struct policy *policy, const struct site *site)
+uint64_t policy_trial_hash(const struct policy *policy, const struct site *site)
 {
     uint64_t hash = policy_digest(policy);
     int i;
@@ -291,10 +284,10 @@ uint64_t hash_policy_and_config(const struct policy *policy, const struct site *
         hash = hash_string(hash, site->node[i].address);
         hash = hash_string(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
     }
-    hash = hash_config_elements(hash, site->resource, site->n_resources);
-    hash = hash_config_elements(hash, site->requirement, site->n_requirements);
-    hash = hash_config_elements(hash, site->fence, site->n_fences);
-    hash = hash_name_value_pairs(hash, site->param, site->n_params);
+    hash = hash_elements(hash, site->resource, site->n_resources);
+    hash = hash_elements(hash, site->requirement, site->n_requirements);
+    hash = hash_elements(hash, site->fence, site->n_fences);
+    hash = hash_pairs(hash, site->param, site->n_params);
     for (i = 0; i < site->n_secrets; i++) {
         hash = hash_string(hash, site->secret[i]);
     }

@@ -37,22 +37,21 @@ struct policy_trial {
 
 /* Loads, lints and explores a policy, reading its file only once. If the simulator can't answer the
  * policy's status checks, the exploration is skipped with a warning. BATON_OK means that the trial
- * ran, not that the policy passed; see policy_trial_get_failure_error. Always call
+ * ran, not that the policy passed; see policy_trial_error. Always call
  * policy_trial_fini afterwards. */
-enum baton_err policy_trial_lint_and_simulate(
+enum baton_err policy_trial_run(
     const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error);
 void policy_trial_fini(struct policy_trial *trial);
 
 /* Returns BATON_OK if the policy passed its simulation, else BATON_INVALID and "file:line: why". */
-enum baton_err policy_trial_get_failure_error(
-    const struct policy_trial *trial, struct baton_error *error);
+enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton_error *error);
 
-/* policy_trial_format_summary writes a summary such as "412 runs in 2.1 s: all single faults …", of
+/* policy_trial_summarize writes a summary such as "412 runs in 2.1 s: all single faults …", of
  * at most POLICY_TRIAL_TEXT_MAX bytes. */
 #define POLICY_TRIAL_TEXT_MAX (GROUP_TEXT_MAX + 256)
-void policy_trial_format_summary(const struct policy_trial *trial, char *text, size_t size);
+void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t size);
 
 /* Returns a hash of a policy and its group's configuration, to detect a change of either. */
-uint64_t hash_policy_and_config(const struct policy *policy, const struct site *site);
+uint64_t policy_trial_hash(const struct policy *policy, const struct site *site);
 
 #endif

@@ -13,7 +13,7 @@
 /* ---- Fencing of an unreachable server ----------------------------------------------------- */
 
 /* Returns the number of enabled, runnable programs in HOOKS/EVENT.d. */
-static int count_enabled_hooks_of_event(const char *hooks_directory, const char *event)
+static int count_hooks(const char *hooks_directory, const char *event)
 {
     char path[4096];
     struct hooks_folder folder;
@@ -28,19 +28,17 @@ static int count_enabled_hooks_of_event(const char *hooks_directory, const char 
     return count;
 }
 
-static bool is_fence_level_a_hook(const struct group_action_rules *level)
+static bool is_hook_level(const struct group_action_rules *level)
 {
     return strcmp(level->name, "hook fence") == 0;
 }
 
 /* Returns the first fence level that can stop an unreachable server's writes; -1 if none can. */
-static int find_fence_that_stops_writes(
-    const char *hooks_directory, const struct group_rules *rules)
+static int find_write_fence(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
         if (!rules->fence[i].clients_only &&
-            (!is_fence_level_a_hook(&rules->fence[i]) ||
-             count_enabled_hooks_of_event(hooks_directory, "fence") > 0)) {
+            (!is_hook_level(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
             return i;
         }
     }
@@ -49,26 +47,25 @@ static int find_fence_that_stops_writes(
 
 /* Returns true if a <fence> uses hooks, fence.d has no program, and no other fence can replace
  * it. */
-static bool is_needed_fence_hook_missing(
-    const char *hooks_directory, const struct group_rules *rules)
+static bool lacks_fence_hook(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (is_fence_level_a_hook(&rules->fence[i])) {
-            return find_fence_that_stops_writes(hooks_directory, rules) < 0;
+        if (is_hook_level(&rules->fence[i])) {
+            return find_write_fence(hooks_directory, rules) < 0;
         }
     }
     return false;
 }
 
-bool readiness_is_required_hook_missing(
+bool readiness_lacks_hook(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size)
 {
-    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
+    const struct group_rules *rules = &policy_definition(policy)->rules;
 
     for (int i = 0; i < rules->n_resources; i++) {
-        const char *event = policy_get_parsed_definition(policy)->resource[i].start_hook;
+        const char *event = policy_definition(policy)->resource[i].start_hook;
 
-        if (event != NULL && count_enabled_hooks_of_event(hooks_directory, event) == 0) {
+        if (event != NULL && count_hooks(hooks_directory, event) == 0) {
             snprintf(
                 text, size,
                 "no program can be run in %.150s/%s.d: the hook works in the simulation, but in "
@@ -78,7 +75,7 @@ bool readiness_is_required_hook_missing(
             return true;
         }
     }
-    if (!is_needed_fence_hook_missing(hooks_directory, rules)) {
+    if (!lacks_fence_hook(hooks_directory, rules)) {
         return false;
     }
     snprintf(
@@ -89,10 +86,10 @@ bool readiness_is_required_hook_missing(
     return true;
 }
 
-static void check_watchdog_configuration(
+static void check_watchdog(
     const struct config *config, const char *stop_list, struct readiness_fact_result *result)
 {
-    bool has_disk = stop_list_has_header_key(stop_list, "disk");
+    bool has_disk = stop_list_has_key(stop_list, "disk");
 
     if (config->peers->watchdog != NULL && !kernel_in_initial_namespaces()) {
         result->outcome = GROUP_FAIL;
@@ -103,8 +100,7 @@ static void check_watchdog_configuration(
             result->advice, sizeof result->advice,
             "remove watchdog= from <guardian>, or use a machine with its own kernel");
     } else if (
-        config->peers->watchdog == NULL &&
-        (has_disk || stop_list_has_header_key(stop_list, "share"))) {
+        config->peers->watchdog == NULL && (has_disk || stop_list_has_key(stop_list, "share"))) {
         result->outcome = GROUP_FAIL;
         snprintf(
             result->detail, sizeof result->detail,
@@ -123,17 +119,16 @@ static void check_watchdog_configuration(
     }
 }
 
-void readiness_check_fencing_configured(
+void readiness_check_fencing(
     const struct config *config, const struct policy *policy, struct readiness_fact_result *result)
 {
     const char *hooks_directory = config->hooks_directory;
-    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
-    int level = find_fence_that_stops_writes(hooks_directory, rules);
+    const struct group_rules *rules = &policy_definition(policy)->rules;
+    int level = find_write_fence(hooks_directory, rules);
 
     result->outcome = GROUP_OK;
     if (config->peers != NULL) {
-        check_watchdog_configuration(
-            config, policy_get_parsed_definition(policy)->stop_list, result);
+        check_watchdog(config, policy_definition(policy)->stop_list, result);
         return;
     }
     if (rules->n_fences == 0) {
@@ -143,7 +138,7 @@ void readiness_check_fencing_configured(
             "confirm-stopped)");
         return;
     }
-    if (is_needed_fence_hook_missing(hooks_directory, rules)) {
+    if (lacks_fence_hook(hooks_directory, rules)) {
         result->outcome = GROUP_FAIL;
         snprintf(
             result->detail, sizeof result->detail,
@@ -175,7 +170,7 @@ void readiness_check_fencing_configured(
 
 /* ---- The last exploration of the policy ---------------------------------------------------- */
 
-static void report_last_explore_result(
+static void report_exploration(
     const struct explored *explored, bool same, int64_t read_ms,
     struct readiness_fact_result *result)
 {
@@ -211,7 +206,7 @@ static void report_last_explore_result(
 }
 
 /* Returns the group's configuration as `baton explore` sees it: peers use the transport "peer". */
-static struct site make_group_config_for_explorer(const struct site *site)
+static struct site make_explorer_site(const struct site *site)
 {
     struct site copy = *site;
     int i;
@@ -222,15 +217,14 @@ static struct site make_group_config_for_explorer(const struct site *site)
     return copy;
 }
 
-void readiness_check_policy_explored(
+void readiness_check_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
     const struct site *site, int64_t read_ms, struct readiness_fact_result *result)
 {
-    struct site copy = make_group_config_for_explorer(site);
+    struct site copy = make_explorer_site(site);
     struct baton_error error = {0};
     struct explored explored;
-    enum baton_err err =
-        last_exploration_load_result(state_directory, site->group, &explored, &error);
+    enum baton_err err = last_exploration_load(state_directory, site->group, &explored, &error);
 
     result->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {
@@ -238,8 +232,8 @@ void readiness_check_policy_explored(
     } else if (err != BATON_OK) {
         snprintf(result->detail, sizeof result->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {
-        report_last_explore_result(
-            &explored, explored.digest == hash_policy_and_config(policy, &copy), read_ms, result);
+        report_exploration(
+            &explored, explored.digest == policy_trial_hash(policy, &copy), read_ms, result);
     }
     snprintf(
         result->advice, sizeof result->advice,

@@ -11,17 +11,17 @@
 
 /* Checks that the configured fence can work (READINESS_FENCE). In peer mode, checks that a group
  * with a disk or a share has a watchdog. */
-void readiness_check_fencing_configured(
+void readiness_check_fencing(
     const struct config *config, const struct policy *policy, struct readiness_fact_result *result);
 
 /* Returns true and a warning if a start or fence hook that the policy needs is not installed. */
-bool readiness_is_required_hook_missing(
+bool readiness_lacks_hook(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);
 
 /* Checks that the current policy and configuration passed `baton explore` (READINESS_EXPLORED).
  * `config_file` is only used in the advice. `read_ms` is the wall time at which both were loaded; a
  * later exploration may have used newer files. */
-void readiness_check_policy_explored(
+void readiness_check_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
     const struct site *site, int64_t read_ms, struct readiness_fact_result *result);
 

@@ -52,11 +52,11 @@ static enum baton_err read_module_cached(
 }
 
 /* Registers the Lua globals, and applies any simulated configuration edit. [-0, +0] MAY_THROW */
-static void add_lua_globals_and_edit_config(lua_State *L)
+static void prepare_lua(lua_State *L)
 {
     const struct site *site = host_get_policy(L)->site;
 
-    loader_add_lua_globals(L);
+    loader_add_globals(L);
     if (site->edits == 0) {
         return;
     }
@@ -79,7 +79,7 @@ static enum baton_err load_cached_policy(
         .text = simulation->policy_text,
         .len = simulation->policy_len,
         .read = read_module_cached,
-        .add_globals = add_lua_globals_and_edit_config,
+        .add_globals = prepare_lua,
         .read_arg = simulation,
         .declares = true,
         .chunks = &simulation->chunks,
@@ -91,7 +91,7 @@ static enum baton_err load_cached_policy(
 
 /* Returns true if fence.d has a program. File ownership is not checked, because a simulation may
  * run as any user, from a copy of the files. */
-static bool has_program_in_fence_hook_directory(const struct config *config)
+static bool has_fence_hook(const struct config *config)
 {
     struct hooks_folder folder;
     char path[4096];
@@ -106,15 +106,14 @@ static bool has_program_in_fence_hook_directory(const struct config *config)
     return found;
 }
 
-void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *setup)
+void simulation_fill_setup(struct simulation *simulation, struct run_setup *setup)
 {
     setup->group = simulation->site.group;
     setup->site = &simulation->site;
     setup->peers = simulation->peers.times.ttl_ms > 0 ? &simulation->peers : NULL;
     setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
     setup->store = simulation->store;
-    setup->no_fence_hook =
-        simulation->config != NULL && !has_program_in_fence_hook_directory(simulation->config);
+    setup->no_fence_hook = simulation->config != NULL && !has_fence_hook(simulation->config);
     setup->load = load_cached_policy;
     setup->load_arg = simulation;
 }
@@ -141,13 +140,13 @@ void simulation_free(struct simulation *simulation)
     free(simulation);
 }
 
-static enum baton_err set_group_not_found_error(
+static enum baton_err fail_unknown_group(
     const struct config *config, const char *group, struct baton_error *error)
 {
     char names[BATON_ERROR_TEXT_MAX / 2] = "none";
 
     if (config->n_groups > 0) {
-        names_join_with_commas(NAMES_OF(config->group, config->n_groups), names, sizeof names);
+        names_join(NAMES_OF(config->group, config->n_groups), names, sizeof names);
     }
     if (group == NULL) {
         return baton_fail(
@@ -159,7 +158,7 @@ static enum baton_err set_group_not_found_error(
         names);
 }
 
-static enum baton_err select_named_or_first_group(
+static enum baton_err select_group(
     struct simulation *simulation, const char *group, struct baton_error *error)
 {
     int i;
@@ -172,10 +171,10 @@ static enum baton_err select_named_or_first_group(
             return BATON_OK;
         }
     }
-    return set_group_not_found_error(simulation->config, group, error);
+    return fail_unknown_group(simulation->config, group, error);
 }
 
-void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers)
+void simulation_enable_peers(struct simulation *simulation, const struct config_peers *peers)
 {
     if (peers != NULL) {
         simulation->peers = (struct sim_peers){
@@ -183,7 +182,7 @@ void simulation_enable_peer_mode(struct simulation *simulation, const struct con
     }
 }
 
-enum baton_err simulation_load_from_config(
+enum baton_err simulation_load_config(
     const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error)
 {
@@ -193,7 +192,7 @@ enum baton_err simulation_load_from_config(
     *out = NULL;
     err = config_load(config_file, &simulation->config, error);
     if (err == BATON_OK) {
-        err = select_named_or_first_group(simulation, group, error);
+        err = select_group(simulation, group, error);
     }
     if (err == BATON_OK) {
         simulation->policy_file = simulation->group->policy_file;
@@ -201,9 +200,9 @@ enum baton_err simulation_load_from_config(
             lua_directory != NULL ? lua_directory : simulation->config->lua_directory;
         simulation->limits = (struct policy_limits){simulation->group->memory_max,
                                                     simulation->group->instructions_max};
-        config_describe_group_for_policy(simulation->config, simulation->group, &simulation->site);
-        simulation_enable_peer_mode(simulation, simulation->config->peers);
-        simulation->store = etcd_count_configured_members(simulation->config, simulation->group);
+        config_describe_group(simulation->config, simulation->group, &simulation->site);
+        simulation_enable_peers(simulation, simulation->config->peers);
+        simulation->store = etcd_placement_from_config(simulation->config, simulation->group);
         if (simulation->config->pool != NULL) {
             simulation->pool = (struct run_pool){simulation->config->pool->ttl_ms,
                                                  simulation->config->pool->renew_ms,
@@ -220,7 +219,7 @@ enum baton_err simulation_load_from_config(
     return BATON_OK;
 }
 
-enum baton_err simulation_load_from_policy_file(
+enum baton_err simulation_load_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error)
 {

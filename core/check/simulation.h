@@ -26,18 +26,18 @@ struct simulation {
 
 /* Opens a simulation from a configuration file. A NULL `group` selects the first enabled group; a
  * NULL `lua_directory` selects the configured one. BATON_NOT_FOUND lists the existing groups. */
-enum baton_err simulation_load_from_config(
+enum baton_err simulation_load_config(
     const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error);
 /* Opens a simulation of a policy file without a configuration file. Borrows `site`'s strings. */
-enum baton_err simulation_load_from_policy_file(
+enum baton_err simulation_load_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error);
 void simulation_free(struct simulation *simulation);
 /* Makes the simulation use peer mode with the settings in `peers`. Does nothing for NULL. */
-void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers);
+void simulation_enable_peers(struct simulation *simulation, const struct config_peers *peers);
 
 /* Fills in a simulator run's `setup`: the group's configuration and the policy-loading callback. */
-void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *setup);
+void simulation_fill_setup(struct simulation *simulation, struct run_setup *setup);
 
 #endif

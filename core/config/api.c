@@ -6,12 +6,12 @@
 
 #define CLIENTS_MAX 64
 
-static void read_api_client(const struct reader *r, const xmlNode *node)
+static void read_client(const struct reader *r, const xmlNode *node)
 {
     static const char *const roles[] = {"observer", "operator"};
     struct config_api *api = &r->config->api;
     struct config_api_client *client,
-        *more = attribute_grow_array_by_one(
+        *more = attribute_grow_array(
             r, node, api->client, api->n_clients, CLIENTS_MAX, sizeof api->client[0]);
 
     if (more == NULL) {
@@ -23,25 +23,23 @@ static void read_api_client(const struct reader *r, const xmlNode *node)
     client->may_act = attribute_get_choice(node, "role", roles, 2) == 1;
 }
 
-void api_read_xml_element(const struct reader *r, const xmlNode *node)
+void api_read_config(const struct reader *r, const xmlNode *node)
 {
     struct config_api *api = &r->config->api;
     const xmlNode *child = NULL;
 
     api->line = xml_line(node);
     api->enabled = attribute_get_flag(node, "enabled", true);
-    attribute_assign_if_not_null(
-        &api->address,
-        attribute_get_validated_text(r, node, "address", value_is_unicast_or_wildcard_ip));
+    attribute_override(
+        &api->address, attribute_get_validated(r, node, "address", value_is_listen_address));
     api->port = (int)attribute_get_number(r, node, "port", 1, 65535, CONFIG_API_PORT);
-    attribute_assign_if_not_null(
-        &api->certificate, attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &api->key, attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET));
-    attribute_assign_if_not_null(
-        &api->client_ca, attribute_get_trusted_file_path(r, node, "client-ca", TRUST_FILE));
+    attribute_override(
+        &api->certificate, attribute_get_trusted_path(r, node, "certificate", TRUST_FILE));
+    attribute_override(&api->key, attribute_get_trusted_path(r, node, "key", TRUST_SECRET));
+    attribute_override(
+        &api->client_ca, attribute_get_trusted_path(r, node, "client-ca", TRUST_FILE));
     while ((child = xml_next_child(node, child, "client")) != NULL) {
-        read_api_client(r, child);
+        read_client(r, child);
     }
     if ((api->certificate == NULL) != (api->key == NULL)) {
         report_add_error(

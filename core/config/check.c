@@ -21,7 +21,7 @@ static bool is_same_address(const char *a, const char *b)
 }
 
 /* Returns the group's floating address that equals `ip`, ignoring the prefix length, or NULL. */
-static const struct site_floating_ip *find_matching_floating_address(
+static const struct site_floating_ip *find_floating_address(
     const struct config_group *group, const char *ip)
 {
     for (int i = 0; i < group->n_addresses; i++) {
@@ -32,7 +32,7 @@ static const struct site_floating_ip *find_matching_floating_address(
     return NULL;
 }
 
-static void check_node_pair_conflicts(
+static void check_node_pair(
     const struct config_group *group, const struct config_node *a, const struct config_node *b,
     struct report *report)
 {
@@ -58,7 +58,7 @@ static void check_node_pair_conflicts(
 
 /* Rejects a gateway or ping host at a node's address or a floating address. These hosts are used to
  * detect network isolation, so they must still answer when a node fails. */
-static void reject_own_address_as_ping_target(
+static void check_ping_target(
     const struct config_group *group, const char *element, const char *address,
     struct report *report)
 {
@@ -73,7 +73,7 @@ static void reject_own_address_as_ping_target(
                 element, address, group->node[i].name != NULL ? group->node[i].name : "?");
         }
     }
-    if (find_matching_floating_address(group, address) != NULL) {
+    if (find_floating_address(group, address) != NULL) {
         report_add_error(
             report, BATON_INVALID, group->file, group->line,
             "group \"%s\": <%s> has the floating address %s, which stops answering when a node "
@@ -86,7 +86,7 @@ static void check_ping_targets(const struct config_group *group, struct report *
 {
     int i;
 
-    reject_own_address_as_ping_target(group, "gateway", group->gateway, report);
+    check_ping_target(group, "gateway", group->gateway, report);
     for (i = 0; i < group->n_ping_hosts; i++) {
         const char *ping_host = group->ping_host[i]; /* ADDRESS:PORT or [ADDRESS]:PORT */
         bool is_ipv6 = ping_host[0] == '[';
@@ -95,20 +95,19 @@ static void check_ping_targets(const struct config_group *group, struct report *
         snprintf(
             address, sizeof address, "%.*s", (int)strcspn(ping_host + is_ipv6, is_ipv6 ? "]" : ":"),
             ping_host + is_ipv6);
-        reject_own_address_as_ping_target(group, "ping-host", address, report);
+        check_ping_target(group, "ping-host", address, report);
     }
 }
 
 /* Rejects a floating address on loopback, unless all nodes are on loopback too, as in tests. */
-static void reject_loopback_floating_address(
+static void check_loopback(
     const struct config_group *group, const struct site_floating_ip *address, struct report *report)
 {
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         if (address->ip != NULL && group->node[i].address != NULL &&
-            value_is_loopback_address(address->ip) &&
-            !value_is_loopback_address(group->node[i].address)) {
+            value_is_loopback(address->ip) && !value_is_loopback(group->node[i].address)) {
             report_add_error(
                 report, BATON_INVALID, group->file, address->line,
                 "group \"%s\": no client can reach the floating address %s: choose an address in "
@@ -125,7 +124,7 @@ static void check_floating_addresses(const struct config_group *group, struct re
 
     for (int i = 0; i < group->n_addresses; i++) {
         const struct site_floating_ip *address = &group->address[i];
-        const struct site_floating_ip *first = find_matching_floating_address(group, address->ip);
+        const struct site_floating_ip *first = find_floating_address(group, address->ip);
 
         /* A malformed ip= is also NULL here; its error exists already, so add no second one. */
         if (address->ip == NULL && report->count == 0) {
@@ -147,12 +146,12 @@ static void check_floating_addresses(const struct config_group *group, struct re
                 report, BATON_INVALID, group->file, address->line,
                 "group \"%s\" has the floating address %s twice: remove one", name, address->ip);
         }
-        reject_loopback_floating_address(group, address, report);
+        check_loopback(group, address, report);
     }
 }
 
 /* Checks that fence hosts have unique names, because requests address nodes and hosts by name. */
-static void check_fence_host_names_unique(const struct config_group *group, struct report *report)
+static void check_fence_hosts(const struct config_group *group, struct report *report)
 {
     for (int i = 0; i < group->n_hosts; i++) {
         const struct config_node *host = &group->host[i];
@@ -167,20 +166,20 @@ static void check_fence_host_names_unique(const struct config_group *group, stru
     }
 }
 
-static void check_conflicts_within_group(const struct config_group *group, struct report *report)
+static void check_group(const struct config_group *group, struct report *report)
 {
     int i, j, locals = 0;
 
     check_floating_addresses(group, report);
     check_ping_targets(group, report);
-    check_fence_host_names_unique(group, report);
+    check_fence_hosts(group, report);
     for (i = 0; i < group->n_nodes; i++) {
         const struct config_node *node = &group->node[i];
 
         for (j = 0; j < i; j++) {
-            check_node_pair_conflicts(group, &group->node[j], node, report);
+            check_node_pair(group, &group->node[j], node, report);
         }
-        if (find_matching_floating_address(group, node->address) != NULL) {
+        if (find_floating_address(group, node->address) != NULL) {
             report_add_error(
                 report, BATON_INVALID, group->file, node->line,
                 "node \"%s\" has the floating address %s as its own: give the node a permanent "
@@ -198,7 +197,7 @@ static void check_conflicts_within_group(const struct config_group *group, struc
 }
 
 /* Checks that a node name used in two groups has the same address and transport in both. */
-static void check_shared_nodes_are_consistent(
+static void check_shared_nodes(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
     int i, j;
@@ -222,7 +221,7 @@ static void check_shared_nodes_are_consistent(
 }
 
 /* Compares two unit names as systemd does: "db" equals "db.service". Returns false for NULL. */
-static bool is_same_unit_name(const char *a, const char *b)
+static bool is_same_unit(const char *a, const char *b)
 {
     if (a == NULL || b == NULL) {
         return false;
@@ -238,17 +237,16 @@ static bool group_has_resource(const struct config_group *group, const struct si
 {
     for (int i = 0; i < group->n_resources; i++) {
         if (is_same_string(group->resource[i].tag, element->tag) &&
-            is_same_unit_name(
-                site_get_element_attribute(&group->resource[i], "name"),
-                site_get_element_attribute(element, "name"))) {
+            is_same_unit(
+                site_element_attribute(&group->resource[i], "name"),
+                site_element_attribute(element, "name"))) {
             return true;
         }
     }
     return false;
 }
 
-static const char *find_node_in_both_groups(
-    const struct config_group *a, const struct config_group *b)
+static const char *find_shared_node(const struct config_group *a, const struct config_group *b)
 {
     for (int i = 0; i < a->n_nodes; i++) {
         if (names_find(NODES_OF(b), a->node[i].name) >= 0) {
@@ -258,7 +256,7 @@ static const char *find_node_in_both_groups(
     return NULL;
 }
 
-static const char *get_policy_setting_value(const struct config_group *group, const char *name)
+static const char *get_setting(const struct config_group *group, const char *name)
 {
     int index = names_find(NAMES_OF(group->param, group->n_params), name);
 
@@ -266,25 +264,24 @@ static const char *get_policy_setting_value(const struct config_group *group, co
 }
 
 /* Returns a service that both groups name in <resources> or in the setting "unit", or NULL. */
-static const char *find_service_in_both_groups(
-    const struct config_group *a, const struct config_group *b)
+static const char *find_shared_service(const struct config_group *a, const struct config_group *b)
 {
-    const char *unit = get_policy_setting_value(b, "unit");
+    const char *unit = get_setting(b, "unit");
 
     for (int i = 0; i < b->n_resources; i++) {
         if (group_has_resource(a, &b->resource[i])) {
-            return site_get_element_attribute(&b->resource[i], "name");
+            return site_element_attribute(&b->resource[i], "name");
         }
     }
-    return is_same_unit_name(get_policy_setting_value(a, "unit"), unit) ? unit : NULL;
+    return is_same_unit(get_setting(a, "unit"), unit) ? unit : NULL;
 }
 
 /* Rejects two groups that control one service on the same node: they would stop each other. */
-static void reject_service_in_two_groups(
+static void check_shared_services(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
-    const char *service = find_service_in_both_groups(a, b);
-    const char *node = service != NULL ? find_node_in_both_groups(a, b) : NULL;
+    const char *service = find_shared_service(a, b);
+    const char *node = service != NULL ? find_shared_node(a, b) : NULL;
 
     if (node != NULL) {
         report_add_error(
@@ -295,11 +292,11 @@ static void reject_service_in_two_groups(
     }
 }
 
-static void reject_shared_floating_addresses(
+static void check_shared_addresses(
     const struct config_group *a, const struct config_group *b, struct report *report)
 {
     for (int i = 0; i < b->n_addresses; i++) {
-        if (find_matching_floating_address(a, b->address[i].ip) != NULL) {
+        if (find_floating_address(a, b->address[i].ip) != NULL) {
             report_add_error(
                 report, BATON_INVALID, b->file, b->address[i].line,
                 "two groups have the floating address %s: each needs its own; the other is at "
@@ -309,14 +306,14 @@ static void reject_shared_floating_addresses(
     }
 }
 
-static void check_all_groups_for_conflicts(const struct config *config, struct report *report)
+static void check_groups(const struct config *config, struct report *report)
 {
     int i, j;
 
     for (i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
 
-        check_conflicts_within_group(group, report);
+        check_group(group, report);
         for (j = 0; j < i; j++) {
             if (is_same_string(config->group[j].name, group->name)) {
                 report_add_error(
@@ -324,9 +321,9 @@ static void check_all_groups_for_conflicts(const struct config *config, struct r
                     "two groups are named \"%s\": rename one; the other is at %s:%d", group->name,
                     config->group[j].file, config->group[j].line);
             }
-            reject_shared_floating_addresses(&config->group[j], group, report);
-            check_shared_nodes_are_consistent(&config->group[j], group, report);
-            reject_service_in_two_groups(&config->group[j], group, report);
+            check_shared_addresses(&config->group[j], group, report);
+            check_shared_nodes(&config->group[j], group, report);
+            check_shared_services(&config->group[j], group, report);
         }
     }
 }
@@ -339,7 +336,7 @@ static bool user_exists(const char *name)
     return getpwnam_r(name, &entry, buffer, sizeof buffer, &found) != 0 || found != NULL;
 }
 
-void check_lua_and_hook_dir_permissions(const struct config *config, struct report *report)
+void check_code_directories(const struct config *config, struct report *report)
 {
     const char *const folder[] = {config->lua_directory, config->hooks_directory};
 
@@ -375,8 +372,8 @@ void check_config(const struct config *config, struct report *report)
             "<hooks>: there is no user \"%s\": create that user, or name another one",
             config->hooks_user);
     }
-    check_all_groups_for_conflicts(config, report);
-    winrm_check_credentials_config(config, report);
+    check_groups(config, report);
+    winrm_check_logins(config, report);
     peers_check_config(config, report);
-    controllers_validate_config(config, report);
+    controllers_check_config(config, report);
 }

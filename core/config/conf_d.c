@@ -26,9 +26,9 @@ static void read_included_file(const char *file, struct config *config, struct r
         return;
     }
     files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, report);
-    schema_check_with_clear_messages(doc, file, report);
+    schema_check(doc, file, report);
     read_included_document(doc, file, config, report);
-    schema_validate_with_libxml2(doc, file, report);
+    schema_validate(doc, file, report);
     xmlFreeDoc(doc);
 }
 
@@ -54,7 +54,7 @@ static void read_included_directory(
     free((void *)entry);
 }
 
-void conf_d_read_config_files(struct config *config, struct report *report)
+void conf_d_read(struct config *config, struct report *report)
 {
     char *folder = files_resolve_path(config->file, "conf.d");
     struct stat status;

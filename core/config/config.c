@@ -17,7 +17,7 @@ struct config_block {
     struct config_block *prev, *next;
 };
 
-void *config_realloc_owned_memory(struct config *config, void *block, size_t size)
+void *config_realloc(struct config *config, void *block, size_t size)
 {
     struct config_block *head = block != NULL ? (struct config_block *)block - 1 : NULL;
 
@@ -33,11 +33,10 @@ char *config_copy_text(struct config *config, const char *text)
 {
     size_t size = text != NULL ? strlen(text) + 1 : 0;
 
-    return text != NULL ? memcpy(config_realloc_owned_memory(config, NULL, size), text, size)
-                        : NULL;
+    return text != NULL ? memcpy(config_realloc(config, NULL, size), text, size) : NULL;
 }
 
-char *config_take_string_ownership(struct config *config, char *text)
+char *config_adopt_text(struct config *config, char *text)
 {
     char *copy = config_copy_text(config, text);
 
@@ -63,7 +62,7 @@ static struct config *create_default_config(const char *file)
     config->file = config_copy_text(config, file);
     config->state_directory = config_copy_text(config, "/var/lib/baton");
     config->control_socket = config_copy_text(config, "/run/baton/control.sock");
-    config->lua_directory = config_take_string_ownership(config, config_shipped_file_path("lua"));
+    config->lua_directory = config_adopt_text(config, config_shipped_path("lua"));
     config->hooks_directory = config_copy_text(config, "/etc/baton/hooks");
     config->hooks_deadline_ms = 10000;
     config->log_level = WORLD_INFO;
@@ -76,13 +75,13 @@ static struct config *create_default_config(const char *file)
 
 /* Sets the guardian's socket path if the configuration has none: $BATON_GUARDIAN_SOCKET from
  * batond's systemd unit, or else guardian.sock in the state directory. */
-static void set_default_guardian_socket(struct config *config)
+static void set_guardian_socket(struct config *config)
 {
     struct config_peers *peers = config->peers;
     const char *unit = getenv("BATON_GUARDIAN_SOCKET");
 
     if (peers != NULL && peers->guardian_socket == NULL) {
-        peers->guardian_socket = config_take_string_ownership(
+        peers->guardian_socket = config_adopt_text(
             config, unit != NULL ? strdup(unit)
                                  : text_format_alloc("%s/guardian.sock", config->state_directory));
     }
@@ -99,17 +98,17 @@ static enum baton_err load_config_file(
 
     *out = NULL;
     if (doc != NULL) {
-        read_and_trust_daemon_user(doc);
+        read_daemon_user(doc);
         /* Check the file's permissions: its contents decide what runs as root on every node. */
         files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, &report);
-        schema_check_with_clear_messages(doc, file, &report);
+        schema_check(doc, file, &report);
         read_config(doc, file, config, &report);
-        set_default_guardian_socket(config);
-        peers_identify_local_node(config, for_daemon, self, &report);
-        controllers_resolve_own_name(config, for_daemon, self, &report);
+        set_guardian_socket(config);
+        peers_identify_self(config, for_daemon, self, &report);
+        controllers_identify_self(config, for_daemon, self, &report);
         check_config(config, &report);
-        check_lua_and_hook_dir_permissions(config, &report);
-        schema_validate_with_libxml2(doc, file, &report);
+        check_code_directories(config, &report);
+        schema_validate(doc, file, &report);
     }
     xmlFreeDoc(doc);
     err = report_join_errors(&report, error);
@@ -159,21 +158,21 @@ bool config_node_uses_sudo(const struct config_group *group, const struct config
     int index = names_find(NAMES_OF(group->param, group->n_params), "sudo");
 
     return index >= 0 && strcmp(group->param[index].value, "false") != 0 &&
-           config_node_transport_supports_sudo(node);
+           config_node_supports_sudo(node);
 }
 
-bool config_is_group_run_here(const struct config *config, const struct config_group *group)
+bool config_is_local_group(const struct config *config, const struct config_group *group)
 {
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
 }
 
-bool config_uses_fencing_tokens(const struct config *config, const struct config_group *group)
+bool config_uses_tokens(const struct config *config, const struct config_group *group)
 {
     return config->peers == NULL &&
            (group->token_directory == NULL || group->token_directory[0] != '\0');
 }
 
-char *config_fencing_token_directory(
+char *config_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node)
 {
     if (group->token_directory != NULL) {
@@ -189,10 +188,10 @@ char *config_fencing_token_directory(
                                      : "/var/lib/baton-fencing-tokens");
 }
 
-static uint32_t hash_fencing_token_directory(
+static uint32_t hash_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node)
 {
-    char *directory = config_fencing_token_directory(config, group, node);
+    char *directory = config_token_directory(config, group, node);
     uint64_t hash = text_hash(TEXT_HASH, directory);
 
     free(directory);
@@ -200,7 +199,7 @@ static uint32_t hash_fencing_token_directory(
 }
 
 /* Loopback addresses don't count: a node at such an address is reached through a forwarded port. */
-bool config_is_local_interface_address(const char *text)
+bool config_is_local_address(const char *text)
 {
     struct ifaddrs *all = NULL;
     struct in6_addr wanted;
@@ -224,7 +223,7 @@ bool config_is_local_interface_address(const char *text)
     return found;
 }
 
-void config_describe_group_for_policy(
+void config_describe_group(
     const struct config *config, const struct config_group *group, struct site *site)
 {
     int i;
@@ -260,7 +259,7 @@ void config_describe_group_for_policy(
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
         site->node[i].endpoint_hash = config_node_endpoint_hash(node);
-        site->token_directory[i] = hash_fencing_token_directory(config, group, node);
+        site->token_directory[i] = hash_token_directory(config, group, node);
         site->node[i].transport =
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
@@ -268,7 +267,7 @@ void config_describe_group_for_policy(
         site->is_controller[i] =
             config->peers == NULL && config->pool == NULL &&
             (node->transport == CONFIG_LOCAL ||
-             (!config_node_is_windows(node) && config_is_local_interface_address(node->address)));
+             (!config_node_is_windows(node) && config_is_local_address(node->address)));
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
         if (node->transport == CONFIG_SSH && !node->ssh.powershell) {
             site->ssh_user[i] = node->ssh.user != NULL ? node->ssh.user : "";

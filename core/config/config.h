@@ -219,9 +219,9 @@ enum baton_err config_load_for_daemon(
 void config_free(struct config *config);
 
 /* Both return a copy of `text` that config_free frees, or NULL for NULL.
- * config_take_string_ownership also frees the malloc'd `text`. Never free() the copy. */
+ * config_adopt_text also frees the malloc'd `text`. Never free() the copy. */
 char *config_copy_text(struct config *config, const char *text);
-char *config_take_string_ownership(struct config *config, char *text);
+char *config_adopt_text(struct config *config, char *text);
 
 /* Returns the etcd settings, or NULL if the configuration uses no etcd. */
 static inline const struct config_etcd *config_etcd(const struct config *config)
@@ -232,14 +232,14 @@ static inline const struct config_etcd *config_etcd(const struct config *config)
 }
 
 /* Returns true if the group is enabled and, in peer mode, contains the local node. */
-bool config_is_group_run_here(const struct config *config, const struct config_group *group);
+bool config_is_local_group(const struct config *config, const struct config_group *group);
 
 /* Returns true if an interface of this machine has this IP address; false for NULL, host names and
  * loopback addresses. */
-bool config_is_local_interface_address(const char *text);
+bool config_is_local_address(const char *text);
 
 /* Fills `site` with the description of a group that policies see. Borrows from `config`. */
-void config_describe_group_for_policy(
+void config_describe_group(
     const struct config *config, const struct config_group *group, struct site *site);
 
 /* The three settings of SmarterMail's failoverConfig.xml, found by local name at any depth. A
@@ -249,18 +249,18 @@ struct config_failover {
     char *shared_system_files_path, *failover_ip_address;
     bool is_enabled, has_enabled;
 };
-enum baton_err config_parse_smartermail_xml(
+enum baton_err config_parse_smartermail(
     const char *text, size_t len, struct config_failover *out, struct baton_error *error);
 
 /* Returns the text of the RELAX NG schema that is built into the program. */
-const char *config_get_schema_text(size_t *len);
+const char *config_get_schema(size_t *len);
 
 /* Hashes a node's transport, address, host and port. A new hash may mean a different machine. */
 uint32_t config_node_endpoint_hash(const struct config_node *node);
 /* Returns true if the nodes of the group store fencing tokens. */
-bool config_uses_fencing_tokens(const struct config *config, const struct config_group *group);
+bool config_uses_tokens(const struct config *config, const struct config_group *group);
 /* Returns the malloc'd directory of the group's fencing token on `node`; "" if none is kept. */
-char *config_fencing_token_directory(
+char *config_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node);
 /* Returns true if the node's commands are run by PowerShell, over WinRM or ssh. */
 static inline bool config_node_is_windows(const struct config_node *node)
@@ -268,7 +268,7 @@ static inline bool config_node_is_windows(const struct config_node *node)
     return node->transport == CONFIG_WINRM || node->ssh.powershell;
 }
 /* Returns true if the node's commands can use sudo. On the local node, no_new_privs prevents it. */
-static inline bool config_node_transport_supports_sudo(const struct config_node *node)
+static inline bool config_node_supports_sudo(const struct config_node *node)
 {
     return node->transport != CONFIG_LOCAL && !config_node_is_windows(node);
 }
@@ -277,7 +277,7 @@ bool config_node_uses_sudo(const struct config_group *group, const struct config
 
 /* Returns the path of a shipped file or directory, such as "lua": the installed one, or for a
  * program in the build folder the one in its source tree. The caller frees the result. */
-char *config_shipped_file_path(const char *name);
+char *config_shipped_path(const char *name);
 
 /* Find a group, or a node or fence host, by name. Return NULL if not found or given NULL. */
 const struct config_group *config_find_group(const struct config *config, const char *name);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-void controllers_read_xml_element(const struct reader *r, const xmlNode *node)
+void controllers_read_config(const struct reader *r, const xmlNode *node)
 {
     struct config_pool *pool;
     const xmlNode *child = NULL;
@@ -16,17 +16,17 @@ void controllers_read_xml_element(const struct reader *r, const xmlNode *node)
     if (r->config->pool != NULL) { /* duplicate element; the schema check reports it */
         return;
     }
-    r->config->pool = pool = config_realloc_owned_memory(r->config, NULL, sizeof *pool);
+    r->config->pool = pool = config_realloc(r->config, NULL, sizeof *pool);
     *pool = (struct config_pool){.line = xml_line(node), .ttl_ms = 10000, .renew_ms = 2000};
-    pool->self = attribute_get_validated_text(r, node, "self", value_is_valid_name);
+    pool->self = attribute_get_validated(r, node, "self", value_is_name);
     attribute_get_duration(r, node, "ttl", &pool->ttl_ms);
     attribute_get_duration(r, node, "renew", &pool->renew_ms);
     while ((child = xml_next_child(node, child, "etcd")) != NULL) {
-        etcd_read_xml_element(r, child, &pool->etcd);
+        etcd_read_config(r, child, &pool->etcd);
     }
 }
 
-void controllers_validate_config(const struct config *config, struct report *report)
+void controllers_check_config(const struct config *config, struct report *report)
 {
     const struct config_pool *pool = config->pool;
     int64_t needs_ms;
@@ -51,10 +51,10 @@ void controllers_validate_config(const struct config *config, struct report *rep
             (double)pool->renew_ms / 1000, ceil((double)needs_ms / 1000),
             (double)pool->ttl_ms / 1000);
     }
-    etcd_check_password_secret_exists(config, &pool->etcd, report);
+    etcd_check_secret(config, &pool->etcd, report);
 }
 
-void controllers_resolve_own_name(
+void controllers_identify_self(
     struct config *config, bool for_daemon, const char *self, struct report *report)
 {
     struct config_pool *pool = config->pool;
@@ -71,7 +71,7 @@ void controllers_resolve_own_name(
         host[strcspn(host, ".")] = '\0';
         pool->self = config_copy_text(config, host);
     }
-    if (pool->self != NULL && !value_is_valid_name(pool->self, &expected)) {
+    if (pool->self != NULL && !value_is_name(pool->self, &expected)) {
         report_add_error(
             report, BATON_INVALID, config->file, pool->line,
             "<controllers>: \"%.64s\" can't be this controller's name, which must be %s: set "

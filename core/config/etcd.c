@@ -8,10 +8,9 @@
 
 #define ENDPOINTS_MAX 16
 
-static void read_etcd_endpoint_element(
-    const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
+static void read_endpoint(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
-    char *url = attribute_get_validated_text(r, node, "url", value_is_endpoint_url), **more;
+    char *url = attribute_get_validated(r, node, "url", value_is_endpoint), **more;
     int i;
 
     for (i = 0; url != NULL && i < etcd->n_endpoints; i++) {
@@ -22,7 +21,7 @@ static void read_etcd_endpoint_element(
         }
     }
     more = url == NULL ? NULL
-                       : attribute_grow_array_by_one(
+                       : attribute_grow_array(
                              r, node, etcd->endpoint, etcd->n_endpoints, ENDPOINTS_MAX,
                              sizeof etcd->endpoint[0]);
     if (more == NULL) {
@@ -38,7 +37,7 @@ static bool is_plain_http(const char *url)
 }
 
 /* Rejects unsafe plain HTTP: an attacker who alters etcd's replies chooses the active node. */
-static void reject_unsafe_plain_http(
+static void check_plain_http(
     const struct reader *r, const xmlNode *node, const struct config_etcd *etcd)
 {
     bool allowed = attribute_get_flag(node, "allow-plain", false);
@@ -63,7 +62,7 @@ static void reject_unsafe_plain_http(
 }
 
 /* Reports an error if only one of two attributes that belong together is set. */
-static void check_both_attributes_or_none(
+static void check_attribute_pair(
     const struct reader *r, const xmlNode *node, const char *one, const char *other,
     const char *name_one, const char *name_other)
 {
@@ -75,36 +74,30 @@ static void check_both_attributes_or_none(
     }
 }
 
-void etcd_read_xml_element(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
+void etcd_read_config(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
     const xmlNode *child = NULL;
 
     etcd->line = xml_line(node);
     etcd->prefix = config_copy_text(r->config, "/baton");
-    attribute_assign_if_not_null(
-        &etcd->prefix, attribute_get_validated_text(r, node, "prefix", value_is_etcd_key_prefix));
-    attribute_assign_if_not_null(
-        &etcd->ca_file, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &etcd->certificate_file,
-        attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE));
-    attribute_assign_if_not_null(
-        &etcd->key_file, attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET));
-    attribute_assign_if_not_null(
-        &etcd->user, attribute_get_validated_text(r, node, "user", value_is_user_name));
-    attribute_assign_if_not_null(
-        &etcd->password_secret,
-        attribute_get_validated_text(r, node, "password", value_is_valid_name));
+    attribute_override(
+        &etcd->prefix, attribute_get_validated(r, node, "prefix", value_is_key_prefix));
+    attribute_override(&etcd->ca_file, attribute_get_trusted_path(r, node, "ca", TRUST_FILE));
+    attribute_override(
+        &etcd->certificate_file, attribute_get_trusted_path(r, node, "certificate", TRUST_FILE));
+    attribute_override(&etcd->key_file, attribute_get_trusted_path(r, node, "key", TRUST_SECRET));
+    attribute_override(&etcd->user, attribute_get_validated(r, node, "user", value_is_user_name));
+    attribute_override(
+        &etcd->password_secret, attribute_get_validated(r, node, "password", value_is_name));
     while ((child = xml_next_child(node, child, "endpoint")) != NULL) {
-        read_etcd_endpoint_element(r, child, etcd);
+        read_endpoint(r, child, etcd);
     }
-    check_both_attributes_or_none(
-        r, node, etcd->certificate_file, etcd->key_file, "certificate", "key");
-    check_both_attributes_or_none(r, node, etcd->user, etcd->password_secret, "user", "password");
-    reject_unsafe_plain_http(r, node, etcd);
+    check_attribute_pair(r, node, etcd->certificate_file, etcd->key_file, "certificate", "key");
+    check_attribute_pair(r, node, etcd->user, etcd->password_secret, "user", "password");
+    check_plain_http(r, node, etcd);
 }
 
-void etcd_check_password_secret_exists(
+void etcd_check_secret(
     const struct config *config, const struct config_etcd *etcd, struct report *report)
 {
     if (etcd->password_secret != NULL &&

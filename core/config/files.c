@@ -16,7 +16,7 @@ char *files_resolve_path(const char *file, const char *path)
 {
     const char *slash = strrchr(file, '/');
     int folder = slash != NULL ? (int)(slash - file) + 1 : 0;
-    char *cwd, *whole = trust_credential_name_to_path(path);
+    char *cwd, *whole = trust_credential_path(path);
 
     if (whole != NULL) {
         return whole;
@@ -38,9 +38,9 @@ bool files_check_permissions(
     char why[PATH_MAX * 2 + 200];
     bool good;
 
-    if (trust_is_systemd_credential_path(path)) {
+    if (trust_is_credential(path)) {
         /* systemd credentials exist only inside the service, and systemd protects them. */
-        if (!trust_has_systemd_credentials_dir()) {
+        if (!trust_has_credentials()) {
             return true;
         }
         rule = TRUST_FILE;
@@ -52,8 +52,7 @@ bool files_check_permissions(
         return false;
     }
     if (report->check_trust) {
-        good = trust_check_file_and_parent_dirs(
-            path, rule == TRUST_LOOSE ? TRUST_FILE : rule, why, sizeof why);
+        good = trust_check_path(path, rule == TRUST_LOOSE ? TRUST_FILE : rule, why, sizeof why);
     } else {
         good = trust_check_file(path, rule, why, sizeof why);
     }
@@ -63,7 +62,7 @@ bool files_check_permissions(
     return good;
 }
 
-char *config_shipped_file_path(const char *name)
+char *config_shipped_path(const char *name)
 {
     char self[PATH_MAX] = "", *link, *source, *path;
 
@@ -83,7 +82,7 @@ char *files_find_policy(const char *file, const char *policy, int line, struct r
     char *own = files_resolve_path(file, policy), *shipped;
 
     if (access(own, F_OK) != 0 && policy[0] != '/') {
-        char *directory = config_shipped_file_path("policies");
+        char *directory = config_shipped_path("policies");
 
         shipped = text_format_alloc("%s/%s", directory, policy);
         free(directory);

@@ -11,7 +11,7 @@
 
 /* ---- Reading the elements --------------------------------------------------------------- */
 
-static void read_lease_element(const struct reader *r, const xmlNode *node)
+static void read_lease(const struct reader *r, const xmlNode *node)
 {
     struct lease_times *times = &r->config->peers->times;
 
@@ -22,13 +22,13 @@ static void read_lease_element(const struct reader *r, const xmlNode *node)
     attribute_get_duration(r, node, "margin", &times->margin_ms);
 }
 
-static void read_guardian_element(const struct reader *r, const xmlNode *node)
+static void read_guardian(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers = r->config->peers;
 
     peers->guardian = attribute_get_flag(node, "enabled", true);
-    attribute_assign_if_not_null(&peers->guardian_socket, attribute_get_path(r, node, "socket"));
-    attribute_assign_if_not_null(&peers->watchdog, attribute_get_path(r, node, "watchdog"));
+    attribute_override(&peers->guardian_socket, attribute_get_path(r, node, "socket"));
+    attribute_override(&peers->watchdog, attribute_get_path(r, node, "watchdog"));
     attribute_get_duration(r, node, "watchdog-timeout", &peers->times.watchdog_ms);
     if (peers->watchdog != NULL &&
         xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)"watchdog-timeout") == NULL) {
@@ -57,31 +57,30 @@ static void read_guardian_element(const struct reader *r, const xmlNode *node)
     }
 }
 
-static void read_failsafe_element(const struct reader *r, const xmlNode *node)
+static void read_failsafe(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers = r->config->peers;
 
     peers->failsafe = true;
     peers->failsafe_port =
         (int)attribute_get_number(r, node, "port", 1, 65535, peers->failsafe_port);
-    peers->failsafe_ca = attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE);
-    peers->failsafe_certificate =
-        attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE);
-    peers->failsafe_key = attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET);
+    peers->failsafe_ca = attribute_get_trusted_path(r, node, "ca", TRUST_FILE);
+    peers->failsafe_certificate = attribute_get_trusted_path(r, node, "certificate", TRUST_FILE);
+    peers->failsafe_key = attribute_get_trusted_path(r, node, "key", TRUST_SECRET);
 }
 
-static void read_health_element(const struct reader *r, const xmlNode *node)
+static void read_health(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers = r->config->peers;
 
     peers->health_address = config_copy_text(r->config, "0.0.0.0");
-    attribute_assign_if_not_null(
+    attribute_override(
         &peers->health_address,
-        attribute_get_validated_text(r, node, "address", value_is_unicast_or_wildcard_ip));
+        attribute_get_validated(r, node, "address", value_is_listen_address));
     peers->health_port = (int)attribute_get_number(r, node, "port", 1, 65535, 7401);
 }
 
-void peers_read_xml_element(const struct reader *r, const xmlNode *node)
+void peers_read_config(const struct reader *r, const xmlNode *node)
 {
     struct config_peers *peers;
     const xmlNode *child = NULL, *lease = NULL;
@@ -90,22 +89,22 @@ void peers_read_xml_element(const struct reader *r, const xmlNode *node)
     if (r->config->peers != NULL) { /* duplicate element; the schema check reports it */
         return;
     }
-    r->config->peers = peers = config_realloc_owned_memory(r->config, NULL, sizeof *peers);
+    r->config->peers = peers = config_realloc(r->config, NULL, sizeof *peers);
     *peers = (struct config_peers){.line = xml_line(node), .guardian = true, .failsafe_port = 7400};
-    peers->self = attribute_get_validated_text(r, node, "self", value_is_valid_name);
+    peers->self = attribute_get_validated(r, node, "self", value_is_name);
     peers->times = lease_times_default();
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         if (xml_is_element(child, "etcd")) {
-            etcd_read_xml_element(r, child, &peers->etcd);
+            etcd_read_config(r, child, &peers->etcd);
         } else if (xml_is_element(child, "lease")) {
             lease = child;
-            read_lease_element(r, child);
+            read_lease(r, child);
         } else if (xml_is_element(child, "guardian")) {
-            read_guardian_element(r, child);
+            read_guardian(r, child);
         } else if (xml_is_element(child, "failsafe")) {
-            read_failsafe_element(r, child);
+            read_failsafe(r, child);
         } else if (xml_is_element(child, "health")) {
-            read_health_element(r, child);
+            read_health(r, child);
         }
     }
     if (lease_check_times(&peers->times, &error) != BATON_OK) {
@@ -140,7 +139,7 @@ void peers_check_config(const struct config *config, struct report *report)
             "<health>: %s uses port %d already: choose another port",
             peers->health_port == config->api.port ? "<api>" : "<failsafe>", peers->health_port);
     }
-    etcd_check_password_secret_exists(config, &peers->etcd, report);
+    etcd_check_secret(config, &peers->etcd, report);
     if (peers->guardian && config->n_groups > GUARDIAN_GROUPS_MAX) {
         report_add_error(
             report, BATON_LIMIT, config->file, peers->line,
@@ -164,7 +163,7 @@ static bool is_node_name(const struct config *config, const char *name)
 }
 
 /* Returns the host name, without its domain unless a node has the full name. */
-static char *get_hostname_as_node_name(struct config *config)
+static char *get_host_name(struct config *config)
 {
     char name[256] = "";
     size_t len;
@@ -179,8 +178,7 @@ static char *get_hostname_as_node_name(struct config *config)
     return config_copy_text(config, name);
 }
 
-static const char *format_configured_node_names(
-    const struct config *config, char *text, size_t size)
+static const char *format_node_names(const struct config *config, char *text, size_t size)
 {
     int i, j;
 
@@ -191,14 +189,14 @@ static const char *format_configured_node_names(
             const struct config earlier_groups = {.n_groups = i, .group = config->group};
 
             if (name != NULL && !is_node_name(&earlier_groups, name)) {
-                names_append_with_comma(text, size, name);
+                names_append(text, size, name);
             }
         }
     }
     return text;
 }
 
-void peers_identify_local_node(
+void peers_identify_self(
     struct config *config, bool for_daemon, const char *self, struct report *report)
 {
     struct config_peers *peers = config->peers;
@@ -227,7 +225,7 @@ void peers_identify_local_node(
     }
     if (peers->self == NULL) {
         from = "the host name";
-        peers->self = get_hostname_as_node_name(config);
+        peers->self = get_host_name(config);
     }
     if (peers->self == NULL || !is_node_name(config, peers->self)) {
         report_add_error(
@@ -235,7 +233,7 @@ void peers_identify_local_node(
             "<peers>: can't identify the local node: %s %s is not among the nodes (%s): set "
             "self=\"NODE\" here, or run batond --node NODE",
             from, peers->self != NULL ? peers->self : "?",
-            format_configured_node_names(config, text, sizeof text));
+            format_node_names(config, text, sizeof text));
         return;
     }
     for (i = 0; i < config->n_groups; i++) {

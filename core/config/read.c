@@ -20,20 +20,19 @@
 
 /* ---- Nodes ---- */
 
-static void read_ssh_element(const struct reader *r, const xmlNode *node, struct config_node *to)
+static void read_ssh(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
-    to->ssh.user = attribute_get_validated_text(r, node, "user", value_is_user_name);
+    to->ssh.user = attribute_get_validated(r, node, "user", value_is_user_name);
     to->ssh.port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
-    to->ssh.identity = attribute_get_trusted_file_path(r, node, "identity", TRUST_SECRET);
-    to->ssh.known_hosts = attribute_get_trusted_file_path(r, node, "known-hosts", TRUST_FILE);
-    to->ssh.config = attribute_get_trusted_file_path(r, node, "config", TRUST_FILE);
-    to->ssh.host = attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip);
+    to->ssh.identity = attribute_get_trusted_path(r, node, "identity", TRUST_SECRET);
+    to->ssh.known_hosts = attribute_get_trusted_path(r, node, "known-hosts", TRUST_FILE);
+    to->ssh.config = attribute_get_trusted_path(r, node, "config", TRUST_FILE);
+    to->ssh.host = attribute_get_validated(r, node, "host", value_is_host);
     to->ssh.powershell =
         attribute_get_choice(node, "shell", (const char *const[]){"sh", "powershell"}, 2) == 1;
 }
 
-static void read_node_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_node(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     struct config_node *to;
     const xmlNode *child = NULL;
@@ -47,8 +46,8 @@ static void read_node_element(
     }
     to = &group->node[group->n_nodes++];
     to->line = xml_line(node);
-    to->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
-    to->address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
+    to->name = attribute_get_validated(r, node, "name", value_is_name);
+    to->address = attribute_get_validated(r, node, "address", value_is_unicast);
     to->priority = (int)attribute_get_number(r, node, "priority", 1, 1000, 0);
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         for (int i = 0; i < CONFIG_PEER; i++) {
@@ -58,9 +57,9 @@ static void read_node_element(
             }
         }
         if (xml_is_element(child, "ssh")) {
-            read_ssh_element(r, child, to);
+            read_ssh(r, child, to);
         } else if (xml_is_element(child, "winrm")) {
-            winrm_read_xml_element(r, child, to);
+            winrm_read_config(r, child, to);
         }
     }
     if (r->peers) {
@@ -82,11 +81,10 @@ static void read_node_element(
 
 /* ---- Fences ---- */
 
-static void read_fence_host_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_fence_host(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    struct config_node *to, *more = attribute_grow_array_by_one(
-                                r, node, group->host, group->n_hosts, HOSTS_MAX, sizeof *more);
+    struct config_node *to,
+        *more = attribute_grow_array(r, node, group->host, group->n_hosts, HOSTS_MAX, sizeof *more);
     const xmlNode *child = NULL;
 
     if (more == NULL) {
@@ -95,31 +93,29 @@ static void read_fence_host_element(
     group->host = more;
     to = &group->host[group->n_hosts++];
     to->line = xml_line(node);
-    to->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
-    to->address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
+    to->name = attribute_get_validated(r, node, "name", value_is_name);
+    to->address = attribute_get_validated(r, node, "address", value_is_unicast);
     to->transport = CONFIG_WINRM;
     while ((child = xml_next_child(node, child, "winrm")) != NULL) {
-        winrm_read_xml_element(r, child, to);
+        winrm_read_config(r, child, to);
     }
 }
 
-static void read_fence_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_fence(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     const xmlNode *child = NULL;
 
-    resources_read_fence_or_require(r, node, &group->fence, &group->n_fences);
+    resources_read_element(r, node, &group->fence, &group->n_fences);
     while ((child = xml_next_child(node, child, "host")) != NULL) {
-        read_fence_host_element(r, child, group);
+        read_fence_host(r, child, group);
     }
 }
 
 /* ---- Groups ---- */
 
-static void read_ping_host_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_ping_host(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *address = attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address);
+    char *address = attribute_get_validated(r, node, "address", value_is_unicast);
     int port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
 
     if (group->n_ping_hosts == SITE_PING_HOSTS_MAX) {
@@ -127,17 +123,16 @@ static void read_ping_host_element(
             r->report, BATON_LIMIT, r->file, xml_line(node),
             "the group has more than %d <ping-host> elements: remove some", SITE_PING_HOSTS_MAX);
     } else if (address != NULL && port != 0) {
-        group->ping_host[group->n_ping_hosts++] = config_take_string_ownership(
+        group->ping_host[group->n_ping_hosts++] = config_adopt_text(
             r->config,
             text_format_alloc(strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d", address, port));
     }
 }
 
-static void read_policy_setting(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_setting(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     struct world_pair *pair,
-        *more = attribute_grow_array_by_one(
+        *more = attribute_grow_array(
             r, node, group->param, group->n_params, PARAMS_MAX, sizeof group->param[0]);
     int i;
 
@@ -145,10 +140,10 @@ static void read_policy_setting(
         return;
     }
     group->param = more;
-    group->origin = attribute_grow_array_by_one(
+    group->origin = attribute_grow_array(
         r, node, group->origin, group->n_params, PARAMS_MAX, sizeof group->origin[0]);
     pair = &group->param[group->n_params++];
-    pair->name = attribute_get_validated_text(r, node, "name", value_is_identifier);
+    pair->name = attribute_get_validated(r, node, "name", value_is_identifier);
     pair->value = attribute_get_raw(r, node, "value"); /* an empty value is valid here */
     group->origin[group->n_params - 1] =
         (struct site_origin){pair->value, group->file, xml_line(node)};
@@ -168,26 +163,24 @@ static void read_policy_setting(
     }
 }
 
-static void read_policy_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_policy(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *file = attribute_get_text(r, node, "file");
     const xmlNode *child = NULL;
 
     if (file != NULL) {
-        group->policy_file = config_take_string_ownership(
+        group->policy_file = config_adopt_text(
             r->config, files_find_policy(r->file, file, xml_line(node), r->report));
     }
-    group->memory_max = attribute_get_memory_limit(r, node);
+    group->memory_max = attribute_get_memory(r, node);
     group->instructions_max =
         (int)attribute_get_number(r, node, "instructions", INSTRUCTIONS_MIN, INSTRUCTIONS_MAX, 0);
     while ((child = xml_next_child(node, child, "set")) != NULL) {
-        read_policy_setting(r, child, group);
+        read_setting(r, child, group);
     }
 }
 
-static void read_share_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_share(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *path = attribute_get_text(r, node, "path");
 
@@ -196,28 +189,27 @@ static void read_share_element(
             r, node, "path", path,
             "an absolute path on the nodes, like /srv/mail or \\\\NAS\\mail");
     }
-    attribute_assign_if_not_null(&group->share, path);
-    attribute_assign_if_not_null(&group->share_user, attribute_get_text(r, node, "user"));
-    attribute_assign_if_not_null(
-        &group->share_secret,
-        attribute_get_validated_text(r, node, "password", value_is_valid_name));
+    attribute_override(&group->share, path);
+    attribute_override(&group->share_user, attribute_get_text(r, node, "user"));
+    attribute_override(
+        &group->share_secret, attribute_get_validated(r, node, "password", value_is_name));
 }
 
 /* Reads SmarterMail's failoverConfig.xml. The group's own settings take precedence, but a floating
  * address that contradicts the file is an error. */
-static void read_smartermail_element(
+static void read_smartermail(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *file = attribute_get_path(r, node, "failover-config");
     struct config_failover failover;
     const char *ip, *first;
 
-    if (file == NULL || !smartermail_read_failover_config(file, &failover, r->report)) {
+    if (file == NULL || !smartermail_read_config(file, &failover, r->report)) {
         return;
     }
     ip = failover.failover_ip_address;
     group->enabled = failover.is_enabled;
-    first = ip != NULL ? resources_set_floating_ip_if_missing(r, node, group, ip) : NULL;
+    first = ip != NULL ? resources_set_default_ip(r, node, group, ip) : NULL;
     if (first != NULL && !value_is_same_address(ip, first)) {
         report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node),
@@ -226,13 +218,13 @@ static void read_smartermail_element(
             group->n_addresses > 1 ? "name that address first" : "make them equal");
     }
     if (group->share == NULL && failover.shared_system_files_path != NULL) {
-        group->share = config_take_string_ownership(
-            r->config, smartermail_derive_share_path(failover.shared_system_files_path));
+        group->share =
+            config_adopt_text(r->config, smartermail_share_path(failover.shared_system_files_path));
     }
     smartermail_fini(&failover);
 }
 
-static void read_fencing_tokens_element(
+static void read_fencing_tokens(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *directory = attribute_get_flag(node, "keep", true)
@@ -246,36 +238,35 @@ static void read_fencing_tokens_element(
             "an absolute path on the nodes, like /var/lib/fencing-tokens or "
             "C:\\Baton\\fencing-tokens");
     }
-    attribute_assign_if_not_null(&group->token_directory, directory);
+    attribute_override(&group->token_directory, directory);
 }
 
-static void read_group_child_element(
+static void read_group_child(
     const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     if (xml_is_element(node, "resources")) {
-        resources_read_xml_element(r, node, group);
+        resources_read_config(r, node, group);
     } else if (xml_is_element(node, "require")) {
-        resources_read_fence_or_require(r, node, &group->requirement, &group->n_requirements);
+        resources_read_element(r, node, &group->requirement, &group->n_requirements);
     } else if (xml_is_element(node, "fence")) {
-        read_fence_element(r, node, group);
+        read_fence(r, node, group);
     } else if (xml_is_element(node, "share")) {
-        read_share_element(r, node, group);
+        read_share(r, node, group);
     } else if (xml_is_element(node, "fencing-tokens")) {
-        read_fencing_tokens_element(r, node, group);
+        read_fencing_tokens(r, node, group);
     } else if (xml_is_element(node, "readiness")) {
         attribute_get_duration(r, node, "every", &group->ready_every_ms);
         group->ready_every_ms =
             attribute_get_flag(node, "enabled", true) ? group->ready_every_ms : 0;
     } else if (xml_is_element(node, "gateway")) {
-        attribute_assign_if_not_null(
-            &group->gateway,
-            attribute_get_validated_text(r, node, "address", value_is_unicast_ip_address));
+        attribute_override(
+            &group->gateway, attribute_get_validated(r, node, "address", value_is_unicast));
     } else if (xml_is_element(node, "ping-host")) {
-        read_ping_host_element(r, node, group);
+        read_ping_host(r, node, group);
     } else if (xml_is_element(node, "policy")) {
-        read_policy_element(r, node, group);
+        read_policy(r, node, group);
     } else if (xml_is_element(node, "node")) {
-        read_node_element(r, node, group);
+        read_node(r, node, group);
     }
 }
 
@@ -287,7 +278,7 @@ static int compare_by_priority(const void *a, const void *b)
 }
 
 /* Sorts the nodes by priority. Without priorities, the file order is the order of preference. */
-static void sort_nodes_by_priority(const struct reader *r, struct config_group *group)
+static void sort_nodes(const struct reader *r, struct config_group *group)
 {
     int given = 0;
 
@@ -308,11 +299,11 @@ static void sort_nodes_by_priority(const struct reader *r, struct config_group *
     qsort(group->node, (size_t)group->n_nodes, sizeof group->node[0], compare_by_priority);
 }
 
-static void read_group_element(const struct reader *r, const xmlNode *node)
+static void read_group(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
     struct config_group *group,
-        *more = attribute_grow_array_by_one(
+        *more = attribute_grow_array(
             r, node, config->group, config->n_groups, GROUPS_MAX, sizeof config->group[0]);
     const xmlNode *child = NULL;
 
@@ -326,26 +317,26 @@ static void read_group_element(const struct reader *r, const xmlNode *node)
     group->line = xml_line(node);
     group->enabled = true;
     group->ready_every_ms = CONFIG_READY_MS;
-    group->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
+    group->name = attribute_get_validated(r, node, "name", value_is_name);
     group->ask =
         attribute_get_choice(node, "failover", (const char *const[]){"auto", "ask"}, 2) == 1;
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
-        read_group_child_element(r, child, group);
+        read_group_child(r, child, group);
     }
     while ((child = xml_next_child(node, child, "smartermail")) != NULL) {
-        read_smartermail_element(r, child, group);
+        read_smartermail(r, child, group);
     }
-    resources_build_floating_ip_array(config, group);
-    sort_nodes_by_priority(r, group);
+    resources_list_addresses(config, group);
+    sort_nodes(r, group);
 }
 
 /* ---- Top-level elements ---- */
 
-static void read_secret_element(const struct reader *r, const xmlNode *node)
+static void read_secret(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
     struct config_secret *secret,
-        *more = attribute_grow_array_by_one(
+        *more = attribute_grow_array(
             r, node, config->secret, config->n_secrets, SECRETS_MAX, sizeof config->secret[0]);
     int i;
 
@@ -354,8 +345,8 @@ static void read_secret_element(const struct reader *r, const xmlNode *node)
     }
     config->secret = more;
     secret = &config->secret[config->n_secrets++];
-    secret->name = attribute_get_validated_text(r, node, "name", value_is_valid_name);
-    secret->file = attribute_get_trusted_file_path(r, node, "file", TRUST_SECRET);
+    secret->name = attribute_get_validated(r, node, "name", value_is_name);
+    secret->file = attribute_get_trusted_path(r, node, "file", TRUST_SECRET);
     for (i = 0; i < config->n_secrets - 1; i++) {
         if (secret->name != NULL && config->secret[i].name != NULL &&
             strcmp(config->secret[i].name, secret->name) == 0) {
@@ -366,7 +357,7 @@ static void read_secret_element(const struct reader *r, const xmlNode *node)
     }
 }
 
-static void read_log_settings(const xmlNode *node, struct config *config)
+static void read_log(const xmlNode *node, struct config *config)
 {
     static const char *const to[] = {"stderr", "syslog", "journald"};
     static const char *const levels[] = {"debug", "info", "warning", "alert"};
@@ -377,52 +368,50 @@ static void read_log_settings(const xmlNode *node, struct config *config)
     config->log_level = word >= 0 ? word : config->log_level;
 }
 
-static void read_top_level_element(const struct reader *r, const xmlNode *node)
+static void read_root_child(const struct reader *r, const xmlNode *node)
 {
     struct config *config = r->config;
 
     if (xml_is_element(node, "daemon")) {
-        attribute_assign_if_not_null(
-            &config->user, attribute_get_validated_text(r, node, "user", value_is_user_name));
+        attribute_override(
+            &config->user, attribute_get_validated(r, node, "user", value_is_user_name));
     } else if (xml_is_element(node, "state")) {
-        attribute_assign_if_not_null(
-            &config->state_directory, attribute_get_path(r, node, "directory"));
+        attribute_override(&config->state_directory, attribute_get_path(r, node, "directory"));
         attribute_get_duration(r, node, "keep", &config->keep_ms);
     } else if (xml_is_element(node, "control")) {
-        attribute_assign_if_not_null(
-            &config->control_socket, attribute_get_path(r, node, "socket"));
+        attribute_override(&config->control_socket, attribute_get_path(r, node, "socket"));
     } else if (xml_is_element(node, "api")) {
-        api_read_xml_element(r, node);
+        api_read_config(r, node);
     } else if (xml_is_element(node, "log")) {
-        read_log_settings(node, config);
+        read_log(node, config);
     } else if (xml_is_element(node, "lua")) {
-        attribute_assign_if_not_null(
+        attribute_override(
             &config->lua_directory,
-            attribute_get_trusted_file_path(r, node, "directory", TRUST_DIRECTORY));
+            attribute_get_trusted_path(r, node, "directory", TRUST_DIRECTORY));
     } else if (xml_is_element(node, "hooks")) {
-        attribute_assign_if_not_null(
+        attribute_override(
             &config->hooks_directory,
-            attribute_get_trusted_file_path(r, node, "directory", TRUST_DIRECTORY));
-        attribute_assign_if_not_null(
-            &config->hooks_user, attribute_get_validated_text(r, node, "user", value_is_user_name));
+            attribute_get_trusted_path(r, node, "directory", TRUST_DIRECTORY));
+        attribute_override(
+            &config->hooks_user, attribute_get_validated(r, node, "user", value_is_user_name));
         attribute_get_duration(r, node, "deadline", &config->hooks_deadline_ms);
     } else if (xml_is_element(node, "secret")) {
-        read_secret_element(r, node);
+        read_secret(r, node);
     } else if (xml_is_element(node, "peers")) {
-        peers_read_xml_element(r, node);
+        peers_read_config(r, node);
     } else if (xml_is_element(node, "controllers")) {
-        controllers_read_xml_element(r, node);
+        controllers_read_config(r, node);
     } else if (xml_is_element(node, "group")) {
-        read_group_element(r, node);
+        read_group(r, node);
     }
 }
 
-void read_and_trust_daemon_user(const xmlDoc *doc)
+void read_daemon_user(const xmlDoc *doc)
 {
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *node = NULL;
 
     while ((node = xml_next_child(root, node, "daemon")) != NULL) {
-        char *user = xml_dup_attribute_value(node, "user");
+        char *user = xml_copy_attribute(node, "user");
 
         if (user != NULL) {
             trust_set_service_user(user);
@@ -438,12 +427,12 @@ void read_included_document(
     const struct reader r = {file, config, report, config->peers != NULL};
 
     if (xml_is_element(root, "group")) {
-        read_group_element(&r, root);
+        read_group(&r, root);
         return;
     }
     while ((node = xml_next_child(root, node, NULL)) != NULL) {
         if (xml_is_element(node, "group") || xml_is_element(node, "secret")) {
-            read_top_level_element(&r, node);
+            read_root_child(&r, node);
         } else {
             report_add_error(
                 report, BATON_INVALID, file, xml_line(node),
@@ -471,11 +460,10 @@ static void set_default_policy(
         return;
     }
     path = text_format_alloc("%s/../policies/default.lua", config->lua_directory);
-    group->policy_file = config_take_string_ownership(config, realpath(path, NULL));
+    group->policy_file = config_adopt_text(config, realpath(path, NULL));
     free(path);
     if (group->policy_file == NULL) {
-        group->policy_file =
-            config_take_string_ownership(config, config_shipped_file_path("policies/default.lua"));
+        group->policy_file = config_adopt_text(config, config_shipped_path("policies/default.lua"));
     } else {
         files_check_permissions(
             TRUST_LOOSE, "the default policy", group->policy_file, group->file, group->line,
@@ -497,9 +485,9 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
         return;
     }
     while ((node = xml_next_child(root, node, NULL)) != NULL) {
-        read_top_level_element(&r, node);
+        read_root_child(&r, node);
     }
-    conf_d_read_config_files(config, report);
+    conf_d_read(config, report);
     if (config->n_groups == 0 && report->count == 0) {
         report_add_error(
             report, BATON_INVALID, file, xml_line(root),
@@ -508,8 +496,8 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
     for (i = 0; i < config->n_groups; i++) {
         set_default_policy(config, &config->group[i], report);
     }
-    config->secret_name = config_realloc_owned_memory(
-        config, NULL, (size_t)config->n_secrets * sizeof config->secret_name[0]);
+    config->secret_name =
+        config_realloc(config, NULL, (size_t)config->n_secrets * sizeof config->secret_name[0]);
     for (i = 0; i < config->n_secrets; i++) {
         config->secret_name[i] = config->secret[i].name;
     }

@@ -15,14 +15,14 @@
 #define PAIRS_MAX 64 /* maximum attributes of an XML element, and maximum <set> children */
 
 /* Appends a pair of strings that live as long as the configuration, unless either is NULL. */
-static void append_name_value_pair(
+static void append_pair(
     const struct reader *r, const xmlNode *node, const struct world_pair **list, int *count,
     const char *name, const char *value)
 {
     struct world_pair *more = NULL;
 
     if (name != NULL && value != NULL) {
-        more = attribute_grow_array_by_one(
+        more = attribute_grow_array(
             r, node, (void *)(uintptr_t)*list, *count, PAIRS_MAX, sizeof *more);
     }
     if (more != NULL) {
@@ -31,59 +31,57 @@ static void append_name_value_pair(
     }
 }
 
-static void add_resource_attribute(
+static void add_attribute(
     const struct reader *r, const xmlNode *node, struct site_element *element, const char *name,
     const char *value)
 {
-    append_name_value_pair(r, node, &element->attribute, &element->n_attributes, name, value);
+    append_pair(r, node, &element->attribute, &element->n_attributes, name, value);
 }
 
-static struct site_element *append_resource_element(
+static struct site_element *append_element(
     const struct reader *r, const xmlNode *node, const char *tag, struct site_element **list,
     int *count)
 {
-    *list = attribute_grow_array_by_one(r, node, *list, *count, INT_MAX, sizeof **list);
+    *list = attribute_grow_array(r, node, *list, *count, INT_MAX, sizeof **list);
     (*list)[*count] = (struct site_element){.tag = config_copy_text(r->config, tag),
                                             .file = config_copy_text(r->config, r->file),
                                             .line = xml_line(node)};
     return &(*list)[(*count)++];
 }
 
-static void read_resource_setting(
-    const struct reader *r, const xmlNode *node, struct site_element *element)
+static void read_setting(const struct reader *r, const xmlNode *node, struct site_element *element)
 {
     char *name = attribute_get_text(r, node, "name"), *host = attribute_get_text(r, node, "node");
 
     if (name != NULL && host != NULL) {
-        name = config_take_string_ownership(r->config, text_format_alloc("%s/%s", host, name));
+        name = config_adopt_text(r->config, text_format_alloc("%s/%s", host, name));
     }
     if (name != NULL && names_find(NAMES_OF(element->setting, element->n_settings), name) >= 0) {
         report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node),
             "<set>: \"%s\" is set twice: keep one", name);
     }
-    append_name_value_pair(
+    append_pair(
         r, node, &element->setting, &element->n_settings, name,
         attribute_get_raw(r, node, "value"));
 }
 
-static void read_resource_element(
+static void read_resource(
     const struct reader *r, const xmlNode *node, struct site_element **list, int *count)
 {
-    struct site_element *element =
-        append_resource_element(r, node, (const char *)node->name, list, count);
+    struct site_element *element = append_element(r, node, (const char *)node->name, list, count);
     const xmlNode *child = NULL;
 
     for (const xmlAttr *attr = node->properties; attr != NULL; attr = attr->next) {
         const char *name = config_copy_text(r->config, (const char *)attr->name);
 
-        add_resource_attribute(r, node, element, name, attribute_get_text(r, node, name));
+        add_attribute(r, node, element, name, attribute_get_text(r, node, name));
     }
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         if (xml_is_element(child, "set")) {
-            read_resource_setting(r, child, element);
+            read_setting(r, child, element);
         } else if (xml_is_element(child, "host")) {
-            append_name_value_pair(
+            append_pair(
                 r, child, &element->host, &element->n_hosts, attribute_get_raw(r, child, "name"),
                 attribute_get_raw(r, child, "address"));
         }
@@ -112,12 +110,12 @@ static bool add_floating_address(
         return false;
     }
     group->n_addresses++;
-    element = append_resource_element(r, node, "address", &group->resource, &group->n_resources);
+    element = append_element(r, node, "address", &group->resource, &group->n_resources);
     /* Store the canonical form, because policies compare addresses with the output of servers. */
-    add_resource_attribute(
+    add_attribute(
         r, node, element, "ip",
-        ip != NULL ? config_take_string_ownership(r->config, value_canonicalise_cidr(ip)) : NULL);
-    add_resource_attribute(r, node, element, "interface", interface);
+        ip != NULL ? config_adopt_text(r->config, value_canonicalise_cidr(ip)) : NULL);
+    add_attribute(r, node, element, "interface", interface);
     return true;
 }
 
@@ -142,11 +140,10 @@ static char *read_address_label(const struct reader *r, const xmlNode *node, con
 }
 
 /* Reads <address>, whose ip= is a list separated by spaces or commas, as one resource per item. */
-static void read_floating_address_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *list = attribute_get_text(r, node, "ip"), *rest = NULL;
-    char *interface = attribute_get_validated_text(r, node, "interface", value_is_interface_name);
+    char *interface = attribute_get_validated(r, node, "interface", value_is_interface);
     const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *expected;
     char *label = read_address_label(r, node, interface);
 
@@ -154,18 +151,17 @@ static void read_floating_address_element(
         add_floating_address(r, node, group, NULL, interface);
     }
     for (; ip != NULL; ip = strtok_r(NULL, ", ", &rest)) {
-        if (!value_is_host_ip_with_prefix(ip, &expected)) {
+        if (!value_is_host_cidr(ip, &expected)) {
             attribute_report_invalid(r, node, "ip", ip, expected);
         } else if (!add_floating_address(r, node, group, ip, interface)) {
             break;
         } else if (label != NULL && strchr(ip, ':') == NULL) { /* IPv6 has no labels. */
-            add_resource_attribute(
-                r, node, &group->resource[group->n_resources - 1], "label", label);
+            add_attribute(r, node, &group->resource[group->n_resources - 1], "label", label);
         }
     }
 }
 
-const char *resources_set_floating_ip_if_missing(
+const char *resources_set_default_ip(
     const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip)
 {
     struct site_element *first;
@@ -175,30 +171,29 @@ const char *resources_set_floating_ip_if_missing(
     }
     for (first = group->resource; !is_address_element(first); first++) {
     }
-    if (site_get_element_attribute(first, "ip") == NULL) {
+    if (site_element_attribute(first, "ip") == NULL) {
         char *prefixed = text_format_alloc("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
 
-        add_resource_attribute(
-            r, node, first, "ip",
-            config_take_string_ownership(r->config, value_canonicalise_cidr(prefixed)));
+        add_attribute(
+            r, node, first, "ip", config_adopt_text(r->config, value_canonicalise_cidr(prefixed)));
         free(prefixed);
     }
-    return site_get_element_attribute(first, "ip");
+    return site_element_attribute(first, "ip");
 }
 
-void resources_build_floating_ip_array(struct config *config, struct config_group *group)
+void resources_list_addresses(struct config *config, struct config_group *group)
 {
     size_t size = ((size_t)group->n_addresses + 1) * sizeof group->address[0];
     int count = 0;
 
-    group->address = memset(config_realloc_owned_memory(config, NULL, size), 0, size);
+    group->address = memset(config_realloc(config, NULL, size), 0, size);
     for (int i = 0; i < group->n_resources; i++) {
         const struct site_element *element = &group->resource[i];
 
         if (is_address_element(element)) {
             group->address[count++] = (struct site_floating_ip){
-                site_get_element_attribute(element, "ip"),
-                site_get_element_attribute(element, "interface"), element->line};
+                site_element_attribute(element, "ip"), site_element_attribute(element, "interface"),
+                element->line};
         }
     }
     group->floating = group->address[0].ip;
@@ -207,16 +202,15 @@ void resources_build_floating_ip_array(struct config *config, struct config_grou
 
 /* ---- Lists of resources, requirements and fences ---- */
 
-void resources_read_xml_element(
-    const struct reader *r, const xmlNode *node, struct config_group *group)
+void resources_read_config(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     const xmlNode *child = NULL;
 
     while ((child = xml_next_child(node, child, NULL)) != NULL) {
         if (xml_is_element(child, "address")) {
-            read_floating_address_element(r, child, group);
+            read_address(r, child, group);
         } else if (group->n_resources - group->n_addresses < SITE_RESOURCES_MAX) {
-            read_resource_element(r, child, &group->resource, &group->n_resources);
+            read_resource(r, child, &group->resource, &group->n_resources);
         } else {
             report_add_error(
                 r->report, BATON_LIMIT, r->file, xml_line(child),
@@ -227,7 +221,7 @@ void resources_read_xml_element(
     }
 }
 
-void resources_read_fence_or_require(
+void resources_read_element(
     const struct reader *r, const xmlNode *node, struct site_element **list, int *count)
 {
     if (*count == SITE_RESOURCES_MAX) {
@@ -237,5 +231,5 @@ void resources_read_fence_or_require(
             (const char *)node->name);
         return;
     }
-    read_resource_element(r, node, list, count);
+    read_resource(r, node, list, count);
 }

@@ -24,7 +24,7 @@ struct found {
 static const char *const names[SETTINGS] = {
     "SharedSystemFilesPath", "FailoverIPAddress", "IsEnabled"};
 
-static char *copy_trimmed_xml_element_text(const xmlNode *node)
+static char *copy_element_text(const xmlNode *node)
 {
     xmlChar *content = xmlNodeGetContent(node);
     const char *text = content != NULL ? (const char *)content : "";
@@ -41,7 +41,7 @@ static char *copy_trimmed_xml_element_text(const xmlNode *node)
     return copy;
 }
 
-static void store_smartermail_setting(
+static void store_setting(
     const xmlNode *node, const char *file, struct found *found, struct report *report)
 {
     int i;
@@ -57,19 +57,19 @@ static void store_smartermail_setting(
             return;
         }
         found->line[i] = xml_line(node);
-        found->value[i] = copy_trimmed_xml_element_text(node);
+        found->value[i] = copy_element_text(node);
     }
 }
 
 /* Collects SmarterMail's settings from the XML without recursion: the depth is untrusted. */
-static void collect_settings_from_smartermail_xml(
+static void collect_settings(
     const xmlDoc *doc, const char *file, struct found *found, struct report *report)
 {
     const xmlNode *node = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc);
 
     while (node != NULL) {
         if (node->type == XML_ELEMENT_NODE) {
-            store_smartermail_setting(node, file, found, report);
+            store_setting(node, file, found, report);
         }
         if (node->type == XML_ELEMENT_NODE && node->children != NULL) {
             node = node->children;
@@ -84,7 +84,7 @@ static void collect_settings_from_smartermail_xml(
 }
 
 /* Validates SmarterMail's settings, and frees `doc`. Returns false on error or a NULL `doc`. */
-static bool parse_and_validate_smartermail_xml(
+static bool parse_settings(
     xmlDoc *doc, const char *file, struct config_failover *out, struct report *report)
 {
     struct found found = {{NULL}, {0}};
@@ -95,7 +95,7 @@ static bool parse_and_validate_smartermail_xml(
     if (doc == NULL) {
         return false;
     }
-    collect_settings_from_smartermail_xml(doc, file, &found, report);
+    collect_settings(doc, file, &found, report);
     xmlFreeDoc(doc);
     if (found.line[SHARED] == 0 && found.line[ADDRESS] == 0 && found.line[ENABLED] == 0) {
         report_add_error(
@@ -103,8 +103,7 @@ static bool parse_and_validate_smartermail_xml(
             "has no SharedSystemFilesPath, FailoverIPAddress or IsEnabled: is it SmarterMail's "
             "failoverConfig.xml?");
     }
-    if (found.value[ADDRESS] != NULL &&
-        !value_is_unicast_ip_address(found.value[ADDRESS], &expected)) {
+    if (found.value[ADDRESS] != NULL && !value_is_unicast(found.value[ADDRESS], &expected)) {
         report_add_error(
             report, BATON_INVALID, file, found.line[ADDRESS], "FailoverIPAddress \"%s\" must be %s",
             found.value[ADDRESS], expected);
@@ -129,13 +128,12 @@ static bool parse_and_validate_smartermail_xml(
     return true;
 }
 
-bool smartermail_read_failover_config(
-    const char *file, struct config_failover *out, struct report *report)
+bool smartermail_read_config(const char *file, struct config_failover *out, struct report *report)
 {
-    return parse_and_validate_smartermail_xml(xml_parse_file(file, report), file, out, report);
+    return parse_settings(xml_parse_file(file, report), file, out, report);
 }
 
-static size_t get_length_without_trailing_slashes(const char *path, size_t len, const char *slashes)
+static size_t trimmed_length(const char *path, size_t len, const char *slashes)
 {
     while (len > 0 && strchr(slashes, path[len - 1]) != NULL) {
         len--;
@@ -143,14 +141,14 @@ static size_t get_length_without_trailing_slashes(const char *path, size_t len, 
     return len;
 }
 
-char *smartermail_derive_share_path(const char *system_files)
+char *smartermail_share_path(const char *system_files)
 {
     static const char service[] = "Service";
     bool is_unc = strncmp(system_files, "\\\\", 2) == 0;
     const char *slashes = is_unc ? "\\/" : "/";
-    size_t len = get_length_without_trailing_slashes(system_files, strlen(system_files), slashes);
+    size_t len = trimmed_length(system_files, strlen(system_files), slashes);
     size_t at = len > strlen(service) ? len - strlen(service) : 0;
-    size_t above = get_length_without_trailing_slashes(system_files, at, slashes);
+    size_t above = trimmed_length(system_files, at, slashes);
     /* Windows paths are case-insensitive. */
     bool is_service = is_unc ? strncasecmp(system_files + at, service, strlen(service)) == 0
                              : strncmp(system_files + at, service, strlen(service)) == 0;
@@ -170,14 +168,14 @@ void smartermail_fini(struct config_failover *failover)
     memset(failover, 0, sizeof *failover);
 }
 
-enum baton_err config_parse_smartermail_xml(
+enum baton_err config_parse_smartermail(
     const char *text, size_t len, struct config_failover *out, struct baton_error *error)
 {
     static const char file[] = "failoverConfig.xml";
     struct report report = {0};
     enum baton_err err;
 
-    parse_and_validate_smartermail_xml(xml_parse(text, len, file, &report), file, out, &report);
+    parse_settings(xml_parse(text, len, file, &report), file, out, &report);
     err = report_join_errors(&report, error);
     report_fini(&report);
     return err;

@@ -10,7 +10,7 @@
 
 /* Returns fingerprint= as 64 lower-case hex digits; the input may have colons and upper case.
  * Returns NULL if the attribute is missing, or invalid (which is reported). */
-static char *read_certificate_fingerprint(const struct reader *r, const xmlNode *node)
+static char *read_fingerprint(const struct reader *r, const xmlNode *node)
 {
     const char *text = attribute_get_text(r, node, "fingerprint"), *from = text;
     char *digits = config_copy_text(r->config, text), *to = digits;
@@ -34,7 +34,7 @@ static char *read_certificate_fingerprint(const struct reader *r, const xmlNode 
     return digits;
 }
 
-static void check_winrm_auth_settings(
+static void check_authentication(
     const struct reader *r, const struct config_node *node, const xmlChar *tag)
 {
     const char *wrong = NULL;
@@ -57,7 +57,7 @@ static void check_winrm_auth_settings(
     }
 }
 
-static enum config_winrm_scheme choose_winrm_url_scheme(const struct config_node *node)
+static enum config_winrm_scheme choose_scheme(const struct config_node *node)
 {
     if (node->winrm.auth == CONFIG_BASIC || node->winrm.ca_file != NULL ||
         node->winrm.fingerprint != NULL || node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
@@ -74,27 +74,26 @@ int winrm_get_port(const struct config_node *node)
     return CONFIG_WINRM_HTTPS_PORT;
 }
 
-void winrm_read_xml_element(const struct reader *r, const xmlNode *node, struct config_node *to)
+void winrm_read_config(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
     static const char *const auth[] = {"negotiate", "basic"};
     int word = attribute_get_choice(node, "auth", auth, 2);
 
     to->winrm.auth = word == 1 ? CONFIG_BASIC : CONFIG_NEGOTIATE;
-    attribute_assign_if_not_null(&to->winrm.user, attribute_get_text(r, node, "user"));
-    attribute_assign_if_not_null(
-        &to->winrm.secret, attribute_get_validated_text(r, node, "password", value_is_valid_name));
-    attribute_assign_if_not_null(
-        &to->winrm.keytab, attribute_get_trusted_file_path(r, node, "keytab", TRUST_SECRET));
+    attribute_override(&to->winrm.user, attribute_get_text(r, node, "user"));
+    attribute_override(
+        &to->winrm.secret, attribute_get_validated(r, node, "password", value_is_name));
+    attribute_override(
+        &to->winrm.keytab, attribute_get_trusted_path(r, node, "keytab", TRUST_SECRET));
     to->winrm.port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
-    attribute_assign_if_not_null(
-        &to->winrm.ca_file, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
-    attribute_assign_if_not_null(&to->winrm.fingerprint, read_certificate_fingerprint(r, node));
-    to->winrm.scheme = choose_winrm_url_scheme(to);
-    to->winrm.host = attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip);
-    check_winrm_auth_settings(r, to, node->parent->name);
+    attribute_override(&to->winrm.ca_file, attribute_get_trusted_path(r, node, "ca", TRUST_FILE));
+    attribute_override(&to->winrm.fingerprint, read_fingerprint(r, node));
+    to->winrm.scheme = choose_scheme(to);
+    to->winrm.host = attribute_get_validated(r, node, "host", value_is_host);
+    check_authentication(r, to, node->parent->name);
 }
 
-static void check_secret_is_defined(
+static void check_secret(
     const struct config *config, struct report *report, const char *file, int line,
     const char *element, const char *of, const char *secret)
 {
@@ -107,7 +106,7 @@ static void check_secret_is_defined(
     }
 }
 
-static void check_smb_share_login(
+static void check_share_login(
     const struct config *config, struct report *report, const struct config_group *group)
 {
     const char *wrong = NULL;
@@ -123,26 +122,26 @@ static void check_smb_share_login(
             report, BATON_INVALID, group->file, group->line, "<share> of group \"%s\": %s",
             group->name != NULL ? group->name : "?", wrong);
     }
-    check_secret_is_defined(
+    check_secret(
         config, report, group->file, group->line, "<share> of group", group->name,
         group->share_secret);
 }
 
-void winrm_check_credentials_config(const struct config *config, struct report *report)
+void winrm_check_logins(const struct config *config, struct report *report)
 {
     for (int g = 0; g < config->n_groups; g++) {
-        check_smb_share_login(config, report, &config->group[g]);
+        check_share_login(config, report, &config->group[g]);
         for (int n = 0; n < config->group[g].n_nodes; n++) {
             const struct config_node *node = &config->group[g].node[n];
 
-            check_secret_is_defined(
+            check_secret(
                 config, report, config->group[g].file, node->line, "<winrm> of node", node->name,
                 node->winrm.secret);
         }
         for (int h = 0; h < config->group[g].n_hosts; h++) {
             const struct config_node *host = &config->group[g].host[h];
 
-            check_secret_is_defined(
+            check_secret(
                 config, report, config->group[g].file, host->line, "<winrm> of host", host->name,
                 host->winrm.secret);
         }

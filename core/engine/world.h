@@ -338,14 +338,14 @@ struct world_request {
 };
 
 /* Returns the change that an I/O request declares ("service.stop"), or NULL if it declares none. */
-static inline const char *world_request_get_effect_label(const struct world_request *request)
+static inline const char *world_request_effect(const struct world_request *request)
 {
     return request->kind == WORLD_EXEC   ? request->u.exec.effect
            : request->kind == WORLD_HTTP ? request->u.http.effect
                                          : NULL;
 }
 
-static inline const char *world_request_get_query_label(const struct world_request *request)
+static inline const char *world_request_query(const struct world_request *request)
 {
     return request->kind == WORLD_EXEC   ? request->u.exec.query
            : request->kind == WORLD_HTTP ? request->u.http.query
@@ -355,7 +355,7 @@ static inline const char *world_request_get_query_label(const struct world_reque
 /* In peer mode, a request for another node completes with WORLD_UNKNOWN and this detail. */
 #define WORLD_OTHER_PEER "not run: with <peers>, Baton acts only on its own node"
 /* Returns the name of the node or fence host that executes the request, or NULL if none does. */
-static inline const char *world_request_target_node(const struct world_request *request)
+static inline const char *world_request_node(const struct world_request *request)
 {
     if (request->kind == WORLD_EXEC && request->u.exec.host != NULL) {
         return request->u.exec.host;
@@ -470,13 +470,13 @@ static inline int64_t world_cpu_time_ns(struct world *world)
     return world->ops->cpu_time_ns != NULL ? world->ops->cpu_time_ns(world) : 0;
 }
 
-static inline uint64_t world_start_io_request(
+static inline uint64_t world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     return world->ops->start(world, request, done, arg);
 }
 
-static inline void world_cancel_io_request(struct world *world, uint64_t request)
+static inline void world_cancel(struct world *world, uint64_t request)
 {
     world->ops->cancel(world, request);
 }

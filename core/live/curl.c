@@ -41,7 +41,7 @@ struct live_curl {
 
 /* ---- Multi handles on the event loop ---- */
 
-static void remove_from_failed_transfer_list(struct lane *lane, struct curl_transfer *transfer)
+static void unlink_failed(struct lane *lane, struct curl_transfer *transfer)
 {
     if (transfer->unwatched) {
         LL_DELETE(lane->unwatched, transfer);
@@ -49,7 +49,7 @@ static void remove_from_failed_transfer_list(struct lane *lane, struct curl_tran
     }
 }
 
-static void call_finished_transfer_callbacks(struct lane *lane)
+static void finish_transfers(struct lane *lane)
 {
     CURLMsg *message;
     int left;
@@ -65,12 +65,12 @@ static void call_finished_transfer_callbacks(struct lane *lane)
     while (lane->unwatched != NULL) {
         struct curl_transfer *transfer = lane->unwatched;
 
-        remove_from_failed_transfer_list(lane, transfer);
+        unlink_failed(lane, transfer);
         transfer->done(transfer, CURLE_COULDNT_CONNECT);
     }
 }
 
-static void on_curl_multi_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int running;
@@ -78,10 +78,10 @@ static void on_curl_multi_timeout(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    call_finished_transfer_callbacks(lane);
+    finish_transfers(lane);
 }
 
-static void on_curl_socket_ready(evutil_socket_t fd, short what, void *arg)
+static void on_socket_ready(evutil_socket_t fd, short what, void *arg)
 {
     struct lane *lane = arg;
     int mask = ((what & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
@@ -89,11 +89,11 @@ static void on_curl_socket_ready(evutil_socket_t fd, short what, void *arg)
     int running;
 
     curl_multi_socket_action(lane->multi, fd, mask, &running);
-    call_finished_transfer_callbacks(lane);
+    finish_transfers(lane);
 }
 
 /* Sets or cancels the timer that libcurl requests (CURLMOPT_TIMERFUNCTION). */
-static int on_curl_timer_change(CURLM *multi, long timeout_ms, void *arg)
+static int on_timer_change(CURLM *multi, long timeout_ms, void *arg)
 {
     struct lane *lane = arg;
 
@@ -107,7 +107,7 @@ static int on_curl_timer_change(CURLM *multi, long timeout_ms, void *arg)
 }
 
 /* Makes a transfer whose socket can't be watched fail in the next event loop iteration. */
-static void schedule_transfer_failure(struct lane *lane, CURL *easy, int error)
+static void schedule_failure(struct lane *lane, CURL *easy, int error)
 {
     struct curl_transfer *transfer = NULL;
 
@@ -121,7 +121,7 @@ static void schedule_transfer_failure(struct lane *lane, CURL *easy, int error)
 }
 
 /* Tracks the socket of a running transfer; libcurl reports it only after the transfer has ended. */
-static void store_socket_fd_in_transfer(CURL *easy, curl_socket_t fd, bool watched)
+static void track_socket(CURL *easy, curl_socket_t fd, bool watched)
 {
     struct curl_transfer *transfer = NULL;
 
@@ -133,8 +133,7 @@ static void store_socket_fd_in_transfer(CURL *easy, curl_socket_t fd, bool watch
 
 /* Watches a socket for the events that libcurl requests (CURLMOPT_SOCKETFUNCTION). Never returns
  * -1, because that would permanently abort all transfers of the multi handle. */
-static int on_curl_socket_change(
-    CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
+static int on_socket_change(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 {
     struct lane *lane = arg;
     struct event *event = socket_arg;
@@ -147,27 +146,27 @@ static int on_curl_socket_change(
     mask |= what == CURL_POLL_IN || what == CURL_POLL_INOUT ? EV_READ : 0;
     mask |= what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? EV_WRITE : 0;
     if (what != CURL_POLL_REMOVE) {
-        event = event_new(lane->base, fd, mask, on_curl_socket_ready, lane);
+        event = event_new(lane->base, fd, mask, on_socket_ready, lane);
         if (event_add(event, NULL) != 0) {
-            schedule_transfer_failure(lane, easy, errno);
+            schedule_failure(lane, easy, errno);
         }
     }
-    store_socket_fd_in_transfer(easy, fd, what != CURL_POLL_REMOVE);
+    track_socket(easy, fd, what != CURL_POLL_REMOVE);
     curl_multi_assign(lane->multi, fd, event);
     return 0;
 }
 
-static bool init_curl_multi_handle(struct lane *lane, struct event_base *base)
+static bool init_multi(struct lane *lane, struct event_base *base)
 {
     lane->base = base;
     lane->multi = curl_multi_init();
     if (lane->multi == NULL) {
         return false;
     }
-    event_assign(&lane->timer, base, -1, 0, on_curl_multi_timeout, lane);
-    curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket_change);
+    event_assign(&lane->timer, base, -1, 0, on_timeout, lane);
+    curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, on_socket_change);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETDATA, lane);
-    curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer_change);
+    curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, on_timer_change);
     curl_multi_setopt(lane->multi, CURLMOPT_TIMERDATA, lane);
     return true;
 }
@@ -177,8 +176,7 @@ enum baton_err live_curl_new(
 {
     struct live_curl *curl = calloc(1, sizeof *curl);
 
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
-        !init_curl_multi_handle(&curl->lane[0], base)) {
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !init_multi(&curl->lane[0], base)) {
         live_curl_free(curl);
         return baton_fail(error, BATON_IO, "libcurl can't be initialized");
     }
@@ -186,14 +184,14 @@ enum baton_err live_curl_new(
     return BATON_OK;
 }
 
-void live_curl_poll_transfers_once(struct live_curl *curl, int timeout_ms)
+void live_curl_poll(struct live_curl *curl, int timeout_ms)
 {
     struct lane *lane = &curl->lane[0];
     int running;
 
     curl_multi_poll(lane->multi, NULL, 0, timeout_ms, NULL);
     curl_multi_perform(lane->multi, &running);
-    call_finished_transfer_callbacks(lane);
+    finish_transfers(lane);
 }
 
 void live_curl_free(struct live_curl *curl)
@@ -242,8 +240,7 @@ bool curl_parse_origin(const char *text, unsigned flags, struct url_origin *out)
 }
 
 /* Creates a non-blocking socket for libcurl and saves errno (CURLOPT_OPENSOCKETFUNCTION). */
-static curl_socket_t open_socket_for_curl(
-    void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct curl_transfer *transfer = arg;
     int type = address->socktype | SOCK_CLOEXEC | SOCK_NONBLOCK;
@@ -270,7 +267,7 @@ void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_
     transfer->fd = CURL_SOCKET_BAD;
     curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->error);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket_for_curl);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
@@ -305,14 +302,14 @@ size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void 
     return transfer->truncated ? CURL_WRITEFUNC_ERROR : item_size * len;
 }
 
-void curl_transfer_set_body_buffering(struct curl_transfer *transfer, size_t max)
+void curl_transfer_buffer_body(struct curl_transfer *transfer, size_t max)
 {
     transfer->body_max = max;
     curl_easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, curl_transfer_append_body);
     curl_easy_setopt(transfer->easy, CURLOPT_WRITEDATA, transfer);
 }
 
-void curl_transfer_set_connect_only(struct curl_transfer *transfer)
+void curl_transfer_keep_open(struct curl_transfer *transfer)
 {
     struct lane *lane = transfer->live->curl->lane;
     int i = 1;
@@ -320,14 +317,12 @@ void curl_transfer_set_connect_only(struct curl_transfer *transfer)
     while (i < CURL_LANES - 1 && lane[i].count >= CURL_LANE_FULL) {
         i++;
     }
-    transfer->lane =
-        lane[i].multi != NULL || init_curl_multi_handle(&lane[i], lane[0].base) ? i : 0;
+    transfer->lane = lane[i].multi != NULL || init_multi(&lane[i], lane[0].base) ? i : 0;
     curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(transfer->easy, CURLOPT_FORBID_REUSE, 0L); /* or libcurl closes the socket */
 }
 
-void curl_transfer_set_tls_verification(
-    struct curl_transfer *transfer, bool verify, const char *ca_file)
+void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file)
 {
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, verify ? 2L : 0L);
@@ -339,21 +334,20 @@ void curl_transfer_set_tls_verification(
     curl_easy_setopt(transfer->easy, CURLOPT_CA_CACHE_TIMEOUT, (long)CURL_CA_CACHE_S);
 }
 
-static struct lane *get_transfer_multi_handle(const struct curl_transfer *transfer)
+static struct lane *get_multi(const struct curl_transfer *transfer)
 {
     return &transfer->live->curl->lane[transfer->lane];
 }
 
-static bool add_transfer_to_multi(struct curl_transfer *transfer)
+static bool add_transfer(struct curl_transfer *transfer)
 {
-    transfer->added = curl_multi_add_handle(
-                          get_transfer_multi_handle(transfer)->multi, transfer->easy) == CURLM_OK;
-    get_transfer_multi_handle(transfer)->count += transfer->added;
+    transfer->added = curl_multi_add_handle(get_multi(transfer)->multi, transfer->easy) == CURLM_OK;
+    get_multi(transfer)->count += transfer->added;
     return transfer->added;
 }
 
 /* Returns true if the address has a route. connect() on a datagram socket sends no packet. */
-static bool has_route_to_address(const struct evutil_addrinfo *address)
+static bool has_route(const struct evutil_addrinfo *address)
 {
     int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool found;
@@ -369,7 +363,7 @@ static bool has_route_to_address(const struct evutil_addrinfo *address)
 /* Builds "name:port:address,[address],…" for CURLOPT_RESOLVE, which replaces any earlier entry.
  * Unless `all` is set, addresses without a route are omitted: libcurl reports only the error of the
  * last address, which could hide that another address refused the connection. */
-static struct curl_slist *build_curlopt_resolve_entry(
+static struct curl_slist *build_resolve_entry(
     const char *host, int port, const struct evutil_addrinfo *found, bool all)
 {
     char text[1024], number[INET6_ADDRSTRLEN + 20];
@@ -381,7 +375,7 @@ static struct curl_slist *build_curlopt_resolve_entry(
         if (getnameinfo(
                 found->ai_addr, (socklen_t)found->ai_addrlen, number, sizeof number, NULL, 0,
                 NI_NUMERICHOST) != 0 ||
-            (!all && !has_route_to_address(found))) {
+            (!all && !has_route(found))) {
             continue;
         }
         len += snprintf(
@@ -393,7 +387,7 @@ static struct curl_slist *build_curlopt_resolve_entry(
     return n > 0 ? curl_slist_append(NULL, text) : NULL;
 }
 
-static void cache_resolved_addresses(const struct curl_transfer *transfer)
+static void cache_addresses(const struct curl_transfer *transfer)
 {
     if (transfer->address_cache != NULL && transfer->addresses != NULL) {
         free(*transfer->address_cache);
@@ -402,34 +396,31 @@ static void cache_resolved_addresses(const struct curl_transfer *transfer)
 }
 
 /* Returns libcurl's detailed error message, or else the generic text for `code`. */
-static const char *get_curl_error_text(const struct curl_transfer *transfer, CURLcode code)
+static const char *describe_error(const struct curl_transfer *transfer, CURLcode code)
 {
     return transfer->error[0] != 0 ? transfer->error : curl_easy_strerror(code);
 }
 
-static void start_transfer_after_dns_lookup(
-    void *arg, struct evutil_addrinfo *found, const char *why)
+static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct curl_transfer *transfer = arg;
     CURLcode code = CURLE_OK;
 
     transfer->resolve = NULL;
     if (found != NULL) {
-        transfer->addresses =
-            build_curlopt_resolve_entry(transfer->host, transfer->port, found, false);
+        transfer->addresses = build_resolve_entry(transfer->host, transfer->port, found, false);
         if (transfer->addresses == NULL) {
-            transfer->addresses =
-                build_curlopt_resolve_entry(transfer->host, transfer->port, found, true);
+            transfer->addresses = build_resolve_entry(transfer->host, transfer->port, found, true);
         }
         curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->addresses);
-        cache_resolved_addresses(transfer);
+        cache_addresses(transfer);
         evutil_freeaddrinfo(found);
     } else {
         snprintf(transfer->error, sizeof transfer->error, "%s", why);
     }
     if (found == NULL || transfer->addresses == NULL) {
         code = CURLE_COULDNT_RESOLVE_HOST;
-    } else if (!add_transfer_to_multi(transfer)) {
+    } else if (!add_transfer(transfer)) {
         code = CURLE_FAILED_INIT;
     }
     if (transfer->sync_result != NULL) {
@@ -446,7 +437,7 @@ bool curl_transfer_start(
     struct sockaddr_storage address;
     CURLcode sync_result = CURLE_OK;
     socklen_t len;
-    bool literal = resolve_parse_ip_literal(host, port, &address, &len);
+    bool literal = resolve_parse_literal(host, port, &address, &len);
     bool is_ipv6 = literal && address.ss_family == AF_INET6;
     char text[320];
 
@@ -468,15 +459,14 @@ bool curl_transfer_start(
         transfer->port = port;
         transfer->host = strdup(host);
         transfer->sync_result = &sync_result;
-        transfer->resolve = resolve_start_dns_lookup(
-            transfer->live, host, port, start_transfer_after_dns_lookup, transfer);
+        transfer->resolve = resolve_start(transfer->live, host, port, on_resolved, transfer);
         transfer->sync_result = NULL;
         if (sync_result != CURLE_OK) {
-            snprintf(why, why_size, "%s", get_curl_error_text(transfer, sync_result));
+            snprintf(why, why_size, "%s", describe_error(transfer, sync_result));
         }
         return sync_result == CURLE_OK;
     }
-    if (!add_transfer_to_multi(transfer)) {
+    if (!add_transfer(transfer)) {
         snprintf(why, why_size, "libcurl can't start another transfer");
         return false;
     }
@@ -485,11 +475,11 @@ bool curl_transfer_start(
 
 void curl_transfer_fini(struct curl_transfer *transfer)
 {
-    resolve_cancel_dns_lookup(transfer->resolve);
+    resolve_cancel(transfer->resolve);
     if (transfer->easy != NULL) {
-        struct lane *lane = get_transfer_multi_handle(transfer);
+        struct lane *lane = get_multi(transfer);
 
-        remove_from_failed_transfer_list(lane, transfer);
+        unlink_failed(lane, transfer);
         if (transfer->added) {
             curl_multi_remove_handle(lane->multi, transfer->easy);
             lane->count--;
@@ -511,7 +501,7 @@ bool curl_transfer_is_connected(const struct curl_transfer *transfer)
     if (fd == CURL_SOCKET_BAD) {
         curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     }
-    return fd != CURL_SOCKET_BAD && tcp_client_keepalive_if_connected(fd);
+    return fd != CURL_SOCKET_BAD && tcp_client_monitor(fd);
 }
 
 /* Returns true if libcurl has sent at least part of the request. */
@@ -523,10 +513,10 @@ static bool was_request_sent(const struct curl_transfer *transfer)
     return bytes > 0;
 }
 
-static enum world_outcome classify_curl_error(
+static enum world_outcome classify_error(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
-    const char *why = get_curl_error_text(transfer, code);
+    const char *why = describe_error(transfer, code);
     long error = 0;
 
     switch (code) {
@@ -538,7 +528,7 @@ static enum world_outcome classify_curl_error(
             return WORLD_UNKNOWN;
         }
         snprintf(text, size, "%s", tcp_client_strerror((int)error));
-        return tcp_client_classify_error((int)error);
+        return tcp_client_classify((int)error);
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
@@ -581,11 +571,11 @@ static enum world_outcome classify_curl_error(
     }
 }
 
-enum world_outcome curl_transfer_classify_error(
+enum world_outcome curl_transfer_classify(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
-    enum world_outcome outcome = classify_curl_error(transfer, code, text, size);
+    enum world_outcome outcome = classify_error(transfer, code, text, size);
 
-    tcp_client_sanitize_line(text);
+    tcp_client_sanitize(text);
     return outcome;
 }

@@ -64,17 +64,16 @@ void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_
 void curl_transfer_add_header(struct curl_transfer *transfer, const char *line);
 
 /* Collects the response in `body`. After `max` bytes the transfer fails with CURLE_WRITE_ERROR. */
-void curl_transfer_set_body_buffering(struct curl_transfer *transfer, size_t max);
+void curl_transfer_buffer_body(struct curl_transfer *transfer, size_t max);
 /* Appends response data to the body of the transfer `arg` (CURLOPT_WRITEFUNCTION). */
 size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void *arg);
 
 /* Keeps the connection open after `done`, until curl_transfer_fini, so that the caller can use its
  * socket (CURLINFO_ACTIVESOCKET). Must be called before curl_transfer_start. */
-void curl_transfer_set_connect_only(struct curl_transfer *transfer);
+void curl_transfer_keep_open(struct curl_transfer *transfer);
 
 /* Sets whether the server's certificate is verified, against `ca_file` (NULL: the system's CAs). */
-void curl_transfer_set_tls_verification(
-    struct curl_transfer *transfer, bool verify, const char *ca_file);
+void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file);
 
 /* Starts the transfer. `host` (IPv6 without brackets) and `port` are those of the URL or, with
  * `override_url`, those to connect to instead. On failure, returns false and fills `why`. */
@@ -86,11 +85,11 @@ bool curl_transfer_start(
 void curl_transfer_fini(struct curl_transfer *transfer);
 
 /* Maps the libcurl error of a failed transfer to an outcome, and writes a message to `text`. */
-enum world_outcome curl_transfer_classify_error(
+enum world_outcome curl_transfer_classify(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size);
 
 /* Returns true if the transfer's TCP connection is established; see
- * tcp_client_keepalive_if_connected. */
+ * tcp_client_monitor. */
 bool curl_transfer_is_connected(const struct curl_transfer *transfer);
 
 #endif

@@ -48,7 +48,7 @@ int64_t live_wall_ms(void)
 
 /* Returns true if reading the clock is a slow system call, as in some virtual machines. Measuring a
  * policy's CPU time would then cost more than the policy, so only instructions are limited. */
-static bool is_reading_clock_expensive(void)
+static bool is_clock_slow(void)
 {
     for (int attempt = 0; attempt < 5; attempt++) {
         int64_t began_us = live_uptime_us(), now_us = began_us;
@@ -63,7 +63,7 @@ static bool is_reading_clock_expensive(void)
     return true;
 }
 
-static int64_t live_world_cpu_time_ns(struct world *world)
+static int64_t get_cpu_ns(struct world *world)
 {
     struct timespec now;
 
@@ -74,19 +74,19 @@ static int64_t live_world_cpu_time_ns(struct world *world)
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-static int64_t live_world_now_ms(struct world *world)
+static int64_t get_now_ms(struct world *world)
 {
     (void)world;
     return live_uptime_us() / 1000;
 }
 
-static int64_t live_world_wall_ms(struct world *world)
+static int64_t get_wall_ms(struct world *world)
 {
     (void)world;
     return live_wall_ms();
 }
 
-static uint64_t live_world_random_number(struct world *world)
+static uint64_t get_random(struct world *world)
 {
     uint64_t number = 0;
 
@@ -99,7 +99,7 @@ static uint64_t live_world_random_number(struct world *world)
 
 /* ---- Journal and log ----------------------------------------------------------------- */
 
-static void deliver_fake_journal_acks(evutil_socket_t fd, short what, void *arg)
+static void deliver_fake_acks(evutil_socket_t fd, short what, void *arg)
 {
     struct live *live = arg;
     struct live_ack *due = live->acks, *ack, *next;
@@ -115,8 +115,7 @@ static void deliver_fake_journal_acks(evutil_socket_t fd, short what, void *arg)
 }
 
 /* Reports journal records as written without writing them, for runs that have no journal. */
-static void queue_fake_journal_ack(
-    struct live *live, int64_t seq, world_recorded_fn *done, void *arg)
+static void queue_fake_ack(struct live *live, int64_t seq, world_recorded_fn *done, void *arg)
 {
     struct live_ack *ack = calloc(1, sizeof *ack);
 
@@ -138,22 +137,22 @@ static void log_journal_warning(struct live *live)
     }
 }
 
-static void live_write_journal_records(
+static void write_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
     struct live *live = live_from_world(world);
 
     if (live->journal == NULL) {
-        queue_fake_journal_ack(live, count > 0 ? records[count - 1].seq : 0, done, arg);
+        queue_fake_ack(live, count > 0 ? records[count - 1].seq : 0, done, arg);
         return;
     }
-    journal_queue_record_write(
-        live->journal, group, names, records, count, live_world_now_ms(world),
-        live_world_wall_ms(world), done, arg);
+    journal_write_records(
+        live->journal, group, names, records, count, get_now_ms(world), get_wall_ms(world), done,
+        arg);
 }
 
-static void live_queue_probe_result_for_journal(
+static void record_probe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -161,13 +160,13 @@ static void live_queue_probe_result_for_journal(
 
     if (live->journal != NULL) {
         log_journal_warning(live);
-        journal_queue_probe_result(
-            live->journal, group, node, probe, outcome, latency_us, detail,
-            live_world_now_ms(world), live_world_wall_ms(world));
+        journal_write_probe(
+            live->journal, group, node, probe, outcome, latency_us, detail, get_now_ms(world),
+            get_wall_ms(world));
     }
 }
 
-static void live_world_log_line(struct world *world, const struct world_log *line)
+static void write_log(struct world *world, const struct world_log *line)
 {
     log_write(live_from_world(world)->log, line);
 }
@@ -197,7 +196,7 @@ static void stat_resolver_files(struct resolver_files *resolver_files)
 }
 
 /* Reloads /etc/hosts and /etc/resolv.conf if they have changed; libevent reads them only once. */
-static void reload_resolver_files_if_changed(struct live *live)
+static void refresh_resolver(struct live *live)
 {
     struct resolver_files now;
 
@@ -214,10 +213,10 @@ static void reload_resolver_files_if_changed(struct live *live)
 }
 
 /* Returns the DNS resolver, or NULL. Creates it on first use: most configurations need no DNS. */
-struct evdns_base *live_get_or_create_dns_resolver(struct live *live)
+struct evdns_base *live_get_resolver(struct live *live)
 {
     if (live->dns != NULL) {
-        reload_resolver_files_if_changed(live);
+        refresh_resolver(live);
         return live->dns;
     }
     stat_resolver_files(&live->resolver_files);
@@ -232,8 +231,7 @@ struct evdns_base *live_get_or_create_dns_resolver(struct live *live)
     return live->dns;
 }
 
-const struct config_node *live_find_node_config(
-    struct live *live, const char *group, const char *name)
+const struct config_node *live_find_node(struct live *live, const char *group, const char *name)
 {
     return config_find_node(config_find_group(live->config, group), name);
 }
@@ -241,15 +239,15 @@ const struct config_node *live_find_node_config(
 /* ---- Creation and destruction ---- */
 
 static const struct world_ops live_ops = {
-    .now_ms = live_world_now_ms,
-    .cpu_time_ns = live_world_cpu_time_ns,
-    .wall_ms = live_world_wall_ms,
-    .random = live_world_random_number,
+    .now_ms = get_now_ms,
+    .cpu_time_ns = get_cpu_ns,
+    .wall_ms = get_wall_ms,
+    .random = get_random,
     .start = request_start,
     .cancel = request_cancel,
-    .record = live_write_journal_records,
-    .observe = live_queue_probe_result_for_journal,
-    .log = live_world_log_line,
+    .record = write_records,
+    .observe = record_probe,
+    .log = write_log,
 };
 
 enum baton_err live_new(
@@ -262,9 +260,9 @@ enum baton_err live_new(
     live->world.ops = &live_ops;
     live->base = setup->base;
     live->journal = setup->journal;
-    live->no_cpu_limit = setup->no_cpu_limit || is_reading_clock_expensive();
+    live->no_cpu_limit = setup->no_cpu_limit || is_clock_slow();
     live->config = config;
-    live->ack_timer = event_new(live->base, -1, 0, deliver_fake_journal_acks, live);
+    live->ack_timer = event_new(live->base, -1, 0, deliver_fake_acks, live);
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
     live->smtp_quits = smtp_quit_list_new(live->base);
@@ -279,15 +277,14 @@ enum baton_err live_new(
     /* Root can switch to the user of hooks itself, so it needs no baton-runner to start them. */
     live->runner =
         runner_link_new(setup->runner, geteuid() != 0 ? getenv("BATON_RUNNER_SOCKET") : NULL);
-    err = hooks_look_up_user_account(
-        config->hooks_user, live->runner != NULL, &live->hooks_user, error);
+    err = hooks_find_user(config->hooks_user, live->runner != NULL, &live->hooks_user, error);
     if (err == BATON_OK) {
         err = live_curl_new(live->base, &live->curl, error);
     }
     if (err != BATON_OK) {
         goto out;
     }
-    live->sessions = session_create_pool_table(live);
+    live->sessions = sessions_new(live);
     *out = &live->world;
     return BATON_OK;
 out:
@@ -315,29 +312,29 @@ void live_free(struct world *world)
     event_free(live->ack_timer);
     guardian_link_free(live->guard);
     peer_listener_free(live->listener);
-    store_free_etcd_client(live->store);
-    session_close_all_and_free_pools(live->sessions);
+    store_free(live->store);
+    sessions_free(live->sessions);
     lockout_free(live->lockout);
-    children_kill_all_and_free(live->children, LIVE_SHUTDOWN_MS);
+    children_free(live->children, LIVE_SHUTDOWN_MS);
     announcer_free(live->announcer);
-    smtp_finish_pending_quits_and_free(live->smtp_quits, LIVE_SHUTDOWN_MS);
+    smtp_quit_list_free(live->smtp_quits, LIVE_SHUTDOWN_MS);
     pinger_free(live->pinger);
     live_curl_free(live->curl);
     if (live->dns != NULL) {
         evdns_base_free(live->dns, 0);
     }
     runner_link_free(live->runner);
-    log_flush_and_free(live->log, LIVE_SHUTDOWN_MS);
+    log_free(live->log, LIVE_SHUTDOWN_MS);
     free(live);
 }
 
-bool live_can_run_hooks_as(struct world *world, const char *user)
+bool live_can_run_as(struct world *world, const char *user)
 {
     const struct live *live = live_from_world(world);
     struct hooks_user wanted;
     struct baton_error error;
 
-    return hooks_look_up_user_account(user, live->runner != NULL, &wanted, &error) == BATON_OK &&
+    return hooks_find_user(user, live->runner != NULL, &wanted, &error) == BATON_OK &&
            (live->runner == NULL || wanted.uid == live->hooks_user.uid);
 }
 
@@ -348,15 +345,15 @@ void live_set_config(struct world *world, const struct config *config)
 
     live->config = config;
     log_set_level(live->log, (enum world_level)config->log_level);
-    sessions_reload_transport_config(live->sessions);
+    sessions_reload(live->sessions);
     if (live->guard != NULL && config->peers != NULL) {
-        guardian_link_resend_config(live->guard);
+        guardian_link_reload(live->guard);
     }
     if (live->listener != NULL) {
-        peer_listener_close_and_reopen(live->listener);
+        peer_listener_reload(live->listener);
     }
-    if (hooks_look_up_user_account(
-            config->hooks_user, live->runner != NULL, &live->hooks_user, &error) != BATON_OK) {
+    if (hooks_find_user(config->hooks_user, live->runner != NULL, &live->hooks_user, &error) !=
+        BATON_OK) {
         live_log(live, WORLD_ALERT, "config", error.text);
     }
 }

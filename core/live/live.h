@@ -28,13 +28,13 @@ enum baton_err live_new(
 void live_free(struct world *world);
 
 /* Returns true if hooks can run as `user` (NULL: the default). Only root can change the user. */
-bool live_can_run_hooks_as(struct world *world, const char *user);
+bool live_can_run_as(struct world *world, const char *user);
 
 /* Switches to a reloaded configuration; running requests are not affected. The caller must have
- * checked live_can_run_hooks_as. */
+ * checked live_can_run_as. */
 void live_set_config(struct world *world, const struct config *config);
 
 /* Returns a number that differs between machines and between boots, or 0 if it is unknown. */
-uint32_t live_hash_boot_id_and_netns(void);
+uint32_t live_hash_boot_id(void);
 
 #endif

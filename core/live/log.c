@@ -33,7 +33,7 @@ struct log {
     int first, count;
     long dropped_unreported;
     bool closing, ended;
-    bool abandoned; /* log_flush_and_free timed out; the writer thread frees the log */
+    bool abandoned; /* log_free timed out; the writer thread frees the log */
 };
 
 /* ---- Formatting a line ---- */
@@ -48,28 +48,28 @@ static const struct {
     [WORLD_ALERT] = {"alert", LOG_ALERT},
 };
 
-static void append_quoted_and_escaped(struct text_buffer *text, const char *value)
+static void append_quoted(struct text_buffer *text, const char *value)
 {
     const unsigned char *c;
 
-    text_appendf_truncating(text, "\"");
+    text_append(text, "\"");
     for (c = (const unsigned char *)value; *c != 0 && text->len < text->size - 1; c++) {
         if (*c == '"' || *c == '\\') {
-            text_appendf_truncating(text, "\\%c", *c);
+            text_append(text, "\\%c", *c);
         } else if (*c == '\n') {
-            text_appendf_truncating(text, "\\n");
+            text_append(text, "\\n");
         } else if (*c == '\t') {
-            text_appendf_truncating(text, "\\t");
+            text_append(text, "\\t");
         } else if (*c < ' ' || *c == 0x7f) {
-            text_appendf_truncating(text, "\\x%02x", *c);
+            text_append(text, "\\x%02x", *c);
         } else {
-            text_appendf_truncating(text, "%c", *c);
+            text_append(text, "%c", *c);
         }
     }
-    text_appendf_truncating(text, "\"");
+    text_append(text, "\"");
 }
 
-static void append_logfmt_field(
+static void append_field(
     struct text_buffer *text, const char *name, const char *value, bool always_quote)
 {
     const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@+";
@@ -77,15 +77,15 @@ static void append_logfmt_field(
     if (value == NULL || value[0] == 0) {
         return;
     }
-    text_appendf_truncating(text, " %s=", name);
+    text_append(text, " %s=", name);
     if (always_quote || value[strspn(value, plain)] != 0) {
-        append_quoted_and_escaped(text, value);
+        append_quoted(text, value);
     } else {
-        text_appendf_truncating(text, "%s", value);
+        text_append(text, "%s", value);
     }
 }
 
-size_t log_format_logfmt_line(
+size_t log_format_line(
     enum config_log_to to, int64_t wall_ms, const struct world_log *line, char *text, size_t size)
 {
     static const char ellipsis[] = "…\"";
@@ -93,15 +93,15 @@ size_t log_format_logfmt_line(
     char when[DATE_SIZE];
 
     if (to == CONFIG_LOG_JOURNALD) {
-        text_appendf_truncating(&all, "<%d>", levels[line->level].priority);
+        text_append(&all, "<%d>", levels[line->level].priority);
     } else if (to == CONFIG_LOG_STDERR) {
-        text_appendf_truncating(&all, "time=%s ", date_format(wall_ms, true, when));
+        text_append(&all, "time=%s ", date_format(wall_ms, true, when));
     }
-    text_appendf_truncating(&all, "level=%s", levels[line->level].name);
-    append_logfmt_field(&all, "group", line->group, false);
-    append_logfmt_field(&all, "node", line->node, false);
-    append_logfmt_field(&all, "event", line->event, false);
-    append_logfmt_field(&all, "text", line->text, true);
+    text_append(&all, "level=%s", levels[line->level].name);
+    append_field(&all, "group", line->group, false);
+    append_field(&all, "node", line->node, false);
+    append_field(&all, "event", line->event, false);
+    append_field(&all, "text", line->text, true);
     if (all.len >= size - 1 && size > sizeof ellipsis) {
         memcpy(text + size - sizeof ellipsis, ellipsis, sizeof ellipsis);
     }
@@ -143,7 +143,7 @@ static bool send_to_journald(const struct entry *entry)
 }
 
 /* Writes an entry to syslog, journald or the log's descriptor, and frees the entry. */
-static void output_and_free_log_entry(const struct log *log, struct entry *entry)
+static void flush_entry(const struct log *log, struct entry *entry)
 {
     if (log->to == CONFIG_LOG_SYSLOG) {
         syslog(entry->priority, "%s", entry->text);
@@ -159,7 +159,7 @@ static void output_and_free_log_entry(const struct log *log, struct entry *entry
 static struct entry *log_entry_new(const struct log *log, const struct world_log *line)
 {
     char text[LOG_LINE_MAX];
-    size_t len = log_format_logfmt_line(
+    size_t len = log_format_line(
         log->to, util_read_clock_us(CLOCK_REALTIME) / 1000, line, text, sizeof text);
     struct entry *entry = malloc(sizeof *entry + len + 1);
 
@@ -171,7 +171,7 @@ static struct entry *log_entry_new(const struct log *log, const struct world_log
     return entry;
 }
 
-static void warn_about_dropped_log_lines(const struct log *log, long dropped)
+static void warn_dropped(const struct log *log, long dropped)
 {
     char warning[100];
     struct world_log line = {.level = WORLD_WARNING, .event = "log", .text = warning};
@@ -181,10 +181,10 @@ static void warn_about_dropped_log_lines(const struct log *log, long dropped)
         "%ld lines dropped: the log could not be written fast "
         "enough",
         dropped);
-    output_and_free_log_entry(log, log_entry_new(log, &line));
+    flush_entry(log, log_entry_new(log, &line));
 }
 
-static void free_log_and_queued_lines(struct log *log)
+static void destroy_log(struct log *log)
 {
     int i;
 
@@ -197,7 +197,7 @@ static void free_log_and_queued_lines(struct log *log)
     free(log);
 }
 
-static void *run_log_writer_thread(void *arg)
+static void *run_writer(void *arg)
 {
     struct log *log = arg;
     struct entry *entry;
@@ -223,10 +223,10 @@ static void *run_log_writer_thread(void *arg)
         log->dropped_unreported -= dropped;
         pthread_mutex_unlock(&log->lock);
         if (entry != NULL) {
-            output_and_free_log_entry(log, entry);
+            flush_entry(log, entry);
         }
         if (dropped > 0) {
-            warn_about_dropped_log_lines(log, dropped);
+            warn_dropped(log, dropped);
         }
         pthread_mutex_lock(&log->lock);
     }
@@ -235,7 +235,7 @@ static void *run_log_writer_thread(void *arg)
     pthread_cond_signal(&log->writer_ended);
     pthread_mutex_unlock(&log->lock);
     if (abandoned) {
-        free_log_and_queued_lines(log);
+        destroy_log(log);
     }
     return NULL;
 }
@@ -250,7 +250,7 @@ enum baton_err log_new(
     pthread_condattr_t steady;
     int failed;
 
-    log->to = to == CONFIG_LOG_STDERR && journald_is_connected_to_fd(fd) ? CONFIG_LOG_JOURNALD : to;
+    log->to = to == CONFIG_LOG_STDERR && journald_is_stream(fd) ? CONFIG_LOG_JOURNALD : to;
     log->level = level;
     log->fd = fd;
     pthread_mutex_init(&log->lock, NULL);
@@ -262,9 +262,9 @@ enum baton_err log_new(
     if (to == CONFIG_LOG_SYSLOG) {
         openlog("batond", LOG_PID, LOG_DAEMON);
     }
-    failed = util_start_thread(&log->writer_thread, LOG_STACK_BYTES, run_log_writer_thread, log);
+    failed = util_start_thread(&log->writer_thread, LOG_STACK_BYTES, run_writer, log);
     if (failed != 0) {
-        free_log_and_queued_lines(log);
+        destroy_log(log);
         return baton_fail(error, BATON_IO, "can't start the logging thread: %s", strerror(failed));
     }
     *out = log;
@@ -297,7 +297,7 @@ void log_set_level(struct log *log, enum world_level level)
     log->level = level;
 }
 
-void log_flush_and_free(struct log *log, int timeout_ms)
+void log_free(struct log *log, int timeout_ms)
 {
     int64_t end_us = util_read_clock_us(CLOCK_MONOTONIC) + timeout_ms * INT64_C(1000);
     struct timespec until = {end_us / 1000000, end_us % 1000000 * 1000};
@@ -320,5 +320,5 @@ void log_flush_and_free(struct log *log, int timeout_ms)
     }
     pthread_mutex_unlock(&log->lock);
     pthread_join(log->writer_thread, NULL);
-    free_log_and_queued_lines(log);
+    destroy_log(log);
 }

@@ -28,7 +28,7 @@ enum baton_err log_new(
     struct baton_error *error);
 
 /* Flushes queued lines for at most `timeout_ms`, discards the rest, and frees the log. */
-void log_flush_and_free(struct log *log, int timeout_ms);
+void log_free(struct log *log, int timeout_ms);
 
 /* Queues a line for the writer thread. Never blocks. */
 void log_write(struct log *log, const struct world_log *line);
@@ -36,7 +36,7 @@ void log_write(struct log *log, const struct world_log *line);
 void log_set_level(struct log *log, enum world_level level);
 
 /* Formats a log line, without a newline, and returns its length. Exported for tests. */
-size_t log_format_logfmt_line(
+size_t log_format_line(
     enum config_log_to to, int64_t wall_ms, const struct world_log *line, char *text, size_t size);
 
 #endif

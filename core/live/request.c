@@ -18,7 +18,7 @@ struct live_answer {
 
 /* Selects the handler of a request that runs on `node` (NULL: no node). This process configures the
  * local node's addresses itself, because its children do not inherit CAP_NET_ADMIN. */
-static const struct live_kind *select_request_handler(
+static const struct live_kind *select_handler(
     const struct config_node *node, const struct world_request *wanted)
 {
     enum world_kind kind = wanted->kind;
@@ -49,7 +49,7 @@ static void unregister_request(struct live_request *request)
     HASH_DEL(request->live->requests, request);
 }
 
-static void stop_and_free_request(struct live_request *request)
+static void request_free(struct live_request *request)
 {
     request->kind->stop(request);
     free(request->answer);
@@ -58,7 +58,7 @@ static void stop_and_free_request(struct live_request *request)
 
 /* Returns true if a probe or check ended long after its deadline. This process was then suspended,
  * stopped or starved of CPU, so neither a response nor a timeout describes the current state. */
-static bool is_result_long_past_deadline(const struct live_request *request, char *why, size_t size)
+static bool is_overdue(const struct live_request *request, char *why, size_t size)
 {
     int64_t age_ms = (live_uptime_us() - request->began_us) / 1000;
 
@@ -72,13 +72,12 @@ static bool is_result_long_past_deadline(const struct live_request *request, cha
     return true;
 }
 
-static void deliver_result_and_free_request(
-    struct live_request *request, const struct world_result *result)
+static void deliver_result(struct live_request *request, const struct world_result *result)
 {
     struct world_result full = *result;
     char why[100];
 
-    if (is_result_long_past_deadline(request, why, sizeof why)) {
+    if (is_overdue(request, why, sizeof why)) {
         full = (struct world_result){.outcome = WORLD_UNKNOWN, .code = -1, .detail = why};
     }
     if (full.latency_us == 0) {
@@ -89,7 +88,7 @@ static void deliver_result_and_free_request(
     full.err = full.err != NULL ? full.err : "";
     unregister_request(request);
     request->done(request->arg, request->id, &full);
-    stop_and_free_request(request);
+    request_free(request);
 }
 
 static char *copy_result_text(char *at, const char **text, size_t len)
@@ -101,8 +100,7 @@ static char *copy_result_text(char *at, const char **text, size_t len)
 }
 
 /* Copies the result, and schedules its delivery for the next event loop iteration. */
-static void deliver_result_in_next_iteration(
-    struct live_request *request, const struct world_result *result)
+static void defer_result(struct live_request *request, const struct world_result *result)
 {
     size_t detail_len = result->detail != NULL ? strlen(result->detail) : 0;
     size_t out_len = result->out != NULL ? result->out_len : 0;
@@ -127,9 +125,9 @@ void live_request_end(struct live_request *request, const struct world_result *r
     assert(!request->ended);
     request->ended = true;
     if (request->starting) {
-        deliver_result_in_next_iteration(request, result);
+        defer_result(request, result);
     } else {
-        deliver_result_and_free_request(request, result);
+        deliver_result(request, result);
     }
 }
 
@@ -146,7 +144,7 @@ void live_request_end_printf(
     live_request_end(request, &result);
 }
 
-static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
+static void on_deadline(evutil_socket_t fd, short what, void *arg)
 {
     struct live_request *request = arg;
     char text[128] = "";
@@ -157,7 +155,7 @@ static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (request->answer != NULL) {
-        deliver_result_and_free_request(request, &request->answer->result);
+        deliver_result(request, &request->answer->result);
         return;
     }
     left_us = request->began_us + request->timeout_ms * 1000 - live_uptime_us();
@@ -177,7 +175,7 @@ static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
         snprintf(text, sizeof text, "timed out after %.6g s", (double)request->timeout_ms / 1000);
     }
     request->ended = true;
-    deliver_result_and_free_request(request, &result);
+    deliver_result(request, &result);
 }
 
 /* Allocates a request of `kind`, gives it an ID, and adds it to the table of running requests. */
@@ -189,14 +187,14 @@ static struct live_request *request_new(struct live *live, const struct live_kin
     request->kind = kind;
     request->id = ++live->last_id;
     request->began_us = live_uptime_us();
-    event_assign(&request->deadline, live->base, -1, 0, on_request_deadline, request);
+    event_assign(&request->deadline, live->base, -1, 0, on_deadline, request);
     HASH_ADD(hh, live->requests, id, sizeof request->id, request);
     return request;
 }
 
 /* Rounds a timeout up to end on a whole millisecond of the event loop's clock, so that the timers
  * of many groups fire in a single wakeup. */
-static struct timeval align_timeout_to_millisecond(struct live *live, int64_t timeout_ms)
+static struct timeval align_timeout(struct live *live, int64_t timeout_ms)
 {
     struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000}, now;
 
@@ -207,11 +205,11 @@ static struct timeval align_timeout_to_millisecond(struct live *live, int64_t ti
 }
 
 /* Returns true if the request can be started; otherwise writes the reason to `why`. */
-static bool is_request_valid_and_under_limit(
+static bool admit_request(
     const struct live *live, const struct world_request *wanted, const struct config_node *node,
     char *why, size_t size)
 {
-    const char *name = world_request_target_node(wanted);
+    const char *name = world_request_node(wanted);
 
     if (HASH_COUNT(live->requests) >= LIVE_REQUESTS_MAX) {
         snprintf(
@@ -234,15 +232,15 @@ uint64_t request_start(
     struct world *world, const struct world_request *wanted, world_done_fn *done, void *arg)
 {
     struct live *live = live_from_world(world);
-    const char *name = world_request_target_node(wanted);
+    const char *name = world_request_node(wanted);
     const struct config_node *node =
-        name != NULL ? live_find_node_config(live, wanted->group, name) : NULL;
+        name != NULL ? live_find_node(live, wanted->group, name) : NULL;
     char why[384] = "";
-    bool valid = is_request_valid_and_under_limit(live, wanted, node, why, sizeof why);
+    bool valid = admit_request(live, wanted, node, why, sizeof why);
     struct live_request *request =
-        request_new(live, valid ? select_request_handler(node, wanted) : &live_kind_sleep);
+        request_new(live, valid ? select_handler(node, wanted) : &live_kind_sleep);
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
-    struct timeval timeout = align_timeout_to_millisecond(live, timeout_ms);
+    struct timeval timeout = align_timeout(live, timeout_ms);
 
     request->done = done;
     request->arg = arg;
@@ -270,12 +268,12 @@ void request_cancel(struct world *world, uint64_t id)
     assert(!request->starting);
     request->ended = true;
     unregister_request(request);
-    stop_and_free_request(request);
+    request_free(request);
 }
 
 /* ---- Sleep --------------------------------------------------------------------------- */
 
-static bool start_sleep_request_noop(
+static bool sleep_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t size)
 {
     (void)request;
@@ -285,7 +283,7 @@ static bool start_sleep_request_noop(
     return true;
 }
 
-static void stop_sleep_request_noop(struct live_request *request)
+static void sleep_stop(struct live_request *request)
 {
     (void)request;
 }
@@ -298,8 +296,8 @@ static void on_sleep_elapsed(struct live_request *request, struct world_result *
 
 const struct live_kind live_kind_sleep = {
     .size = sizeof(struct live_request),
-    .start = start_sleep_request_noop,
-    .stop = stop_sleep_request_noop,
+    .start = sleep_start,
+    .stop = sleep_stop,
     .on_deadline = WORLD_OK,
     .at_deadline = on_sleep_elapsed,
 };

@@ -107,9 +107,8 @@ uint64_t request_start(
 void request_cancel(struct world *world, uint64_t id);
 
 /* Returns the node `name` of `group`, or NULL. Each group may have its own login for a node. */
-const struct config_node *live_find_node_config(
-    struct live *live, const char *group, const char *name);
-struct evdns_base *live_get_or_create_dns_resolver(struct live *live);
+const struct config_node *live_find_node(struct live *live, const char *group, const char *name);
+struct evdns_base *live_get_resolver(struct live *live);
 void live_log(struct live *live, enum world_level level, const char *event, const char *text);
 int64_t live_wall_ms(void);
 int64_t live_uptime_us(void); /* current time on CLOCK_BOOTTIME */
@@ -134,6 +133,6 @@ enum baton_err live_curl_new(
     struct event_base *base, struct live_curl **out, struct baton_error *error);
 void live_curl_free(struct live_curl *curl);
 /* Advances running transfers for up to `timeout_ms` without the event loop. Used at shutdown. */
-void live_curl_poll_transfers_once(struct live_curl *curl, int timeout_ms);
+void live_curl_poll(struct live_curl *curl, int timeout_ms);
 
 #endif

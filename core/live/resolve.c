@@ -33,8 +33,7 @@ static bool parse_scoped_ipv6(const char *host, struct sockaddr_storage *out, so
     return true;
 }
 
-bool resolve_parse_ip_literal(
-    const char *host, int port, struct sockaddr_storage *out, socklen_t *len)
+bool resolve_parse_literal(const char *host, int port, struct sockaddr_storage *out, socklen_t *len)
 {
     struct sockaddr_in *in = (struct sockaddr_in *)out;
     struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)out;
@@ -56,7 +55,7 @@ bool resolve_parse_ip_literal(
     return true;
 }
 
-static void on_dns_lookup_done(int result, struct evutil_addrinfo *found, void *arg)
+static void on_resolved(int result, struct evutil_addrinfo *found, void *arg)
 {
     struct resolve *resolve = arg;
     resolve_done_fn *done = resolve->done;
@@ -79,12 +78,12 @@ static void on_dns_lookup_done(int result, struct evutil_addrinfo *found, void *
     done(done_arg, result == 0 ? found : NULL, why);
 }
 
-struct resolve *resolve_start_dns_lookup(
+struct resolve *resolve_start(
     struct live *live, const char *host, int port, resolve_done_fn *done, void *arg)
 {
     struct evutil_addrinfo hints = {
         .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_protocol = IPPROTO_TCP};
-    struct evdns_base *dns = live_get_or_create_dns_resolver(live);
+    struct evdns_base *dns = live_get_resolver(live);
     struct evdns_getaddrinfo_request *query;
     struct resolve *resolve;
     char service[16];
@@ -101,7 +100,7 @@ struct resolve *resolve_start_dns_lookup(
     /* Avoid AI_ADDRCONFIG: libevent checks for a default route only once per process. */
     hints.ai_flags = EVUTIL_AI_NUMERICSERV;
     resolve->starting = true;
-    query = evdns_getaddrinfo(dns, host, service, &hints, on_dns_lookup_done, resolve);
+    query = evdns_getaddrinfo(dns, host, service, &hints, on_resolved, resolve);
     resolve->starting = false;
     if (resolve->answered) {
         free(resolve);
@@ -111,7 +110,7 @@ struct resolve *resolve_start_dns_lookup(
     return resolve;
 }
 
-void resolve_cancel_dns_lookup(struct resolve *resolve)
+void resolve_cancel(struct resolve *resolve)
 {
     if (resolve == NULL) {
         return;

@@ -1,6 +1,6 @@
 /* Resolves host names asynchronously with evdns, without blocking and without threads.
  *
- * Literal IP addresses need no lookup: resolve_parse_ip_literal parses them. */
+ * Literal IP addresses need no lookup: resolve_parse_literal parses them. */
 #ifndef BATON_LIVE_RESOLVE_H
 #define BATON_LIVE_RESOLVE_H
 
@@ -16,16 +16,16 @@ struct resolve;
 typedef void resolve_done_fn(void *arg, struct evutil_addrinfo *found, const char *why);
 
 /* Parses an IPv4 or IPv6 address (optionally with %interface). Returns false for a host name. */
-bool resolve_parse_ip_literal(
+bool resolve_parse_literal(
     const char *host, int port, struct sockaddr_storage *out, socklen_t *len);
 
 /* Starts resolving `host`. Returns NULL if `done` has already been called, which happens if the
  * result is known at once or there is no resolver. There is no timeout: the caller must enforce its
- * own with resolve_cancel_dns_lookup. */
-struct resolve *resolve_start_dns_lookup(
+ * own with resolve_cancel. */
+struct resolve *resolve_start(
     struct live *live, const char *host, int port, resolve_done_fn *done, void *arg);
 
 /* Cancels a lookup; its `done` callback will not be called. Accepts NULL. */
-void resolve_cancel_dns_lookup(struct resolve *resolve);
+void resolve_cancel(struct resolve *resolve);
 
 #endif

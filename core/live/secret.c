@@ -14,7 +14,7 @@
 
 #define REDACT_MIN 6 /* shortest partial secret that is redacted, in bytes */
 
-static const char *find_secret_file(const struct config *config, const char *name)
+static const char *find_file(const struct config *config, const char *name)
 {
     for (int i = 0; config != NULL && i < config->n_secrets; i++) {
         if (strcmp(config->secret[i].name, name) == 0) {
@@ -24,8 +24,7 @@ static const char *find_secret_file(const struct config *config, const char *nam
     return NULL;
 }
 
-static bool is_secret_file_safe(
-    int fd, const char *name, const char *file, char *why, size_t why_size)
+static bool is_file_safe(int fd, const char *name, const char *file, char *why, size_t why_size)
 {
     struct stat info;
 
@@ -33,13 +32,13 @@ static bool is_secret_file_safe(
         snprintf(why, why_size, "secret %.64s: %.200s is not a regular file", name, file);
         return false;
     }
-    if (!trust_is_trusted_uid(info.st_uid)) {
+    if (!trust_accepts_uid(info.st_uid)) {
         snprintf(
             why, why_size, "secret %.64s: %.200s belongs to user %u; chown it to root", name, file,
             (unsigned)info.st_uid);
         return false;
     }
-    if ((info.st_mode & (trust_is_systemd_credential_path(file) ? 037 : 077)) != 0) {
+    if ((info.st_mode & (trust_is_credential(file) ? 037 : 077)) != 0) {
         snprintf(
             why, why_size,
             "secret %.64s: %.200s is accessible to other users (mode %04o); chmod 600", name, file,
@@ -50,7 +49,7 @@ static bool is_secret_file_safe(
 }
 
 /* Converts UTF-16 `bytes` (without the byte order mark) to UTF-8 in `out`. */
-static void convert_utf16_to_utf8(unsigned char *bytes, size_t len, bool little_endian, char *out)
+static void decode_utf16(unsigned char *bytes, size_t len, bool little_endian, char *out)
 {
     char *text;
 
@@ -72,7 +71,7 @@ bool secret_read_line(int fd, char out[SECRET_MAX + 1])
     ssize_t len = read(fd, bytes, SECRET_MAX);
 
     if (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0) {
-        convert_utf16_to_utf8(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
+        decode_utf16(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
     } else {
         snprintf(out, SECRET_MAX + 1, "%s", bytes + (memcmp(bytes, "\xef\xbb\xbf", 3) ? 0 : 3));
     }
@@ -85,8 +84,8 @@ bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size)
 {
-    const char *file = find_secret_file(config, name);
-    int fd = file != NULL ? owner_open_as_file_owner(file) : -1;
+    const char *file = find_file(config, name);
+    int fd = file != NULL ? owner_open_file(file) : -1;
     bool good = false;
 
     if (file == NULL) {
@@ -97,7 +96,7 @@ bool secret_read(
         snprintf(why, why_size, "secret %.64s: %.200s: %s", name, file, strerror(errno));
         return false;
     }
-    if (!is_secret_file_safe(fd, name, file, why, why_size)) {
+    if (!is_file_safe(fd, name, file, why, why_size)) {
         goto out;
     }
     good = secret_read_line(fd, out);
@@ -130,7 +129,7 @@ void secret_redact(char *text, size_t len, const char *secret)
     }
 }
 
-char **secrets_read_for_command(
+char **secrets_read(
     const struct config *config, const struct world_request *request, char *why, size_t why_size)
 {
     char **secrets = calloc((size_t)request->u.exec.n_secrets + 1, sizeof *secrets);
@@ -138,7 +137,7 @@ char **secrets_read_for_command(
     for (int i = 0; i < request->u.exec.n_secrets; i++) {
         secrets[i] = calloc(1, SECRET_MAX + 2);
         if (!secret_read(config, request->u.exec.secret[i].value, secrets[i], why, why_size)) {
-            secrets_wipe_and_free(secrets);
+            secrets_free(secrets);
             return NULL;
         }
     }
@@ -152,7 +151,7 @@ void secrets_redact(char *const *secrets, char *text, size_t len)
     }
 }
 
-void secrets_wipe_and_free(char **secrets)
+void secrets_free(char **secrets)
 {
     for (int i = 0; secrets != NULL && secrets[i] != NULL; i++) {
         explicit_bzero(secrets[i], strlen(secrets[i]));

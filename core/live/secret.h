@@ -27,11 +27,11 @@ bool secret_read_line(int fd, char out[SECRET_MAX + 1]);
 void secret_redact(char *text, size_t len, const char *secret);
 
 /* Returns the secrets of a WORLD_EXEC request, NULL-terminated; or NULL with an error in `why`. */
-char **secrets_read_for_command(
+char **secrets_read(
     const struct config *config, const struct world_request *request, char *why, size_t why_size);
 /* Calls secret_redact for each of `secrets`, which may be NULL. */
 void secrets_redact(char *const *secrets, char *text, size_t len);
 /* Wipes and frees a NULL-terminated array of strings. Accepts NULL. */
-void secrets_wipe_and_free(char **secrets);
+void secrets_free(char **secrets);
 
 #endif

@@ -40,13 +40,13 @@ int util_start_thread(pthread_t *thread, size_t stack_size, void *(*run)(void *)
     return failed;
 }
 
-char *util_strdup_or_null(const char *text)
+char *util_strdup(const char *text)
 {
     return text != NULL ? strdup(text) : NULL;
 }
 
 /* Returns the size of the allocation for `len` bytes and a NUL: a power of two. */
-static size_t round_capacity_to_power_of_two(size_t len)
+static size_t round_capacity(size_t len)
 {
     size_t size = 256;
 
@@ -58,8 +58,8 @@ static size_t round_capacity_to_power_of_two(size_t len)
 
 void util_append_bytes(char **text, size_t *len, const char *data, size_t data_len)
 {
-    if (*text == NULL || *len + data_len >= round_capacity_to_power_of_two(*len)) {
-        *text = realloc(*text, round_capacity_to_power_of_two(*len + data_len));
+    if (*text == NULL || *len + data_len >= round_capacity(*len)) {
+        *text = realloc(*text, round_capacity(*len + data_len));
     }
     memcpy(*text + *len, data, data_len);
     *len += data_len;

@@ -35,7 +35,7 @@ int64_t certificate_expiry_ms(const X509 *certificate)
 /* Opens `file` for reading. Returns NULL on failure, or if it is not a regular file. */
 static FILE *open_regular_file(const char *file)
 {
-    int fd = owner_open_as_file_owner(file);
+    int fd = owner_open_file(file);
     struct stat st;
     FILE *from = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? fdopen(fd, "r") : NULL;
 
@@ -45,7 +45,7 @@ static FILE *open_regular_file(const char *file)
     return from;
 }
 
-int64_t certificate_read_pem_expiry(const char *file)
+int64_t certificate_pem_expiry(const char *file)
 {
     FILE *stream = open_regular_file(file);
     BIO *from = stream != NULL ? BIO_new_fp(stream, BIO_CLOSE) : NULL;
@@ -71,7 +71,7 @@ struct ssh_blob {
     size_t len, at;
 };
 
-static uint64_t read_ssh_blob_integer(struct ssh_blob *blob, int bytes)
+static uint64_t read_integer(struct ssh_blob *blob, int bytes)
 {
     uint64_t number = 0;
 
@@ -81,17 +81,17 @@ static uint64_t read_ssh_blob_integer(struct ssh_blob *blob, int bytes)
     return number;
 }
 
-static void skip_ssh_blob_strings(struct ssh_blob *blob, int count)
+static void skip_strings(struct ssh_blob *blob, int count)
 {
     while (count-- > 0) {
-        uint64_t len = read_ssh_blob_integer(blob, 4);
+        uint64_t len = read_integer(blob, 4);
 
         blob->at = len < blob->len - blob->at ? blob->at + (size_t)len : blob->len;
     }
 }
 
 /* Returns the number of string fields in an ssh public key of `type`; 0 for an unknown type. */
-static int get_field_count_for_ssh_key_type(const char *type)
+static int count_key_fields(const char *type)
 {
     static const struct {
         const char *prefix;
@@ -109,7 +109,7 @@ static int get_field_count_for_ssh_key_type(const char *type)
     return 0;
 }
 
-int64_t certificate_read_ssh_expiry(const char *file)
+int64_t certificate_ssh_expiry(const char *file)
 {
     FILE *from = open_regular_file(file);
     char type[64], text[16384], *data = NULL;
@@ -119,8 +119,7 @@ int64_t certificate_read_ssh_expiry(const char *file)
     if (from == NULL) {
         return 0;
     }
-    if (fscanf(from, "%63s %16383s", type, text) == 2 &&
-        get_field_count_for_ssh_key_type(type) > 0) {
+    if (fscanf(from, "%63s %16383s", type, text) == 2 && count_key_fields(type) > 0) {
         data = base64_decode(text, &blob.len);
     }
     fclose(from);
@@ -128,19 +127,19 @@ int64_t certificate_read_ssh_expiry(const char *file)
         return 0;
     }
     blob.data = (const unsigned char *)data;
-    skip_ssh_blob_strings(&blob, 2 + get_field_count_for_ssh_key_type(type)); /* type, nonce, key */
-    read_ssh_blob_integer(&blob, 8);                                          /* serial number */
-    read_ssh_blob_integer(&blob, 4); /* certificate type: user or host */
-    skip_ssh_blob_strings(&blob, 2); /* identifier, principals */
-    read_ssh_blob_integer(&blob, 8); /* start of validity */
-    before = read_ssh_blob_integer(&blob, 8);
+    skip_strings(&blob, 2 + count_key_fields(type)); /* type, nonce, key */
+    read_integer(&blob, 8);                          /* serial number */
+    read_integer(&blob, 4);                          /* certificate type: user or host */
+    skip_strings(&blob, 2);                          /* identifier, principals */
+    read_integer(&blob, 8);                          /* start of validity */
+    before = read_integer(&blob, 8);
     free(data);
     return before <= SSH_LAST_SECOND ? (int64_t)before * 1000 : 0;
 }
 
 /* ---- Creating certificates -------------------------------------------------------------- */
 
-bool certificate_set_serial_and_dates(X509 *certificate, int days)
+bool certificate_init(X509 *certificate, int days)
 {
     uint64_t number;
 
@@ -166,7 +165,7 @@ bool certificate_add_extension(X509 *certificate, X509 *issuer, int nid, const c
 
 /* Copies owner and mode of `file` to `fd`, so that a service user can still read a certificate that
  * root has renewed. */
-static bool copy_owner_and_mode(int fd, const char *file)
+static bool copy_permissions(int fd, const char *file)
 {
     struct stat old;
 
@@ -192,7 +191,7 @@ static bool save_pem(const char *file, const EVP_PKEY *key, const X509 *certific
         return false;
     }
     good = key != NULL ? PEM_write_PrivateKey(to, key, NULL, NULL, 0, NULL, NULL) == 1
-                       : copy_owner_and_mode(fd, file) && PEM_write_X509(to, certificate) == 1;
+                       : copy_permissions(fd, file) && PEM_write_X509(to, certificate) == 1;
     good = fflush(to) == 0 && fsync(fd) == 0 && good;
     good = fclose(to) == 0 && good && rename(temp_path, file) == 0;
     if (!good) {

@@ -12,14 +12,14 @@ int64_t certificate_expiry_ms(const X509 *certificate);
 
 /* Returns the earliest expiry time in a PEM file; 0 if the file has no certificate or is a bundle
  * of public CAs. */
-int64_t certificate_read_pem_expiry(const char *file);
+int64_t certificate_pem_expiry(const char *file);
 
 /* Returns the expiry time of an OpenSSH certificate such as id_ed25519-cert.pub; 0 if the file has
  * no certificate or the certificate never expires. */
-int64_t certificate_read_ssh_expiry(const char *file);
+int64_t certificate_ssh_expiry(const char *file);
 
 /* Sets a random serial number, and validity from yesterday (for clock skew) to `days` from now. */
-bool certificate_set_serial_and_dates(X509 *certificate, int days);
+bool certificate_init(X509 *certificate, int days);
 
 /* Adds an X.509 extension; `value` has the syntax of x509v3_config(5). */
 bool certificate_add_extension(X509 *certificate, X509 *issuer, int nid, const char *value);

@@ -12,7 +12,7 @@
 
 #define JOURNALD_FIELDS 7
 
-bool journald_is_connected_to_fd(int fd)
+bool journald_is_stream(int fd)
 {
     const char *stream = getenv("JOURNAL_STREAM");
     struct stat status;
@@ -31,7 +31,7 @@ static void append_iovec(struct msghdr *datagram, const char *text, size_t len)
 }
 
 /* Appends a field unless `value` is empty. Cuts it at a newline, which could forge a field. */
-static void add_journald_field(struct msghdr *datagram, const char *name, const char *value)
+static void add_field(struct msghdr *datagram, const char *name, const char *value)
 {
     if (value != NULL && value[0] != '\0') {
         append_iovec(datagram, name, strlen(name));
@@ -52,13 +52,13 @@ bool journald_send(const struct journald_line *line)
     if (fd < 0) {
         return false;
     }
-    add_journald_field(&datagram, "MESSAGE=", line->message);
-    add_journald_field(&datagram, "PRIORITY=", priority);
-    add_journald_field(&datagram, "SYSLOG_FACILITY=", "3"); /* the syslog facility "daemon" */
-    add_journald_field(&datagram, "SYSLOG_IDENTIFIER=", program_invocation_short_name);
-    add_journald_field(&datagram, "BATON_GROUP=", line->group);
-    add_journald_field(&datagram, "BATON_NODE=", line->node);
-    add_journald_field(&datagram, "BATON_EVENT=", line->event);
+    add_field(&datagram, "MESSAGE=", line->message);
+    add_field(&datagram, "PRIORITY=", priority);
+    add_field(&datagram, "SYSLOG_FACILITY=", "3"); /* the syslog facility "daemon" */
+    add_field(&datagram, "SYSLOG_IDENTIFIER=", program_invocation_short_name);
+    add_field(&datagram, "BATON_GROUP=", line->group);
+    add_field(&datagram, "BATON_NODE=", line->node);
+    add_field(&datagram, "BATON_EVENT=", line->event);
     sent = sendmsg(fd, &datagram, MSG_NOSIGNAL) >= 0;
     close(fd);
     return sent;

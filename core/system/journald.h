@@ -14,7 +14,7 @@ struct journald_line {
 };
 
 /* Returns true if systemd connected `fd` to the journal; see JOURNAL_STREAM in systemd.exec(5). */
-bool journald_is_connected_to_fd(int fd);
+bool journald_is_stream(int fd);
 
 /* Sends one log entry, with each field cut at its first newline. May block. Returns false if
  * journald is unreachable. */

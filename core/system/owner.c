@@ -15,20 +15,19 @@
 /* Raw system calls change only the calling thread; libc's wrappers would also change the
  * journal's thread. The real and saved IDs stay root, so the file's owner can't signal or trace
  * the process. */
-static bool set_thread_effective_groups(gid_t gid, int n_groups, const gid_t *group)
+static bool set_thread_groups(gid_t gid, int n_groups, const gid_t *group)
 {
     return syscall(SYS_setgroups, n_groups, group) == 0 && syscall(SYS_setresgid, -1, gid, -1) == 0;
 }
 
-static bool set_thread_effective_uid(uid_t uid)
+static bool set_thread_uid(uid_t uid)
 {
     return syscall(SYS_setresuid, -1, uid, -1) == 0;
 }
 
-bool owner_impersonate_path_owner(
-    const char *path, enum trust_scope scope, struct owner_saved *saved)
+bool owner_impersonate(const char *path, enum trust_scope scope, struct owner_saved *saved)
 {
-    uid_t uid = trust_find_untrusted_path_owner(path, scope);
+    uid_t uid = trust_find_untrusted_owner(path, scope);
     gid_t gid = NO_GROUP, group[GROUPS_MAX];
     struct passwd entry, *found = NULL;
     char buffer[4096];
@@ -47,17 +46,17 @@ bool owner_impersonate_path_owner(
     saved->n_groups = getgroups(0, NULL);
     saved->group = calloc((size_t)saved->n_groups + 1, sizeof *saved->group);
     saved->n_groups = getgroups(saved->n_groups, saved->group);
-    saved->entered = set_thread_effective_groups(gid, n_groups, group);
-    return saved->entered && set_thread_effective_uid(uid);
+    saved->entered = set_thread_groups(gid, n_groups, group);
+    return saved->entered && set_thread_uid(uid);
 }
 
-void owner_end_impersonation(struct owner_saved *saved)
+void owner_restore(struct owner_saved *saved)
 {
     int saved_errno = errno;
 
     if (saved->entered) {
-        bool restored = set_thread_effective_uid(0) &&
-                        set_thread_effective_groups(saved->gid, saved->n_groups, saved->group);
+        bool restored =
+            set_thread_uid(0) && set_thread_groups(saved->gid, saved->n_groups, saved->group);
 
         assert(restored);
     }
@@ -66,13 +65,13 @@ void owner_end_impersonation(struct owner_saved *saved)
     errno = saved_errno;
 }
 
-int owner_open_as_file_owner(const char *path)
+int owner_open_file(const char *path)
 {
     struct owner_saved saved;
-    int fd = owner_impersonate_path_owner(path, TRUST_NO_USER, &saved)
+    int fd = owner_impersonate(path, TRUST_NO_USER, &saved)
                  ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
                  : -1;
 
-    owner_end_impersonation(&saved);
+    owner_restore(&saved);
     return fd;
 }

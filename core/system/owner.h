@@ -5,14 +5,14 @@
  * owner's identity for the access, and the kernel refuses whatever the owner could not do.
  *
  * Wrap every access to the state directory, and every file write of a command, in
- * owner_impersonate_path_owner and owner_end_impersonation. Both do nothing unless the process is
+ * owner_impersonate and owner_restore. Both do nothing unless the process is
  * root. */
 #ifndef BATON_SYSTEM_OWNER_H
 #define BATON_SYSTEM_OWNER_H
 
 #include "system/trust.h"
 
-/* The saved user identity that owner_end_impersonation switches back to. All zero: nothing to
+/* The saved user identity that owner_restore switches back to. All zero: nothing to
  * restore. */
 struct owner_saved {
     bool entered;
@@ -21,17 +21,16 @@ struct owner_saved {
     gid_t *group;
 };
 
-/* Gives the calling thread the effective user and groups of trust_find_untrusted_path_owner(path,
- * scope), if there is such a user. Start no program until owner_end_impersonation. Returns false
+/* Gives the calling thread the effective user and groups of trust_find_untrusted_owner(path,
+ * scope), if there is such a user. Start no program until owner_restore. Returns false
  * and sets errno on failure; the path must not be used then. */
-bool owner_impersonate_path_owner(
-    const char *path, enum trust_scope scope, struct owner_saved *saved);
+bool owner_impersonate(const char *path, enum trust_scope scope, struct owner_saved *saved);
 
 /* Switches the thread back to root. Preserves errno; safe after a failed
- * owner_impersonate_path_owner. */
-void owner_end_impersonation(struct owner_saved *saved);
+ * owner_impersonate. */
+void owner_restore(struct owner_saved *saved);
 
 /* Opens `path` for reading as its owner. Uses O_NONBLOCK, so that a FIFO does not block. */
-int owner_open_as_file_owner(const char *path);
+int owner_open_file(const char *path);
 
 #endif

@@ -37,7 +37,7 @@ static bool set_capabilities(const struct __user_cap_data_struct data[2])
     return syscall(SYS_capset, &head, data) == 0;
 }
 
-void privileges_raise_or_clear_ambient_caps(bool lend)
+void privileges_set_ambient(bool lend)
 {
     struct __user_cap_data_struct data[2];
 
@@ -89,7 +89,7 @@ static void raise_guardian_rlimits(void)
 }
 
 /* Writes oom_score_adj. A value set by root is the lowest that the process may set unprivileged. */
-static void set_oom_score_adj(const char *value)
+static void set_oom_score(const char *value)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
@@ -101,8 +101,7 @@ static void set_oom_score_adj(const char *value)
     }
 }
 
-static enum baton_err switch_user_keeping_net_caps(
-    const struct passwd *user, struct baton_error *error)
+static enum baton_err switch_user(const struct passwd *user, struct baton_error *error)
 {
     int failed;
 
@@ -156,11 +155,11 @@ enum baton_err privileges_switch_user(const char *user, bool guarded, struct bat
     }
     if (guarded) {
         raise_guardian_rlimits();
-        set_oom_score_adj("-1000");
+        set_oom_score("-1000");
     }
-    err = switch_user_keeping_net_caps(found, error);
+    err = switch_user(found, error);
     if (guarded) {
-        set_oom_score_adj("0");
+        set_oom_score("0");
     }
     if (err == BATON_OK) {
         setenv("HOME", entry.pw_dir, 1);
@@ -170,7 +169,7 @@ enum baton_err privileges_switch_user(const char *user, bool guarded, struct bat
 
 /* ---- Hardening --------------------------------------------------------------------------- */
 
-void privileges_forbid_dumps_and_ambient(void)
+void privileges_harden(void)
 {
     struct rlimit core;
 
@@ -178,11 +177,11 @@ void privileges_forbid_dumps_and_ambient(void)
         core.rlim_cur = 0; /* only the soft limit, so that a started service can raise it again */
         setrlimit(RLIMIT_CORE, &core);
     }
-    privileges_raise_or_clear_ambient_caps(false);
+    privileges_set_ambient(false);
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* last, because a change of credentials resets this flag */
 }
 
-void privileges_describe_process(char *text, size_t size)
+void privileges_describe(char *text, size_t size)
 {
     struct __user_cap_data_struct data[2] = {{0}};
     char buffer[4096], rights[64] = "";
@@ -194,7 +193,7 @@ void privileges_describe_process(char *text, size_t size)
     }
     for (size_t i = 0; i < KEPT; i++) {
         if ((data[0].permitted & CAPABILITY_BIT(kept[i])) != 0) {
-            names_append_with_comma(rights, sizeof rights, capng_capability_to_name(kept[i]));
+            names_append(rights, sizeof rights, capng_capability_to_name(kept[i]));
         }
     }
     snprintf(

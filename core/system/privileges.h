@@ -19,11 +19,11 @@ enum baton_err privileges_switch_user(const char *user, bool guarded, struct bat
 
 /* Disables core dumps, access to this process's memory by users other than root, and inheritance of
  * capabilities. Call this before the first secret is read. */
-void privileges_forbid_dumps_and_ambient(void);
+void privileges_harden(void);
 
 /* Sets whether programs started by the calling thread inherit its capabilities. Enable this only
  * while one program is being started. */
-void privileges_raise_or_clear_ambient_caps(bool lend);
+void privileges_set_ambient(bool lend);
 
 struct privileges_user {
     uid_t uid;
@@ -37,6 +37,6 @@ struct privileges_user {
 bool privileges_drop_all(const struct privileges_user *user);
 
 /* Describes the process's user, capabilities and seccomp state, for the log. */
-void privileges_describe_process(char *text, size_t size);
+void privileges_describe(char *text, size_t size);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* ---- Starting the program ---------------------------------------------------------------- */
 
-static bool drop_privileges_if_required(const struct program *program)
+static bool drop_privileges(const struct program *program)
 {
     return !program->reaped || (program->user == NULL && geteuid() == 0) ||
            privileges_drop_all(program->user);
@@ -49,7 +49,7 @@ static void exec_program(
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (dup2(pipes->in[0], 0) == 0 && dup2(pipes->out[1], 1) == 1 && dup2(pipes->err[1], 2) == 2 &&
-        close_range(3, ~0U, 0) == 0 && drop_privileges_if_required(program)) {
+        close_range(3, ~0U, 0) == 0 && drop_privileges(program)) {
         execvpe(argv[0], (char *const *)argv, (char *const *)env);
     }
     number = errno;
@@ -116,7 +116,7 @@ static bool kill_descendants(const sigset_t *signals)
 /* ---- The reaper process ------------------------------------------------------------------ */
 
 /* Exits with the program's exit code or signal, so that the reaper's parent sees that status. */
-static void exit_with_child_status(int status)
+static void propagate_exit(int status)
 {
     const struct rlimit no_core = {0, 0};
     sigset_t one;
@@ -151,7 +151,7 @@ static bool wait_for_program(pid_t parent, pid_t program, const sigset_t *signal
     return false;
 }
 
-static void run_program_and_kill_leftovers(
+static void run_reaper(
     pid_t parent, const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program)
 {
@@ -186,10 +186,10 @@ static void run_program_and_kill_leftovers(
     if (program->reaped && !kill_descendants(&signals) && getppid() != parent) {
         kill(0, SIGKILL); /* kill the process group; a living parent does this itself in child.c */
     }
-    exit_with_child_status(status);
+    propagate_exit(status);
 }
 
-int reaper_spawn_program(
+int reaper_spawn(
     const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program, pid_t *pid)
 {
@@ -203,14 +203,14 @@ int reaper_spawn_program(
     *pid = fork();
     failed = *pid < 0 ? errno : 0;
     if (*pid == 0) {
-        run_program_and_kill_leftovers(parent, argv, env, pipes, program);
+        run_reaper(parent, argv, env, pipes, program);
         _exit(126);
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return failed;
 }
 
-void reaper_kill_program_tree(pid_t pid)
+void reaper_kill(pid_t pid)
 {
     kill(pid, REAPER_STOP);
     kill(pid, SIGCONT); /* in case the program has stopped its process group */

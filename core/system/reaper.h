@@ -15,11 +15,11 @@
 
 /* Starts `program` under a reaper, with `argv` and `env` in place of its own. A `reaped` program
  * has no capabilities, unless the caller is root and `user` is NULL. Returns 0 or an errno. */
-int reaper_spawn_program(
+int reaper_spawn(
     const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program, pid_t *pid);
 
 /* Makes the reaper `pid` kill the program and all its descendants, and then exit. */
-void reaper_kill_program_tree(pid_t pid);
+void reaper_kill(pid_t pid);
 
 #endif

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 /* Copies the environment variable `name`, if it is set, to env[n]. Returns the new entry count. */
-static int copy_env_variable(const char **env, int n, const char *name, char *text, size_t size)
+static int copy_variable(const char **env, int n, const char *name, char *text, size_t size)
 {
     const char *value = getenv(name);
 
@@ -25,7 +25,7 @@ static int copy_env_variable(const char **env, int n, const char *name, char *te
     return n + 1;
 }
 
-const char *const *spawn_build_default_environment(void)
+const char *const *spawn_default_environment(void)
 {
     static char home[300], zone[100], credentials[300], record[300];
     static const char *env[SPAWN_ENVIRONMENT_MAX];
@@ -37,10 +37,10 @@ const char *const *spawn_build_default_environment(void)
     value = getenv("HOME");
     snprintf(home, sizeof home, "HOME=%s", value != NULL ? value : "/");
     env[n++] = home;
-    n = copy_env_variable(env, n, "TZ", zone, sizeof zone);
+    n = copy_variable(env, n, "TZ", zone, sizeof zone);
     /* Hooks need systemd's credentials too; see systemd.exec(5). */
-    n = copy_env_variable(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
-    n = copy_env_variable(
+    n = copy_variable(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
+    n = copy_variable(
         /* baton-migrate sets BATON_RECORD for shared_folder.lua. */
         env, n, "BATON_RECORD", record, sizeof record);
     env[n] = NULL;
@@ -49,7 +49,7 @@ const char *const *spawn_build_default_environment(void)
 
 /* Moves `fd` above 2, so that dup2 to 0, 1 and 2 in the child can't overwrite a descriptor that is
  * still needed. The daemon may have been started with those three closed. */
-static int move_fd_above_stdio(int fd)
+static int move_above_stdio(int fd)
 {
     int moved;
 
@@ -68,12 +68,12 @@ static bool create_pipe(int pair[2], int ours)
         pair[0] = pair[1] = -1;
         return false;
     }
-    pair[0] = move_fd_above_stdio(pair[0]);
-    pair[1] = move_fd_above_stdio(pair[1]);
+    pair[0] = move_above_stdio(pair[0]);
+    pair[1] = move_above_stdio(pair[1]);
     return pair[0] >= 0 && pair[1] >= 0 && fcntl(pair[ours], F_SETFL, O_NONBLOCK) == 0;
 }
 
-static void close_if_open(int fd)
+static void close_fd(int fd)
 {
     if (fd >= 0) {
         close(fd);
@@ -82,19 +82,19 @@ static void close_if_open(int fd)
 
 void spawn_pipes_close(struct spawn_pipes *pipes)
 {
-    close_if_open(pipes->in[0]);
-    close_if_open(pipes->in[1]);
-    close_if_open(pipes->out[0]);
-    close_if_open(pipes->out[1]);
-    close_if_open(pipes->err[0]);
-    close_if_open(pipes->err[1]);
+    close_fd(pipes->in[0]);
+    close_fd(pipes->in[1]);
+    close_fd(pipes->out[0]);
+    close_fd(pipes->out[1]);
+    close_fd(pipes->err[0]);
+    close_fd(pipes->err[1]);
 }
 
 bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file)
 {
     *pipes = (struct spawn_pipes){{-1, -1}, {-1, -1}, {-1, -1}};
     if (file == NULL ? !create_pipe(pipes->in, 1)
-                     : (pipes->in[0] = move_fd_above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
+                     : (pipes->in[0] = move_above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
         return false;
     }
     return create_pipe(pipes->out, 0) && create_pipe(pipes->err, 0);
@@ -102,8 +102,7 @@ bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file)
 
 /* Wraps a program outside the system directories in `sh -c exec`, because it may be on a network
  * share: posix_spawn blocks until the file is opened, so a dead NFS server would stall the loop. */
-static const char *const *wrap_non_system_program_in_shell(
-    const char *const *argv, const char **shell_argv)
+static const char *const *wrap_in_shell(const char *const *argv, const char **shell_argv)
 {
     static const char *const system_prefixes[] = {"/usr/", "/bin/", "/sbin/", "/lib"};
     size_t i;
@@ -126,7 +125,7 @@ static const char *const *wrap_non_system_program_in_shell(
     return shell_argv;
 }
 
-void spawn_find_helper_program(
+void spawn_find_helper(
     const char *name, const char *variable, const char *installed, char *path, size_t size)
 {
     const char *named = getenv(variable);
@@ -148,7 +147,7 @@ void spawn_find_helper_program(
     snprintf(path, size, "%s", installed);
 }
 
-const char *spawn_get_distro_package_manager_name(void)
+const char *spawn_package_manager(void)
 {
     if (access("/usr/bin/apt", X_OK) == 0) {
         return "apt";
@@ -171,7 +170,7 @@ bool spawn_try_reap(pid_t pid, bool sweep, siginfo_t *info)
     return true;
 }
 
-void spawn_kill_process_group(pid_t pid)
+void spawn_kill_group(pid_t pid)
 {
     if (kill(-pid, SIGKILL) != 0) {
         kill(pid, SIGKILL);
@@ -181,16 +180,15 @@ void spawn_kill_process_group(pid_t pid)
 int spawn_program(const struct program *program, const struct spawn_pipes *pipes, pid_t *pid)
 {
     const char *shell_argv[SPAWN_ARGS_MAX + 4];
-    const char *const *argv = wrap_non_system_program_in_shell(program->argv, shell_argv);
-    const char *const *env =
-        program->env != NULL ? program->env : spawn_build_default_environment();
+    const char *const *argv = wrap_in_shell(program->argv, shell_argv);
+    const char *const *env = program->env != NULL ? program->env : spawn_default_environment();
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     sigset_t none, all;
     int failed;
 
     if (program->reaped || program->bound) {
-        return reaper_spawn_program(argv, env, pipes, program, pid);
+        return reaper_spawn(argv, env, pipes, program, pid);
     }
     sigemptyset(&none);
     sigfillset(&all);
@@ -206,12 +204,12 @@ int spawn_program(const struct program *program, const struct spawn_pipes *pipes
         posix_spawn_file_actions_addclosefrom_np(&actions, 3);
         posix_spawn_file_actions_addchdir_np(&actions, "/");
         if (program->inherits_capabilities) {
-            privileges_raise_or_clear_ambient_caps(true);
+            privileges_set_ambient(true);
         }
         failed = posix_spawnp(
             pid, argv[0], &actions, &attributes, (char *const *)argv, (char *const *)env);
         if (program->inherits_capabilities) {
-            privileges_raise_or_clear_ambient_caps(false);
+            privileges_set_ambient(false);
         }
     }
     posix_spawnattr_destroy(&attributes);

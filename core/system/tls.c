@@ -12,7 +12,7 @@ void tls_format_error(unsigned long error, char *text, size_t size)
     snprintf(text, size, "%s", reason != NULL ? reason : "unknown TLS error");
 }
 
-static bool report_unusable_tls_file(const char *what, const char *file, char *why, size_t size)
+static bool report_unusable(const char *what, const char *file, char *why, size_t size)
 {
     char reason[128];
 
@@ -22,7 +22,7 @@ static bool report_unusable_tls_file(const char *what, const char *file, char *w
 }
 
 /* Refuses to supply a key's passphrase. OpenSSL's default prompt would block the daemon. */
-static int refuse_passphrase_prompt(char *text, int size, int writes, void *locked)
+static int refuse_passphrase(char *text, int size, int writes, void *locked)
 {
     (void)text;
     (void)size;
@@ -31,11 +31,11 @@ static int refuse_passphrase_prompt(char *text, int size, int writes, void *lock
     return -1;
 }
 
-static bool load_tls_private_key(SSL_CTX *tls, const char *file, char *why, size_t size)
+static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
 {
     bool locked = false, good;
 
-    SSL_CTX_set_default_passwd_cb(tls, refuse_passphrase_prompt);
+    SSL_CTX_set_default_passwd_cb(tls, refuse_passphrase);
     SSL_CTX_set_default_passwd_cb_userdata(tls, &locked);
     good = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM) == 1 &&
            SSL_CTX_check_private_key(tls) == 1;
@@ -49,28 +49,28 @@ static bool load_tls_private_key(SSL_CTX *tls, const char *file, char *why, size
             file, file);
         return false;
     }
-    return good || report_unusable_tls_file("key", file, why, size);
+    return good || report_unusable("key", file, why, size);
 }
 
-static bool load_tls_files(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
+static bool load_files(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
 {
     if (SSL_CTX_use_certificate_chain_file(tls, files->certificate) != 1) {
-        return report_unusable_tls_file("certificate", files->certificate, why, size);
+        return report_unusable("certificate", files->certificate, why, size);
     }
-    if (!load_tls_private_key(tls, files->key, why, size)) {
+    if (!load_key(tls, files->key, why, size)) {
         return false;
     }
     if (files->ca == NULL) {
         return true;
     }
     if (SSL_CTX_load_verify_file(tls, files->ca) != 1) {
-        return report_unusable_tls_file("CA", files->ca, why, size);
+        return report_unusable("CA", files->ca, why, size);
     }
     SSL_CTX_set_client_CA_list(tls, SSL_load_client_CA_file(files->ca));
     return true;
 }
 
-SSL_CTX *tls_create_server_context(const struct tls_files *files, char *why, size_t size)
+SSL_CTX *tls_create_server(const struct tls_files *files, char *why, size_t size)
 {
     SSL_CTX *tls = SSL_CTX_new(TLS_server_method());
     char reason[128];
@@ -84,7 +84,7 @@ SSL_CTX *tls_create_server_context(const struct tls_files *files, char *why, siz
     SSL_CTX_set_options(tls, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS); /* saves 34 KiB per idle connection */
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
-    if (!load_tls_files(tls, files, why, size)) {
+    if (!load_files(tls, files, why, size)) {
         SSL_CTX_free(tls);
         return NULL;
     }

@@ -27,7 +27,7 @@ void trust_set_service_user(const char *user)
     snprintf(service_user, sizeof service_user, "%s", user);
 }
 
-bool trust_is_trusted_uid(uid_t uid)
+bool trust_accepts_uid(uid_t uid)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -53,7 +53,7 @@ static bool report_unsafe_mode(
 
 static bool has_trusted_owner(const char *path, const struct stat *st, char *why, size_t size)
 {
-    if (!trust_is_trusted_uid(st->st_uid)) {
+    if (!trust_accepts_uid(st->st_uid)) {
         snprintf(
             why, size,
             "%s belongs to user %u, neither root nor the daemon's user: chown -h root %s", path,
@@ -82,7 +82,7 @@ static bool has_safe_mode(
                path, st, "can be read by others than its owner", "chmod 600", why, size);
 }
 
-static bool satisfies_permission_rule(
+static bool satisfies_rule(
     const char *path, const struct stat *st, enum trust_rule rule, char *why, size_t size)
 {
     if (rule == TRUST_DIRECTORY ? !S_ISDIR(st->st_mode) : !S_ISREG(st->st_mode)) {
@@ -106,11 +106,10 @@ bool trust_check_file(const char *path, enum trust_rule rule, char *why, size_t 
         snprintf(why, size, "%s: %s", path, strerror(errno));
         return false;
     }
-    return satisfies_permission_rule(path, &st, rule, why, size);
+    return satisfies_rule(path, &st, rule, why, size);
 }
 
-static bool is_safe_parent_directory(
-    const char *path, const struct stat *st, char *why, size_t size)
+static bool is_safe_parent(const char *path, const struct stat *st, char *why, size_t size)
 {
     return has_trusted_owner(path, st, why, size) &&
            ((st->st_mode & S_ISVTX) != 0 || has_safe_mode(path, st, 022, why, size));
@@ -127,7 +126,7 @@ struct path_walk {
 };
 
 /* Moves the next path component from `left` to `done`. Returns false at the end or on overflow. */
-static bool advance_to_next_path_component(struct path_walk *walk)
+static bool walk_next(struct path_walk *walk)
 {
     char *name = walk->left + strspn(walk->left, "/");
     size_t len = strcspn(name, "/"), used = strlen(walk->done);
@@ -175,7 +174,7 @@ static bool walk_follow_symlink(struct path_walk *walk)
     return true;
 }
 
-static bool path_walk_init(const char *path, struct path_walk *walk)
+static bool walk_init(const char *path, struct path_walk *walk)
 {
     char here[PATH_MAX] = "";
 
@@ -187,17 +186,16 @@ static bool path_walk_init(const char *path, struct path_walk *walk)
     return snprintf(walk->left, sizeof walk->left, "%s/%s", here, path) < PATH_MAX;
 }
 
-bool trust_check_file_and_parent_dirs(
-    const char *path, enum trust_rule rule, char *why, size_t size)
+bool trust_check_path(const char *path, enum trust_rule rule, char *why, size_t size)
 {
     struct path_walk walk;
     struct stat st;
-    bool good = path_walk_init(path, &walk) && lstat("/", &st) == 0;
+    bool good = walk_init(path, &walk) && lstat("/", &st) == 0;
 
-    if (good && !is_safe_parent_directory("/", &st, why, size)) {
+    if (good && !is_safe_parent("/", &st, why, size)) {
         return false;
     }
-    while (good && advance_to_next_path_component(&walk)) {
+    while (good && walk_next(&walk)) {
         const char *at = walk.done[0] != '\0' ? walk.done : "/";
         bool last = walk.left[strspn(walk.left, "/")] == '\0';
 
@@ -209,8 +207,8 @@ bool trust_check_file_and_parent_dirs(
             }
             good = walk_follow_symlink(&walk);
         } else if (last) {
-            return satisfies_permission_rule(at, &st, rule, why, size);
-        } else if (!is_safe_parent_directory(at, &st, why, size)) {
+            return satisfies_rule(at, &st, rule, why, size);
+        } else if (!is_safe_parent(at, &st, why, size)) {
             return false;
         }
     }
@@ -231,19 +229,19 @@ static bool is_untrusted_uid(uid_t uid, enum trust_scope scope)
         return false;
     }
     return scope == TRUST_NO_USER || uid < LOGIN_UID_MIN || uid > LOGIN_UID_MAX ||
-           trust_is_trusted_uid(uid);
+           trust_accepts_uid(uid);
 }
 
-uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope)
+uid_t trust_find_untrusted_owner(const char *path, enum trust_scope scope)
 {
     struct path_walk walk;
     struct stat st;
 
     /* In a user namespace, "/" belongs to an unmapped user, and root has no special rights. */
-    if (geteuid() != 0 || !path_walk_init(path, &walk) || lstat("/", &st) != 0 || st.st_uid != 0) {
+    if (geteuid() != 0 || !walk_init(path, &walk) || lstat("/", &st) != 0 || st.st_uid != 0) {
         return 0;
     }
-    while (advance_to_next_path_component(&walk)) {
+    while (walk_next(&walk)) {
         bool last = walk.left[strspn(walk.left, "/")] == '\0';
         bool in_public_folder = S_ISDIR(st.st_mode) && (st.st_mode & S_IWOTH) != 0;
 
@@ -263,14 +261,14 @@ uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope)
 
 /* ---- systemd credentials ------------------------------------------------------------- */
 
-char *trust_credential_name_to_path(const char *name)
+char *trust_credential_path(const char *name)
 {
     return strncmp(name, PREFIX, strlen(PREFIX)) == 0
                ? text_format_alloc("%s/%s", get_credentials_directory(), name + strlen(PREFIX))
                : NULL;
 }
 
-bool trust_is_systemd_credential_path(const char *path)
+bool trust_is_credential(const char *path)
 {
     size_t len = strlen(get_credentials_directory());
 
@@ -278,7 +276,7 @@ bool trust_is_systemd_credential_path(const char *path)
            strchr(path + len + 1, '/') == NULL;
 }
 
-bool trust_has_systemd_credentials_dir(void)
+bool trust_has_credentials(void)
 {
     return getenv("CREDENTIALS_DIRECTORY") != NULL;
 }

@@ -25,8 +25,7 @@ bool trust_check_file(const char *path, enum trust_rule rule, char *why, size_t 
 /* Like trust_check_file, but also checks the whole path, as sshd does: each directory and
  * symlink must have a trusted owner, and only the owner may write a directory, unless it is
  * sticky (/tmp). */
-bool trust_check_file_and_parent_dirs(
-    const char *path, enum trust_rule rule, char *why, size_t size);
+bool trust_check_path(const char *path, enum trust_rule rule, char *why, size_t size);
 
 /* Selects the users whose directories root must not access with root's own permissions. */
 enum trust_scope {
@@ -40,23 +39,23 @@ enum trust_scope {
 /* Returns the first distrusted owner of a directory or symlink in `path`, who could redirect the
  * path. The file need not exist. Returns 0 if there is none, or the caller is not root. The user
  * who ran sudo counts as root. */
-uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope);
+uid_t trust_find_untrusted_owner(const char *path, enum trust_scope scope);
 
 /* Returns true if `uid` is root or the current user. Root also trusts the service's user, because
  * `batond --check` and `baton` read the same files as the service. */
-bool trust_is_trusted_uid(uid_t uid);
+bool trust_accepts_uid(uid_t uid);
 
 /* Sets the user that batond will run as, whose files root also trusts. */
 void trust_set_service_user(const char *user);
 
 /* Returns the malloc'd path for a name such as "credential:webhook"; NULL for any other name. */
-char *trust_credential_name_to_path(const char *name);
+char *trust_credential_path(const char *name);
 
 /* Returns true if `path` is a systemd credential. Credentials belong to root and may have an ACL
  * for the service's user, which appears as group read permission. */
-bool trust_is_systemd_credential_path(const char *path);
+bool trust_is_credential(const char *path);
 
 /* Returns true if systemd has passed credentials to this process. */
-bool trust_has_systemd_credentials_dir(void);
+bool trust_has_credentials(void);
 
 #endif

@@ -66,13 +66,13 @@ static struct run *start_settled_run(void)
     scenario.name = (char *)(uintptr_t)"a bench";
     scenario.serves[0] = true;
     scenario.end_ms = 2 * SERVED_MS;
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
     while (more && run_now_ms(run) < SERVED_MS) {
-        if (run_simulate_next_event(run, SERVED_MS, &more, &error) != BATON_OK) {
-            die("run_simulate_next_event", &error);
+        if (run_next_event(run, SERVED_MS, &more, &error) != BATON_OK) {
+            die("run_next_event", &error);
         }
     }
     return run;
@@ -81,8 +81,7 @@ static struct run *start_settled_run(void)
 static void bench_step(void)
 {
     struct run *run = start_settled_run();
-    struct group *group =
-        (struct group *)(uintptr_t)controller_group(run_find_first_live_controller(run));
+    struct group *group = (struct group *)(uintptr_t)controller_group(run_first_controller(run));
     struct group_event event = {.kind = GROUP_EV_OBSERVED, .now_ms = SERVED_MS};
     static struct group_effects effects;
     const struct fsm_row *row;
@@ -108,10 +107,9 @@ static void bench_step(void)
 static void bench_policy(void)
 {
     struct run *run = start_settled_run();
-    const struct group *group = controller_group(run_find_first_live_controller(run));
-    struct policy *host =
-        (struct policy *)(uintptr_t)controller_policy(run_find_first_live_controller(run));
-    int n_transitions = policy_get_parsed_definition(host)->n_transitions, i, node, t;
+    const struct group *group = controller_group(run_first_controller(run));
+    struct policy *host = (struct policy *)(uintptr_t)controller_policy(run_first_controller(run));
+    int n_transitions = policy_definition(host)->n_transitions, i, node, t;
     static double took[ROUNDS];
     struct policy_verdict verdict;
     struct baton_error error;
@@ -120,7 +118,7 @@ static void bench_policy(void)
     for (i = 0; i < ROUNDS; i++) {
         policy_bind_group(host, group); /* clears the cached results */
         began = now_s(CLOCK_MONOTONIC);
-        policy_set_shared_cpu_budget(host, true);
+        policy_share_budget(host, true);
         for (node = 0; node < group->n_nodes; node++) {
             if (policy_evaluate_health(host, node, &verdict, &error) != BATON_OK) {
                 die("policy_evaluate_health", &error);
@@ -129,7 +127,7 @@ static void bench_policy(void)
                 policy_evaluate_guard(host, t, node, &verdict, &error);
             }
         }
-        policy_set_shared_cpu_budget(host, false);
+        policy_share_budget(host, false);
         took[i] = now_s(CLOCK_MONOTONIC) - began;
     }
     print_spread("policy_us", took, ROUNDS);
@@ -191,13 +189,13 @@ static void bench_records(
 
     for (i = 0; i < MOVES; i++) {
         for (k = 0; k < beside; k++) {
-            journal_queue_probe_result(
+            journal_write_probe(
                 journal, "mail", "server01", "smtp", GROUP_OK, 500, "220 hello", i, i);
         }
         record.seq = i + 1;
         written = 0;
         began = now_s(CLOCK_MONOTONIC);
-        journal_queue_record_write(journal, "mail", group, &record, 1, i, i, on_written, NULL);
+        journal_write_records(journal, "mail", group, &record, 1, i, i, on_written, NULL);
         while (written == 0) {
             event_base_loop(base, EVLOOP_ONCE);
         }
@@ -214,7 +212,7 @@ static void bench_journal(const char *directory)
     struct event_base *base = event_base_new();
     struct journal_setup setup = {.directory = directory, .base = base, .keep_ms = 86400000};
     struct run *run = start_settled_run();
-    const struct group *group = controller_group(run_find_first_live_controller(run));
+    const struct group *group = controller_group(run_first_controller(run));
     struct baton_error error;
     struct journal *open_one;
 
@@ -238,8 +236,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_core CONFIG step|policy|journal [DIRECTORY]\n");
         return 2;
     }
-    if (simulation_load_from_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
-        die("simulation_load_from_config", &error);
+    if (simulation_load_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
+        die("simulation_load_config", &error);
     }
     if (strcmp(what, "step") == 0) {
         bench_step();

@@ -58,7 +58,7 @@ static struct run *start_run(void)
     struct baton_error error;
     struct run *run;
 
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
@@ -71,8 +71,8 @@ static void run_until(struct run *run, int64_t until_ms)
     bool more = true;
 
     while (more) {
-        if (run_simulate_next_event(run, until_ms, &more, &error) != BATON_OK) {
-            die("run_simulate_next_event", &error);
+        if (run_next_event(run, until_ms, &more, &error) != BATON_OK) {
+            die("run_next_event", &error);
         }
     }
 }
@@ -151,7 +151,7 @@ static void bench_runs(int count)
     }
     memory_select_arena(region, REGION);
     run = start_run();
-    used = memory_region_used_bytes(region);
+    used = memory_arena_used(region);
     copy = malloc(used);
     memcpy(copy, region, used);
     began = now_s();
@@ -164,8 +164,7 @@ static void bench_runs(int count)
     printf("runs_events %" PRId64 "\n", run_get_statistics(run).events);
     printf(
         "runs_entries %" PRId64 "\n",
-        policy_get_lua_memory_and_cpu_usage(controller_policy(run_find_first_live_controller(run)))
-            .entries);
+        policy_get_usage(controller_policy(run_first_controller(run))).entries);
     run_free(run);
     memory_select_arena(NULL, 0);
     free(copy);
@@ -190,13 +189,12 @@ static void bench_failure(int count)
 
         run_until(run, CRASH_MS);
         began = now_s();
-        if (run_execute_any_scenario_action(run, &crash, &error) != BATON_OK) {
-            die("run_execute_any_scenario_action", &error);
+        if (run_execute_action(run, &crash, &error) != BATON_OK) {
+            die("run_execute_action", &error);
         }
-        while (more &&
-               controller_group(run_find_first_live_controller(run))->node[1].state != FSM_ACTIVE) {
-            if (run_simulate_next_event(run, SERVES_MS, &more, &error) != BATON_OK) {
-                die("run_simulate_next_event", &error);
+        while (more && controller_group(run_first_controller(run))->node[1].state != FSM_ACTIVE) {
+            if (run_next_event(run, SERVES_MS, &more, &error) != BATON_OK) {
+                die("run_next_event", &error);
             }
         }
         spent += now_s() - began;
@@ -221,8 +219,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_sim CONFIG day|year|runs|failure [N]\n");
         return 2;
     }
-    if (simulation_load_from_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
-        die("simulation_load_from_config", &error);
+    if (simulation_load_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
+        die("simulation_load_config", &error);
     }
     if (strcmp(what, "day") == 0) {
         bench_day();

@@ -43,9 +43,7 @@ static void start_daemon(void)
     batond = sim_daemon_new(
         base,
         &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = fuzz_directory()});
-    fuzz_assert(
-        tokens_generate_and_save(batond->control->tokens, "fuzz", true, 1, 0, token, &error) ==
-        BATON_OK);
+    fuzz_assert(tokens_add(batond->control->tokens, "fuzz", true, 1, 0, token, &error) == BATON_OK);
     atexit(free_daemon);
 }
 

@@ -84,7 +84,7 @@ static void start_probe(int letter)
         request.u.tcp.port = port;
         request.u.tcp.expect = "220 ";
     }
-    world_start_io_request(world, &request, on_done, NULL);
+    world_start(world, &request, on_done, NULL);
 }
 
 /* Sends the next response. Returns false if it was the last one. */

@@ -17,7 +17,7 @@ static bool load_config(const char *file, const char *self)
     fuzz_assert((err == BATON_OK) == (config != NULL));
     fuzz_assert((err == BATON_OK) == (error.text[0] == '\0'));
     for (int i = 0; config != NULL && i < config->n_groups; i++) {
-        config_describe_group_for_policy(config, &config->group[i], &site);
+        config_describe_group(config, &config->group[i], &site);
     }
     config_free(config);
     return peers;
@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (load_config(file, NULL)) {
         load_config(file, "server02");
     }
-    if (config_parse_smartermail_xml((const char *)data, size, &failover, &error) == BATON_OK) {
+    if (config_parse_smartermail((const char *)data, size, &failover, &error) == BATON_OK) {
         free(failover.shared_system_files_path);
         free(failover.failover_ip_address);
     }

@@ -28,9 +28,9 @@ static void run_parsers(const char *body, size_t len)
 {
     char text[ETCD_DETAIL_MAX], token[ETCD_TOKEN_MAX];
 
-    etcd_api_prefix_for_version(body, text, sizeof text);
-    etcd_parse_auth_token(body, token);
-    etcd_classify_watch_line(body, len);
+    etcd_choose_api(body, text, sizeof text);
+    etcd_parse_token(body, token);
+    etcd_classify_watch(body, len);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     failover_config_read(text, size, &before, &error);
     failover_config_fini(&before);
-    if (failover_config_set_xml_values(text, size, &wanted, &edited, &len, &error) == BATON_OK) {
+    if (failover_config_edit(text, size, &wanted, &edited, &len, &error) == BATON_OK) {
         check_edited(edited, len, &wanted);
         fuzz_assert(size == 0 || !is_xml(text, size) || is_xml(edited, len));
     }

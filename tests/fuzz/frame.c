@@ -16,11 +16,10 @@ static void compare_output(const struct frame_output *a, const struct frame_outp
 static void parse_in_pieces(
     struct frame_response *answer, const char *data, size_t size, size_t piece)
 {
-    frame_reset_response_parser(answer, 7, KEPT_MAX, KEPT_MAX);
+    frame_response_reset(answer, 7, KEPT_MAX, KEPT_MAX);
     for (int stream = 0; stream < 2; stream++) {
         for (size_t at = 0; at < size; at += piece) {
-            frame_parse_response_chunk(
-                answer, stream, data + at, piece < size - at ? piece : size - at);
+            frame_parse_response(answer, stream, data + at, piece < size - at ? piece : size - at);
         }
     }
 }

@@ -9,8 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     guardian_validate_answer(data, size);
     if (guardian_validate_request(data, size) == NULL && size > sizeof(struct guardian_request)) {
-        const char *script =
-            stop_list_get_shell_script((const char *)data + sizeof(struct guardian_request));
+        const char *script = stop_list_script((const char *)data + sizeof(struct guardian_request));
 
         fuzz_assert(size <= sizeof(struct guardian_message));
         fuzz_assert(script + strlen(script) + 1 == (const char *)data + size);

@@ -10,7 +10,7 @@
 static void check_line(enum config_log_to to, const struct world_log *line)
 {
     char text[LOG_LINE_MAX];
-    size_t len = log_format_logfmt_line(to, INT64_C(1764021600000), line, text, sizeof text);
+    size_t len = log_format_line(to, INT64_C(1764021600000), line, text, sizeof text);
 
     fuzz_assert(len == strlen(text) && len < sizeof text);
     for (size_t i = 0; i < len; i++) {
@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     result.code = atoi(code);
     result.err = errors;
     result.err_len = rest.size;
-    child_format_exit_status(&result, text, sizeof text);
+    child_format_exit(&result, text, sizeof text);
     for (int to = CONFIG_LOG_STDERR; to <= CONFIG_LOG_JOURNALD; to++) {
         line.text = text;
         check_line((enum config_log_to)to, &line);

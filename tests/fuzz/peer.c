@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct peer_request request;
     size_t len = size < PEER_BYTES_MAX ? size : PEER_BYTES_MAX;
-    int status = peer_parse_http_request((const char *)data, len, &request);
+    int status = peer_parse_request((const char *)data, len, &request);
 
     if (status == 200) {
         fuzz_assert(request.epoch >= 0 && request.consent_ms > 0);

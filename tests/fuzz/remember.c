@@ -48,11 +48,11 @@ static void load_state(const char *from)
     struct baton_error error;
     int64_t id;
 
-    if (store_open_or_create_journal(from, &store, &error) == BATON_OK) {
-        if (store_load_group_state(store, &nodes, &memory, &error) == BATON_OK) {
+    if (store_open(from, &store, &error) == BATON_OK) {
+        if (store_load_state(store, &nodes, &memory, &error) == BATON_OK) {
             check_group_starts(&memory);
         }
-        store_read_highest_row_id(store, &id, &error);
+        store_read_last_id(store, &id, &error);
     }
     store_close(store);
 }
@@ -66,7 +66,7 @@ void read_journal(const char *from)
     int64_t number = 0;
 
     load_state(from);
-    json_decref(journal_read_history_as_json(from, &all, &error));
-    json_decref(journal_read_history_as_json(from, &some, &error));
-    journal_get_last_planned_move_time(from, "mail", &number, &error);
+    json_decref(journal_read_history(from, &all, &error));
+    json_decref(journal_read_history(from, &some, &error));
+    journal_last_planned_move(from, "mail", &number, &error);
 }

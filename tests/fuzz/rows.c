@@ -59,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct store *store = NULL;
     struct baton_error error;
 
-    fuzz_assert(store_open_or_create_journal(file, &store, &error) == BATON_OK);
+    fuzz_assert(store_open(file, &store, &error) == BATON_OK);
     store_close(store);
     fill_database(file, data, size);
     read_journal(file);

@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         wsman_response_fini(&answer);
     }
     free(wsman_clixml_to_text(copy, size));
-    if (wsman_parse_encrypted_body(copy, size, &sealed)) {
+    if (wsman_parse_encrypted(copy, size, &sealed)) {
         memset(sealed.signature, 0, sealed.signature_len + sealed.data_len);
     }
     free(copy);

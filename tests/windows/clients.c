@@ -39,7 +39,7 @@ static void on_client_gone(struct bufferevent *bev, short what, void *arg)
     client_free(arg);
 }
 
-static void on_last_answer_sent(struct bufferevent *bev, void *arg)
+static void on_answers_sent(struct bufferevent *bev, void *arg)
 {
     (void)bev;
     client_free(arg);
@@ -59,7 +59,7 @@ static void on_client_input(struct bufferevent *bev, void *arg)
     lab_must_call(L, "answer_client", 2, 2);
     bufferevent_write(bev, lua_tostring(L, -2), lua_rawlen(L, -2));
     if (lua_toboolean(L, -1)) {
-        bufferevent_setcb(bev, NULL, on_last_answer_sent, on_client_gone, client);
+        bufferevent_setcb(bev, NULL, on_answers_sent, on_client_gone, client);
     }
     lua_pop(L, 2);
 }

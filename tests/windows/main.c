@@ -54,7 +54,7 @@ void lab_notify(const struct host *host, const char *name, const char *text)
     lab_must_call(lab.L, name, 2, 0);
 }
 
-static struct host *find_or_add_host(const char *name)
+static struct host *ensure_host(const char *name)
 {
     for (int i = 0; i < n_hosts; i++) {
         if (strcmp(hosts[i].name, name) == 0) {
@@ -83,14 +83,14 @@ static int lab_ticks(lua_State *L)
 /* lab_counts(host): returns the numbers of the host's open shells and commands */
 static int lab_counts(lua_State *L)
 {
-    wsman_push_counts(L, find_or_add_host(luaL_checkstring(L, 1)));
+    wsman_push_counts(L, ensure_host(luaL_checkstring(L, 1)));
     return 1;
 }
 
 /* lab_lose(host): closes the host's shells and sessions, as a restart does */
 static int lab_lose(lua_State *L)
 {
-    struct host *host = find_or_add_host(luaL_checkstring(L, 1));
+    struct host *host = ensure_host(luaL_checkstring(L, 1));
 
     wsman_close_all(host);
     ssh_close_all(host);
@@ -107,7 +107,7 @@ static int lab_kill(lua_State *L)
 /* lab_start_task(host, line) */
 static int lab_start_task(lua_State *L)
 {
-    process_start_task(find_or_add_host(luaL_checkstring(L, 1)), luaL_checkstring(L, 2));
+    process_start_task(ensure_host(luaL_checkstring(L, 1)), luaL_checkstring(L, 2));
     return 0;
 }
 
@@ -263,7 +263,7 @@ static char *read_password(const char *file)
 static void open_endpoint(int option, char *text, SSL_CTX *tls)
 {
     char *place = text, *name = strsep(&place, "="), label[80];
-    struct host *host = find_or_add_host(name);
+    struct host *host = ensure_host(name);
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t len = sizeof address;
     struct evconnlistener *listener;

@@ -8,8 +8,8 @@ const struct command commands[] = {
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status --json | jq -r '.groups[] | [.name, .active_node] | @tsv'\n"},
-    {"why", "[GROUP]", 1, 1, command_explain_no_failover,
-     "show what blocks a failover or failback now", NULL, "  baton why mail\n"},
+    {"why", "[GROUP]", 1, 1, command_why, "show what blocks a failover or failback now", NULL,
+     "  baton why mail\n"},
     {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", 1, 1, command_failover,
      "move the service to another node", NULL,
      "  baton failover mail --wait\n"
@@ -17,7 +17,7 @@ const struct command commands[] = {
     {"failback", "[GROUP]", 1, 1, command_failback,
      "move the service back to the healthy preferred node", NULL, "  baton failback mail --wait\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--fence [--yes]] [--reason TEXT]", 1, 1,
-     command_failover_drill, "move the service to the standby and back, and measure the outage",
+     command_drill, "move the service to the standby and back, and measure the outage",
      "During a drill, batond connects to the floating address like a client, 40 times\n"
      "a second. A drill is refused if a move would be refused, or if a check of\n"
      "`baton preflight` fails.\n"
@@ -38,19 +38,19 @@ const struct command commands[] = {
      "The reason is recorded. In peer mode, use it for a server that is lost for good.\n",
      "  baton confirm-stopped mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"maintenance", "[GROUP] NODE --reason TEXT [--until TIME] | [GROUP] NODE --end", 2, 2,
-     command_set_node_maintenance, "take one server out of service while you work on it",
+     command_maintenance, "take one server out of service while you work on it",
      "Baton then moves nothing to the server, and starts and repairs nothing on it.\n"
      "If it is the active node, the service moves away first: maintenance begins once\n"
      "another server has taken over. If none takes over, maintenance does not begin.\n",
      "  baton maintenance mail server01 --reason \"new disks\"\n"
      "  baton maintenance mail server01 --reason \"kernel update\" --until 2h\n"
      "  baton maintenance mail server01 --end\n"},
-    {"announce", "[GROUP]", 1, 1, command_announce_floating_ip,
+    {"announce", "[GROUP]", 1, 1, command_announce,
      "announce the floating address on its network again",
      "For a router that still sends clients to the old server. The shipped policies\n"
      "also do it by themselves, every few seconds.\n",
      "  baton announce mail\n"},
-    {"alert", "[GROUP] down|clear", 2, 2, command_report_external_alarm,
+    {"alert", "[GROUP] down|clear", 2, 2, command_alert,
      "report an alarm from your monitoring system, or clear it",
      "For a monitoring system that runs programs. The policy decides what an alarm\n"
      "may cause: by default nothing; see \"alerts\" in baton-policy(7). An alarm is not\n"
@@ -58,12 +58,12 @@ const struct command commands[] = {
      "moved too often.\n",
      "  baton alert mail down --node server01 --reason \"port 25 does not answer\"\n"
      "  baton alert mail clear --node server01\n"},
-    {"history", "[GROUP]", 0, 1, command_print_history, "show past events from the journal", NULL,
+    {"history", "[GROUP]", 0, 1, command_history, "show past events from the journal", NULL,
      "  baton history mail --since 2h\n"
      "  baton history mail --node server01 --search refused\n"
      "  baton history --kind failover,blocked --since 30d --format csv > moves.csv\n"
      "  baton history --journal /var/lib/baton/journal.db --limit 20\n"},
-    {"fsm", "[--decisions | --format text|dot|svg]", 0, 0, command_print_state_machine,
+    {"fsm", "[--decisions | --format text|dot|svg]", 0, 0, command_fsm,
      "print the state machine of a node; needs no batond", NULL,
      "  baton fsm\n"
      "  baton fsm --decisions\n"
@@ -79,7 +79,7 @@ const struct command commands[] = {
      "  baton simulate /etc/baton/baton.xml lunch.lua\n"
      "  baton simulate /etc/baton/baton.xml scenarios/*.lua --junit report.xml\n"
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
-    {"explore", "CONFIG", 1, 1, command_search_policy_faults,
+    {"explore", "CONFIG", 1, 1, command_explore,
      "find the shortest fault sequence that breaks a policy",
      "Needs no batond. Exits with 1 if it finds faults that break the policy.\n",
      "  baton explore /etc/baton/baton.xml\n"
@@ -92,19 +92,19 @@ const struct command commands[] = {
      "  baton preflight\n"
      "  baton preflight mail\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
-    {"restrict", "FILE [GROUP]", 1, 2, command_write_ssh_allowlist,
+    {"restrict", "FILE [GROUP]", 1, 2, command_restrict,
      "write a forced command that restricts Baton's ssh key",
      "Collects every request that the policies make on Linux nodes, and writes a\n"
      "script that allows only those. Nothing is stopped or started. See\n"
      "baton-security(7).\n",
      "  baton restrict baton-only\n"},
-    {"support", "FILE [GROUP]", 1, 2, command_write_support_report,
+    {"support", "FILE [GROUP]", 1, 2, command_support,
      "write a report about Windows servers, without names or secrets",
      "Runs the checks of `baton preflight`, and writes the versions, each request to\n"
      "a Windows server and its response into FILE. Secrets and the contents of files\n"
      "are left out, names and addresses are replaced. Nothing is sent anywhere.\n",
      "  baton support report.txt\n"},
-    {"cluster", "[GROUP]", 0, 1, command_print_server_table,
+    {"cluster", "[GROUP]", 0, 1, command_cluster,
      "show the servers: address, priority, role, and what runs on each",
      "The roles come from batond if it runs, otherwise from the configuration.\n"
      "Exits with 2 if the configuration can't be used.\n",
@@ -118,11 +118,11 @@ const struct command commands[] = {
      "Hooks whose result Baton relies on, such as a fence, run only with --really.\n",
      "  baton hooks test blocked\n"
      "  baton hooks test fence server02 --really\n"},
-    {"hooks", "", 0, 0, command_list_hooks, "list the events, and the hooks that run for each",
+    {"hooks", "", 0, 0, command_hooks, "list the events, and the hooks that run for each",
      "Needs no batond. Exits with 1 if a hook would not be run.\n",
      "  baton hooks\n"
      "  baton hooks --json | jq -r '.events[] | select(.hooks != []) | .event'\n"},
-    {"check", "[GROUP]", 0, 1, command_nagios_check,
+    {"check", "[GROUP]", 0, 1, command_check,
      "print service state and failover readiness for monitoring",
      "Exits like a Nagios plugin: 0 ok, 1 warning, 2 critical, 3 unknown. With\n"
      "--format prtg always with 0, as the state is in the JSON.\n",
@@ -131,7 +131,7 @@ const struct command commands[] = {
     {"metrics", "", 0, 0, command_metrics, "print all metrics in Prometheus' text format", NULL,
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
-    {"new", "[GROUP]", 0, 1, command_run_setup_wizard,
+    {"new", "[GROUP]", 0, 1, command_new,
      "set up failover for a Linux or Windows service, step by step",
      "Run it as root on the machine that will run batond. It prompts for all that the\n"
      "options leave open, and changes nothing until you accept its plan. The guides:\n"
@@ -141,24 +141,24 @@ const struct command commands[] = {
      "      --user alice --password-file secret --unit redis-server \\\n"
      "      --address 10.9.0.100 --share /srv/shared --yes\n"
      "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
-    COMMAND_INIT(command_exec_baton_migrate),
-    COMMAND_MIGRATE(command_exec_baton_migrate),
-    COMMAND_REWRITE(command_exec_baton_migrate),
-    {"certificates", "[NAME=ADDRESS]…", 0, ARGS_COUNT_MAX, command_issue_certificates,
+    COMMAND_INIT(command_run_migrate),
+    COMMAND_MIGRATE(command_run_migrate),
+    COMMAND_REWRITE(command_run_migrate),
+    {"certificates", "[NAME=ADDRESS]…", 0, ARGS_COUNT_MAX, command_certificates,
      "create or renew the certificates of the peers and of etcd",
      "With names it creates NAME.pem and NAME.key for each server, and a CA if there\n"
      "is none. Without names it renews all certificates of that CA in the directory,\n"
      "and keeps their keys. You copy the files to the servers. Needs no batond.\n",
      "  baton certificates server01=10.0.0.1 server02=10.0.0.2 server03=10.0.0.3\n"
      "  baton certificates\n"},
-    {"token add", "NAME --role observer|operator", 1, 1, command_api_token_add,
+    {"token add", "NAME --role observer|operator", 1, 1, command_token_add,
      "create an access token for the web page and the API",
      "Prints the token only once: batond stores only its hash.\n",
      "  baton token add alice --role operator --expires 365d\n"
      "  baton token add prometheus --role observer >/etc/prometheus/baton.token\n"},
-    {"token list", "", 0, 0, command_api_token_list,
+    {"token list", "", 0, 0, command_token_list,
      "list the tokens, and show the URL of the API and the web page", NULL, "  baton token list\n"},
-    {"token remove", "NAME", 1, 1, command_api_token_remove, "revoke a token at once", NULL,
+    {"token remove", "NAME", 1, 1, command_token_remove, "revoke a token at once", NULL,
      "  baton token remove alice\n"},
     {"version", "", 0, 0, command_version, "print the version of baton, and of batond if it runs",
      NULL, "  baton version\n"},

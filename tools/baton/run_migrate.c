@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 /* Executes the baton-migrate in baton's own directory, which is sure to have the same version. */
-int command_exec_baton_migrate(const struct args *args)
+int command_run_migrate(const struct args *args)
 {
     char self[PATH_MAX] = "", path[PATH_MAX + 16] = BATON_BIN_DIRECTORY "/baton-migrate";
 

@@ -3,6 +3,5 @@
 
 const char commands_program[] = "baton-migrate";
 const struct command commands[] = {
-    COMMAND_INIT(command_run_init_steps), COMMAND_MIGRATE(command_run_migration_steps),
-    COMMAND_REWRITE(command_rewrite_paths_in_file)};
+    COMMAND_INIT(command_init), COMMAND_MIGRATE(command_migrate), COMMAND_REWRITE(command_rewrite)};
 const size_t n_commands = sizeof commands / sizeof commands[0];

@@ -19,7 +19,7 @@ void progress_init(struct progress *progress, const char *tool, int64_t now_ms)
 }
 
 /* Parses a number with optional thousands separators, and advances `*at`. Returns -1 if none. */
-static int64_t parse_number_with_separators(const char **at)
+static int64_t parse_number(const char **at)
 {
     const char *c = *at;
     int64_t value = -1;
@@ -39,7 +39,7 @@ static int64_t parse_number_with_separators(const char **at)
 static void parse_rsync_line(struct progress *progress, const char *line)
 {
     const char *at = line, *sent = strstr(line, "(xfr#");
-    int64_t bytes = parse_number_with_separators(&at), percent = parse_number_with_separators(&at);
+    int64_t bytes = parse_number(&at), percent = parse_number(&at);
 
     if (bytes < 0 || percent < 0 || percent > 100 || *at != '%') {
         return;
@@ -57,7 +57,7 @@ static void parse_rsync_line(struct progress *progress, const char *line)
 }
 
 /* Counts the current file as copied, because robocopy has started the next one. */
-static void begin_next_robocopy_file(struct progress *progress, int64_t bytes)
+static void begin_next_file(struct progress *progress, int64_t bytes)
 {
     progress->bytes += progress->file_bytes;
     progress->files += progress->file_part < 0 ? 0 : 1;
@@ -84,9 +84,9 @@ static void parse_robocopy_line(struct progress *progress, const char *line)
     part = strtod(at, &end);
     is_part = end != at && *end == '%';
     at = is_part ? end + 1 : at;
-    bytes = parse_number_with_separators(&at);
+    bytes = parse_number(&at);
     if (bytes >= 0 && (*at == ' ' || *at == '\t')) {
-        begin_next_robocopy_file(progress, bytes); /* with /MT, the file name follows "100%" */
+        begin_next_file(progress, bytes); /* with /MT, the file name follows "100%" */
     }
     if (is_part) {
         progress->file_part = part / 100;
@@ -116,7 +116,7 @@ void progress_update_rate(struct progress *progress, int64_t now_ms)
     progress->sample_bytes = bytes;
 }
 
-static void parse_rsync_or_robocopy_line(struct progress *progress)
+static void parse_line(struct progress *progress)
 {
     progress->line[progress->used] = '\0';
     progress->used = 0;
@@ -132,14 +132,13 @@ static void parse_rsync_or_robocopy_line(struct progress *progress)
     }
 }
 
-void progress_parse_copy_output(
-    struct progress *progress, const char *out, size_t len, int64_t now_ms)
+void progress_feed(struct progress *progress, const char *out, size_t len, int64_t now_ms)
 {
     size_t i;
 
     for (i = 0; i < len; i++) {
         if (out[i] == '\r' || out[i] == '\n') {
-            parse_rsync_or_robocopy_line(progress);
+            parse_line(progress);
         } else if (progress->used + 1 < sizeof progress->line) {
             progress->line[progress->used++] = out[i];
         }
@@ -147,7 +146,7 @@ void progress_parse_copy_output(
     progress_update_rate(progress, now_ms);
 }
 
-static const char *format_byte_size(double bytes, char *text, size_t size)
+static const char *format_size(double bytes, char *text, size_t size)
 {
     static const char *const units[] = {"B", "kB", "MB", "GB", "TB", "PB"};
     size_t unit = 0;
@@ -160,7 +159,7 @@ static const char *format_byte_size(double bytes, char *text, size_t size)
     return text;
 }
 
-static const char *format_number_with_separators(int64_t count, char *text, size_t size)
+static const char *format_number(int64_t count, char *text, size_t size)
 {
     char digits[32];
     int n = snprintf(digits, sizeof digits, "%lld", (long long)count);
@@ -177,7 +176,7 @@ static const char *format_number_with_separators(int64_t count, char *text, size
     return text;
 }
 
-static const char *format_as_seconds_minutes_or_hours(double seconds, char *text, size_t size)
+static const char *format_seconds(double seconds, char *text, size_t size)
 {
     if (seconds < 90) {
         snprintf(text, size, "%.0f s", seconds);
@@ -189,8 +188,7 @@ static const char *format_as_seconds_minutes_or_hours(double seconds, char *text
     return text;
 }
 
-static void append_comma_separated_text(
-    char *text, size_t size, const char *piece, const char *tail)
+static void append_item(char *text, size_t size, const char *piece, const char *tail)
 {
     size_t used = strlen(text);
 
@@ -207,28 +205,26 @@ void progress_format_text(const struct progress *progress, int64_t now_ms, char 
     text[0] = '\0';
     if (progress->percent >= 0) {
         snprintf(word, sizeof word, "%d", progress->percent);
-        append_comma_separated_text(text, size, word, " %");
+        append_item(text, size, word, " %");
     }
-    append_comma_separated_text(text, size, format_byte_size((double)bytes, word, sizeof word), "");
+    append_item(text, size, format_size((double)bytes, word, sizeof word), "");
     if (progress->files > 0) {
-        append_comma_separated_text(
-            text, size, format_number_with_separators(progress->files, word, sizeof word),
+        append_item(
+            text, size, format_number(progress->files, word, sizeof word),
             progress->files == 1 ? " file" : " files");
     }
     if (quiet_ms >= STALLED_MS) {
-        append_comma_separated_text(
+        append_item(
             text, size, "no progress for ",
-            format_as_seconds_minutes_or_hours((double)quiet_ms / 1000, word, sizeof word));
+            format_seconds((double)quiet_ms / 1000, word, sizeof word));
         return;
     }
     if (progress->rate >= 1) {
-        append_comma_separated_text(
-            text, size, format_byte_size(progress->rate, word, sizeof word), "/s");
+        append_item(text, size, format_size(progress->rate, word, sizeof word), "/s");
         if (progress->bytes_total > bytes) {
             double left = (double)(progress->bytes_total - bytes) / progress->rate;
 
-            append_comma_separated_text(
-                text, size, format_as_seconds_minutes_or_hours(left, word, sizeof word), " left");
+            append_item(text, size, format_seconds(left, word, sizeof word), " left");
         }
     }
 }
@@ -254,7 +250,7 @@ void progress_format_bar(
     snprintf(text + used, size - used, " %s", words);
 }
 
-void progress_format_bytes_files_and_rate(
+void progress_format_totals(
     const struct progress *progress, int64_t now_ms, char *text, size_t size)
 {
     int64_t bytes = progress->bytes + progress->file_bytes;
@@ -266,12 +262,10 @@ void progress_format_bytes_files_and_rate(
     if (files == 0) {
         return;
     }
-    append_comma_separated_text(
-        text, size, format_byte_size((double)bytes, word, sizeof word), " in ");
-    format_number_with_separators(files, word, sizeof word);
+    append_item(text, size, format_size((double)bytes, word, sizeof word), " in ");
+    format_number(files, word, sizeof word);
     snprintf(text + strlen(text), size - strlen(text), "%s file%s", word, files == 1 ? "" : "s");
     if (seconds >= 0.5) {
-        append_comma_separated_text(
-            text, size, format_byte_size((double)bytes / seconds, word, sizeof word), "/s");
+        append_item(text, size, format_size((double)bytes / seconds, word, sizeof word), "/s");
     }
 }

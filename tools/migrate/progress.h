@@ -32,8 +32,7 @@ struct progress {
 
 /* Starts tracking a copy. `tool` is "rsync" or "robocopy", as in world.h. */
 void progress_init(struct progress *progress, const char *tool, int64_t now_ms);
-void progress_parse_copy_output(
-    struct progress *progress, const char *out, size_t len, int64_t now_ms);
+void progress_feed(struct progress *progress, const char *out, size_t len, int64_t now_ms);
 /* Updates the rate. A caller that sets `bytes` itself must call this. */
 void progress_update_rate(struct progress *progress, int64_t now_ms);
 
@@ -43,7 +42,7 @@ void progress_format_text(const struct progress *progress, int64_t now_ms, char 
 void progress_format_bar(
     const struct progress *progress, int64_t now_ms, int columns, char *text, size_t size);
 /* Formats the totals, e.g. "1.2 GB in 10,234 files, 34 MB/s"; "" if nothing was copied. */
-void progress_format_bytes_files_and_rate(
+void progress_format_totals(
     const struct progress *progress, int64_t now_ms, char *text, size_t size);
 
 #endif

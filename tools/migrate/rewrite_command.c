@@ -45,8 +45,7 @@ struct job {
 
 /* ---- Opening the file --------------------------------------------------------------------- */
 
-static enum baton_err chdir_to_file_directory(
-    struct job *job, const char *file, struct baton_error *error)
+static enum baton_err enter_directory(struct job *job, const char *file, struct baton_error *error)
 {
     char *slash;
 
@@ -82,7 +81,7 @@ static enum baton_err sync_directory(const struct job *job, struct baton_error *
 }
 
 /* Counts the hard links to the file that are backups left by an earlier run, which was killed. */
-static nlink_t count_backup_hard_links(const struct job *job)
+static nlink_t count_backups(const struct job *job)
 {
     DIR *folder = opendir(".");
     size_t len = strlen(job->name);
@@ -101,7 +100,7 @@ static nlink_t count_backup_hard_links(const struct job *job)
     return count;
 }
 
-static enum baton_err open_and_check_file_to_rewrite(struct job *job, struct baton_error *error)
+static enum baton_err open_input(struct job *job, struct baton_error *error)
 {
     job->old = open(job->name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (job->old < 0 || fstat(job->old, &job->old_stat) != 0) {
@@ -110,7 +109,7 @@ static enum baton_err open_and_check_file_to_rewrite(struct job *job, struct bat
     if (!S_ISREG(job->old_stat.st_mode)) {
         return baton_fail(error, BATON_INVALID, "%s: not a regular file", job->path);
     }
-    if (job->old_stat.st_nlink > 1 + count_backup_hard_links(job)) {
+    if (job->old_stat.st_nlink > 1 + count_backups(job)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s: the file has %ld hard links, and the other links would keep the old text: remove "
@@ -122,7 +121,7 @@ static enum baton_err open_and_check_file_to_rewrite(struct job *job, struct bat
 
 /* ---- Writing the new file ------------------------------------------------------------------ */
 
-static bool write_rewritten_chunk(void *arg, const char *bytes, size_t len)
+static bool write_chunk(void *arg, const char *bytes, size_t len)
 {
     struct job *job = arg;
 
@@ -146,7 +145,7 @@ static enum baton_err create_temporary_file(struct job *job, struct baton_error 
     return BATON_OK;
 }
 
-static void draw_rewrite_progress(struct job *job)
+static void draw_progress(struct job *job)
 {
     int64_t now_ms = setup_now_ms();
     int rows, columns;
@@ -162,13 +161,13 @@ static void draw_rewrite_progress(struct job *job)
     job->drawn_ms = now_ms;
     job->progress.percent = (int)(job->progress.bytes * 100 / (job->progress.bytes_total + 1));
     progress_update_rate(&job->progress, now_ms);
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     progress_format_bar(&job->progress, now_ms, columns, bar, sizeof bar);
     printf("\r\033[K%s", bar);
     fflush(stdout);
 }
 
-static void clear_progress_bar(const struct job *job)
+static void clear_progress(const struct job *job)
 {
     if (!job->args->json && ansi_is_enabled() && job->progress.percent >= 0) {
         printf("\r\033[K");
@@ -182,7 +181,7 @@ static enum baton_err stream_through_rewriter(
     struct baton_error wrong = {0};
     struct rewrite *rewrite = NULL;
     enum baton_err err =
-        rewrite_new(rules, n_rules, REWRITE_AUTO, write_rewritten_chunk, job, &rewrite, &wrong);
+        rewrite_new(rules, n_rules, REWRITE_AUTO, write_chunk, job, &rewrite, &wrong);
     ssize_t got = 1;
 
     progress_init(&job->progress, "rsync", setup_now_ms());
@@ -190,12 +189,12 @@ static enum baton_err stream_through_rewriter(
     while (err == BATON_OK && (got = read(job->old, job->buffer, sizeof job->buffer)) > 0) {
         err = rewrite_feed(rewrite, job->buffer, (size_t)got, &wrong);
         job->progress.bytes += got;
-        draw_rewrite_progress(job);
+        draw_progress(job);
     }
     if (err == BATON_OK && got == 0) {
-        err = rewrite_finish_input(rewrite, &job->count, &wrong);
+        err = rewrite_finish(rewrite, &job->count, &wrong);
     }
-    clear_progress_bar(job);
+    clear_progress(job);
     rewrite_free(rewrite);
     if (got < 0) {
         return baton_fail(error, BATON_IO, "%s: %s", job->path, strerror(errno));
@@ -225,7 +224,7 @@ static enum baton_err verify_written_file(struct job *job, struct baton_error *e
         at += got;
     }
     if (got == 0) {
-        sha256_finish_as_hex(sum, text);
+        sha256_finish(sum, text);
     }
     EVP_MD_CTX_free(sum);
     if (strcmp(text, job->count.sha256_out) != 0) {
@@ -256,7 +255,7 @@ static enum baton_err check_file_unchanged(const struct job *job, struct baton_e
 
 /* Makes a hard link to the old file as a backup. The first backup is the original and is never
  * replaced; later versions get numbered names. */
-static enum baton_err back_up_old_file(struct job *job, struct baton_error *error)
+static enum baton_err make_backup(struct job *job, struct baton_error *error)
 {
     struct stat original;
     int kept = link(job->name, job->backup), n;
@@ -274,7 +273,7 @@ static enum baton_err back_up_old_file(struct job *job, struct baton_error *erro
                      : baton_fail(error, BATON_IO, "%s: %s", job->backup, strerror(errno));
 }
 
-static enum baton_err back_up_and_replace_verified_file(struct job *job, struct baton_error *error)
+static enum baton_err replace_file(struct job *job, struct baton_error *error)
 {
     enum baton_err err = verify_written_file(job, error);
 
@@ -282,7 +281,7 @@ static enum baton_err back_up_and_replace_verified_file(struct job *job, struct 
         err = check_file_unchanged(job, error);
     }
     if (err == BATON_OK) {
-        err = back_up_old_file(job, error);
+        err = make_backup(job, error);
     }
     if (err == BATON_OK && rename(job->temporary, job->name) != 0) {
         err = baton_fail(error, BATON_IO, "%s: %s", job->path, strerror(errno));
@@ -291,7 +290,7 @@ static enum baton_err back_up_and_replace_verified_file(struct job *job, struct 
     return job->placed ? sync_directory(job, error) : err;
 }
 
-static enum baton_err rewrite_paths_in_file(struct job *job, struct baton_error *error)
+static enum baton_err rewrite_file(struct job *job, struct baton_error *error)
 {
     const struct args *args = job->args;
     struct rewrite_rule rules[RULES_MAX];
@@ -301,7 +300,7 @@ static enum baton_err rewrite_paths_in_file(struct job *job, struct baton_error 
     for (i = 0; i < n_rules; i++) {
         rules[i] = (struct rewrite_rule){args->arg[1 + i], args->to};
     }
-    err = open_and_check_file_to_rewrite(job, error);
+    err = open_input(job, error);
     if (err == BATON_OK && !args->dry_run) {
         err = create_temporary_file(job, error);
     }
@@ -309,7 +308,7 @@ static enum baton_err rewrite_paths_in_file(struct job *job, struct baton_error 
         err = stream_through_rewriter(job, rules, n_rules, error);
     }
     if (err == BATON_OK && !args->dry_run && job->count.replaced > 0) {
-        err = back_up_and_replace_verified_file(job, error);
+        err = replace_file(job, error);
     }
     if (job->new >= 0) {
         if (!job->placed) {
@@ -325,7 +324,7 @@ static enum baton_err rewrite_paths_in_file(struct job *job, struct baton_error 
 
 /* ---- Undo ------------------------------------------------------------------------------------ */
 
-static enum baton_err restore_original_file(struct job *job, struct baton_error *error)
+static enum baton_err restore_original(struct job *job, struct baton_error *error)
 {
     char date[32];
     time_t now = time(NULL);
@@ -353,7 +352,7 @@ static enum baton_err restore_original_file(struct job *job, struct baton_error 
 
 /* ---- The command ----------------------------------------------------------------------------- */
 
-static void print_rewrite_result(const struct job *job)
+static void print_result(const struct job *job)
 {
     const struct args *args = job->args;
     const struct rewrite_count *count = &job->count;
@@ -391,7 +390,7 @@ static void print_rewrite_result(const struct job *job)
     }
 }
 
-int command_rewrite_paths_in_file(const struct args *args)
+int command_rewrite(const struct args *args)
 {
     struct job *job = calloc(1, sizeof *job);
     struct baton_error error = {0};
@@ -405,12 +404,12 @@ int command_rewrite_paths_in_file(const struct args *args)
             "baton rewrite needs a file, the old paths, and --to with the new path; or --undo and "
             "a file");
     }
-    err = chdir_to_file_directory(job, args->arg[0], &error);
+    err = enter_directory(job, args->arg[0], &error);
     if (err == BATON_OK) {
-        err = args->undo ? restore_original_file(job, &error) : rewrite_paths_in_file(job, &error);
+        err = args->undo ? restore_original(job, &error) : rewrite_file(job, &error);
     }
     if (err == BATON_OK) {
-        print_rewrite_result(job);
+        print_result(job);
     } else {
         print_error(args, BATON_NO, baton_err_name(err), "%s", error.text);
     }

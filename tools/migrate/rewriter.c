@@ -26,7 +26,7 @@ struct rewriter {
     int n_drives;
 };
 
-static bool buffer_rewriter_output(void *arg, const char *bytes, size_t len)
+static bool buffer_output(void *arg, const char *bytes, size_t len)
 {
     struct rewriter *rewriter = arg;
 
@@ -57,7 +57,7 @@ static void collect_unmatched_path(void *arg, const char *path)
     }
 }
 
-static void free_rewriter_resources(struct rewriter *rewriter)
+static void rewriter_fini(struct rewriter *rewriter)
 {
     if (rewriter->counted) {
         n_rewriters--;
@@ -68,13 +68,13 @@ static void free_rewriter_resources(struct rewriter *rewriter)
     *rewriter = (struct rewriter){0};
 }
 
-static int on_rewriter_gc(lua_State *L)
+static int lua_rewriter_gc(lua_State *L)
 {
-    free_rewriter_resources(lua_touserdata(L, 1));
+    rewriter_fini(lua_touserdata(L, 1));
     return 0;
 }
 
-static int push_nil_and_error(lua_State *L, const struct baton_error *error)
+static int push_failure(lua_State *L, const struct baton_error *error)
 {
     lua_pushnil(L);
     lua_pushstring(L, error->text);
@@ -82,32 +82,32 @@ static int push_nil_and_error(lua_State *L, const struct baton_error *error)
 }
 
 /* Returns the rewriter in argument 1, recognised by its metatable, or raises a Lua error. */
-static struct rewriter *check_rewriter_userdata(lua_State *L)
+static struct rewriter *check_rewriter(lua_State *L)
 {
     struct rewriter *rewriter = luaL_testudata(L, 1, REWRITER);
 
     if (rewriter == NULL) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "the methods feed and finish must be called with a colon, as in r:feed(bytes)");
     }
     return rewriter;
 }
 
-static int lua_rewrite_paths_in_chunk(lua_State *L)
+static int lua_rewriter_feed(lua_State *L)
 {
-    struct rewriter *rewriter = check_rewriter_userdata(L);
+    struct rewriter *rewriter = check_rewriter(L);
     struct baton_error error = {0};
     size_t len;
     const char *bytes = luaL_checklstring(L, 2, &len);
 
-    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
+    limits_charge(L, (lua_Integer)(len / BYTES_PER_CHARGE));
     if (rewriter->rewrite == NULL) {
-        return policy_raise_lua_error(L, "this rewriter is finished");
+        return host_raise_error(L, "this rewriter is finished");
     }
     rewriter->len = 0;
     if (rewrite_feed(rewriter->rewrite, bytes, len, &error) != BATON_OK) {
-        free_rewriter_resources(rewriter);
-        return push_nil_and_error(L, &error);
+        rewriter_fini(rewriter);
+        return push_failure(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
     return 1;
@@ -124,7 +124,7 @@ static void push_unmatched_paths(lua_State *L, const struct rewriter *rewriter)
     }
 }
 
-static void push_rewrite_counts(lua_State *L, const struct rewrite_count *count)
+static void push_counts(lua_State *L, const struct rewrite_count *count)
 {
     lua_createtable(L, 0, 6);
     lua_pushinteger(L, count->replaced);
@@ -139,25 +139,25 @@ static void push_rewrite_counts(lua_State *L, const struct rewrite_count *count)
     lua_setfield(L, -2, "sha256_out");
 }
 
-static int lua_finish_path_rewrite(lua_State *L)
+static int lua_rewriter_finish(lua_State *L)
 {
-    struct rewriter *rewriter = check_rewriter_userdata(L);
+    struct rewriter *rewriter = check_rewriter(L);
     struct baton_error error = {0};
     struct rewrite_count count;
 
     if (rewriter->rewrite == NULL) {
-        return policy_raise_lua_error(L, "this rewriter is finished");
+        return host_raise_error(L, "this rewriter is finished");
     }
     rewriter->len = 0;
-    if (rewrite_finish_input(rewriter->rewrite, &count, &error) != BATON_OK) {
-        free_rewriter_resources(rewriter);
-        return push_nil_and_error(L, &error);
+    if (rewrite_finish(rewriter->rewrite, &count, &error) != BATON_OK) {
+        rewriter_fini(rewriter);
+        return push_failure(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
-    push_rewrite_counts(L, &count);
+    push_counts(L, &count);
     push_unmatched_paths(L, rewriter);
     lua_setfield(L, -2, "drives");
-    free_rewriter_resources(rewriter);
+    rewriter_fini(rewriter);
     return 2;
 }
 
@@ -167,33 +167,32 @@ static const char *read_rule_path(lua_State *L, int index, const char *key)
 
     table_check_no_metatable(L, index, "a rule of rewriter");
     if (lua_getfield(L, index, key) != LUA_TSTRING) {
-        policy_raise_lua_error(L, "each rule passed to rewriter() must have %s = \"…\"", key);
+        host_raise_error(L, "each rule passed to rewriter() must have %s = \"…\"", key);
     }
     text = lua_tostring(L, -1);
     if (strlen(text) != lua_rawlen(L, -1)) {
-        policy_raise_lua_error(
-            L, "a rule passed to rewriter() has a zero byte in its field %s", key);
+        host_raise_error(L, "a rule passed to rewriter() has a zero byte in its field %s", key);
     }
     lua_pop(L, 1); /* the table keeps the string alive */
     return text;
 }
 
-static int read_path_rewrite_rules(lua_State *L, struct rewrite_rule rules[RULES_MAX])
+static int read_rules(lua_State *L, struct rewrite_rule rules[RULES_MAX])
 {
     int count;
 
     table_check_no_metatable(L, 1, "rewriter");
     if (lua_getfield(L, 1, "rules") != LUA_TTABLE) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "rewriter() needs the option rules = { { from = \"…\", to = \"…\" }, … }");
     }
     count = (int)lua_rawlen(L, -1);
     if (count > RULES_MAX) {
-        policy_raise_lua_error(L, "rewriter() takes at most %d path replacement rules", RULES_MAX);
+        host_raise_error(L, "rewriter() takes at most %d path replacement rules", RULES_MAX);
     }
     for (int i = 0; i < count; i++) {
         if (lua_rawgeti(L, -1, i + 1) != LUA_TTABLE) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "rewriter() needs the option rules = { { from = \"…\", to = \"…\" }, … }");
         }
         rules[i].from = read_rule_path(L, lua_gettop(L), "from");
@@ -204,7 +203,7 @@ static int read_path_rewrite_rules(lua_State *L, struct rewrite_rule rules[RULES
     return count;
 }
 
-static int lua_new_path_rewriter(lua_State *L)
+static int lua_rewriter(lua_State *L)
 {
     static const char *const formats[] = {"auto", "xml", "json", NULL};
     static const char *const kinds[] = {"no", "windows", "linux", NULL};
@@ -217,12 +216,12 @@ static int lua_new_path_rewriter(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_checkstack(L, 6, NULL);
     format = table_get_choice(L, 1, "format", formats, REWRITE_AUTO);
-    count = read_path_rewrite_rules(L, rules);
+    count = read_rules(L, rules);
     if (n_rewriters == REWRITERS_MAX) {
         lua_gc(L, LUA_GCCOLLECT, 0); /* free unreferenced rewriters */
     }
     if (n_rewriters == REWRITERS_MAX) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "more than %d rewriters are open: call finish() on some", REWRITERS_MAX);
     }
     rewriter = lua_newuserdatauv(L, sizeof *rewriter, 0);
@@ -231,20 +230,19 @@ static int lua_new_path_rewriter(lua_State *L)
     rewriter->counted = true;
     n_rewriters++;
     if (rewrite_new(
-            rules, count, (enum rewrite_format)format, buffer_rewriter_output, rewriter,
-            &rewriter->rewrite, &error) != BATON_OK) {
-        return policy_raise_lua_error(L, "rewriter: %s", error.text);
+            rules, count, (enum rewrite_format)format, buffer_output, rewriter, &rewriter->rewrite,
+            &error) != BATON_OK) {
+        return host_raise_error(L, "rewriter: %s", error.text);
     }
     drives = table_get_choice(L, 1, "drives", kinds, 0);
     if (drives > 0) {
         rewriter->drive = memory_calloc(DRIVES_MAX, sizeof *rewriter->drive);
-        rewrite_set_unmatched_path_callback(
-            rewriter->rewrite, drives == 2, collect_unmatched_path, rewriter);
+        rewrite_watch_unmatched(rewriter->rewrite, drives == 2, collect_unmatched_path, rewriter);
     }
     return 1;
 }
 
-static void push_failover_settings_table(lua_State *L, const struct failover_settings *settings)
+static void push_settings(lua_State *L, const struct failover_settings *settings)
 {
     lua_createtable(L, 0, 3);
     lua_pushstring(L, settings->shared_system_files_path);
@@ -263,24 +261,24 @@ struct found { /* settings or text of failoverConfig.xml, to be returned to Lua 
     size_t len;
 };
 
-static int push_failover_xml_text_or_settings(lua_State *L)
+static int push_result(lua_State *L)
 {
     const struct found *found = lua_touserdata(L, 1);
 
     if (found->text != NULL) {
         lua_pushlstring(L, found->text, found->len);
     } else {
-        push_failover_settings_table(L, &found->settings);
+        push_settings(L, &found->settings);
     }
     return 1;
 }
 
 /* Pushes the failoverConfig.xml result onto the Lua stack, and frees it even on a Lua error. */
-static int push_and_free_failover_config(lua_State *L, struct found *found)
+static int return_result(lua_State *L, struct found *found)
 {
     int status;
 
-    lua_pushcfunction(L, push_failover_xml_text_or_settings);
+    lua_pushcfunction(L, push_result);
     lua_pushlightuserdata(L, found);
     status = lua_pcall(L, 1, 1, 0);
     free(found->text);
@@ -288,34 +286,34 @@ static int push_and_free_failover_config(lua_State *L, struct found *found)
     return status == LUA_OK ? 1 : lua_error(L);
 }
 
-static int lua_read_failover_settings(lua_State *L)
+static int lua_failover_settings(lua_State *L)
 {
     struct found found = {.text = NULL};
     struct baton_error error = {0};
     size_t len;
     const char *text = luaL_checklstring(L, 1, &len);
 
-    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
+    limits_charge(L, (lua_Integer)(len / BYTES_PER_CHARGE));
     luaL_checkstack(L, 6, NULL);
     if (failover_config_read(text, len, &found.settings, &error) != BATON_OK) {
-        return push_nil_and_error(L, &error);
+        return push_failure(L, &error);
     }
-    return push_and_free_failover_config(L, &found);
+    return return_result(L, &found);
 }
 
-static char *read_failover_setting_from_lua_table(lua_State *L, const char *key)
+static char *read_setting(lua_State *L, const char *key)
 {
     int type = lua_getfield(L, 2, key);
     char *text = type == LUA_TSTRING ? (char *)lua_tostring(L, -1) : NULL;
 
     if (type != LUA_TNIL && (type != LUA_TSTRING || strlen(text) != lua_rawlen(L, -1))) {
-        policy_raise_lua_error(L, "%s wants a text, not %s", key, sandbox_tostring(L, -1));
+        host_raise_error(L, "%s wants a text, not %s", key, sandbox_tostring(L, -1));
     }
     lua_pop(L, 1);
     return text;
 }
 
-static int lua_edit_failover_config(lua_State *L)
+static int lua_failover_config(lua_State *L)
 {
     struct failover_settings wanted = {.is_enabled = -1};
     struct found found = {.settings = {.is_enabled = -1}};
@@ -327,33 +325,31 @@ static int lua_edit_failover_config(lua_State *L)
     luaL_checktype(L, 2, LUA_TTABLE);
     table_check_no_metatable(L, 2, "failover_config");
     luaL_checkstack(L, 6, NULL);
-    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
-    wanted.shared_system_files_path =
-        read_failover_setting_from_lua_table(L, "SharedSystemFilesPath");
-    wanted.failover_ip_address = read_failover_setting_from_lua_table(L, "FailoverIPAddress");
+    limits_charge(L, (lua_Integer)(len / BYTES_PER_CHARGE));
+    wanted.shared_system_files_path = read_setting(L, "SharedSystemFilesPath");
+    wanted.failover_ip_address = read_setting(L, "FailoverIPAddress");
     type = lua_getfield(L, 2, "IsEnabled");
     if (type != LUA_TNIL && type != LUA_TBOOLEAN) {
-        policy_raise_lua_error(L, "IsEnabled wants true or false, not %s", sandbox_tostring(L, -1));
+        host_raise_error(L, "IsEnabled wants true or false, not %s", sandbox_tostring(L, -1));
     }
     wanted.is_enabled = type == LUA_TBOOLEAN ? lua_toboolean(L, -1) : -1;
     lua_pop(L, 1);
-    if (failover_config_set_xml_values(text, len, &wanted, &found.text, &found.len, &error) !=
-        BATON_OK) {
-        return push_nil_and_error(L, &error);
+    if (failover_config_edit(text, len, &wanted, &found.text, &found.len, &error) != BATON_OK) {
+        return push_failure(L, &error);
     }
-    return push_and_free_failover_config(L, &found);
+    return return_result(L, &found);
 }
 
-void rewriter_register_lua_functions(lua_State *L)
+void rewriter_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"rewriter", lua_new_path_rewriter},
-        {"failover_settings", lua_read_failover_settings},
-        {"failover_config", lua_edit_failover_config},
+        {"rewriter", lua_rewriter},
+        {"failover_settings", lua_failover_settings},
+        {"failover_config", lua_failover_config},
         {NULL, NULL},
     };
     static const luaL_Reg methods[] = {
-        {"feed", lua_rewrite_paths_in_chunk}, {"finish", lua_finish_path_rewrite}, {NULL, NULL}};
+        {"feed", lua_rewriter_feed}, {"finish", lua_rewriter_finish}, {NULL, NULL}};
 
     lua_pushglobaltable(L);
     luaL_setfuncs(L, functions, 0);
@@ -364,7 +360,7 @@ void rewriter_register_lua_functions(lua_State *L)
     lua_createtable(L, 0, 2);
     luaL_setfuncs(L, methods, 0);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, on_rewriter_gc);
+    lua_pushcfunction(L, lua_rewriter_gc);
     lua_setfield(L, -2, "__gc");
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");

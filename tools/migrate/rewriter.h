@@ -6,6 +6,6 @@ struct lua_State;
 
 /* Registers rewriter, failover_settings, failover_config, and migrating = true. Meant for
  * policy_source.add_globals. [-0, +0] MAY_THROW */
-void rewriter_register_lua_functions(struct lua_State *L);
+void rewriter_register(struct lua_State *L);
 
 #endif

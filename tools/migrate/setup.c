@@ -33,14 +33,13 @@ static json_t *request_group_status(const struct args *args, const char *group)
     bool gone;
 
     if (client != NULL) {
-        answer =
-            client_request_all_pages(client, client_new_status_request(group), STATUS_MS, &gone);
+        answer = client_request_pages(client, client_new_status_request(group), STATUS_MS, &gone);
         client_close(client);
     }
     return answer;
 }
 
-static enum baton_err check_group_not_managed_at_socket(
+static enum baton_err check_socket(
     const struct setup *setup, const char *socket, struct baton_error *error)
 {
     const char *name = setup->group->name;
@@ -81,18 +80,17 @@ static enum baton_err check_group_not_managed_at_socket(
 }
 
 /* The configuration's socket is always checked, in addition to one that --socket names. */
-enum baton_err setup_check_group_not_managed(const struct setup *setup, struct baton_error *error)
+enum baton_err setup_check_unmanaged(const struct setup *setup, struct baton_error *error)
 {
     const char *named = setup->args->socket;
-    enum baton_err err =
-        check_group_not_managed_at_socket(setup, setup->config->control_socket, error);
+    enum baton_err err = check_socket(setup, setup->config->control_socket, error);
 
     return err != BATON_OK || strcmp(named, SOCKET_DEFAULT) == 0
                ? err
-               : check_group_not_managed_at_socket(setup, named, error);
+               : check_socket(setup, named, error);
 }
 
-static enum baton_err select_named_or_only_group(struct setup *setup, struct baton_error *error)
+static enum baton_err select_group(struct setup *setup, struct baton_error *error)
 {
     const char *name = args_group_name(setup->args);
 
@@ -110,19 +108,19 @@ static enum baton_err select_named_or_only_group(struct setup *setup, struct bat
 }
 
 /* Uses STATE/setup as the state directory, to keep this run's ssh sockets apart from batond's. */
-static void use_setup_state_directory(struct setup *setup)
+static void use_setup_state(struct setup *setup)
 {
     struct config *config = setup->config;
 
     setup->daemon_state = config->state_directory;
-    config->state_directory = config_take_string_ownership(
-        config, text_format_alloc("%s/" RECORD_FOLDER, setup->daemon_state));
+    config->state_directory =
+        config_adopt_text(config, text_format_alloc("%s/" RECORD_FOLDER, setup->daemon_state));
     config->log_to = CONFIG_LOG_STDERR;
     config->log_level = WORLD_WARNING;
 }
 
 /* Uses a temporary state directory, because a dry run must not write to the real one. */
-static enum baton_err use_temp_state_directory(struct setup *setup, struct baton_error *error)
+static enum baton_err use_temporary_state(struct setup *setup, struct baton_error *error)
 {
     snprintf(setup->folder, sizeof setup->folder, "/tmp/baton-plan-XXXXXX");
     if (mkdtemp(setup->folder) == NULL) {
@@ -133,7 +131,7 @@ static enum baton_err use_temp_state_directory(struct setup *setup, struct baton
     return BATON_OK;
 }
 
-static void on_stop_request_signal(evutil_socket_t signal, short what, void *arg)
+static void on_stop_signal(evutil_socket_t signal, short what, void *arg)
 {
     struct setup *setup = arg;
 
@@ -154,7 +152,7 @@ static enum baton_err install_signal_handlers(struct setup *setup, struct baton_
             before.sa_handler == SIG_IGN) {
             continue;
         }
-        setup->signals[i] = evsignal_new(setup->base, numbers[i], on_stop_request_signal, setup);
+        setup->signals[i] = evsignal_new(setup->base, numbers[i], on_stop_signal, setup);
         if (event_add(setup->signals[i], NULL) != 0) {
             return baton_fail(
                 error, BATON_IO, "can't install signal handlers: %s", strerror(errno));
@@ -170,7 +168,7 @@ static void on_progress_timer(evutil_socket_t fd, short what, void *arg)
     setup_redraw_progress(arg);
 }
 
-static enum baton_err create_event_loop_and_io_layer(struct setup *setup, struct baton_error *error)
+static enum baton_err open_world(struct setup *setup, struct baton_error *error)
 {
     struct live_setup live = {
         .config = setup->config, .state_directory = setup->daemon_state, .no_cpu_limit = true};
@@ -188,26 +186,26 @@ static enum baton_err create_event_loop_and_io_layer(struct setup *setup, struct
     if (setup->args->dry_run) {
         setup->shadow = shadow_new(setup->live);
     }
-    setup->world = copy_progress_proxy_new(
-        setup->shadow != NULL ? setup->shadow : setup->live, setup_print_copy_progress, setup);
+    setup->world = setup_world_new(
+        setup->shadow != NULL ? setup->shadow : setup->live, setup_print_progress, setup);
     setup->tick = event_new(setup->base, -1, EV_PERSIST, on_progress_timer, setup);
     event_add(setup->tick, &second);
     return install_signal_handlers(setup, error);
 }
 
 /* Returns the name of the policy's list of setup steps that this command runs, such as "init". */
-static const char *get_step_list_name(const struct setup *setup)
+static const char *step_list_name(const struct setup *setup)
 {
     return setup->which == POLICY_CLEAN ? "clean" : setup->name;
 }
 
 /* Node 0 is the primary, because the nodes are sorted by priority. */
-static bool is_step_for_node(const struct policy_step *step, int node)
+static bool step_applies_to(const struct policy_step *step, int node)
 {
     return step->on == POLICY_ON_EACH || (step->on == POLICY_ON_STANDBYS ? node != 0 : node == 0);
 }
 
-static enum baton_err expand_setup_steps_per_node(struct setup *setup, struct baton_error *error)
+static enum baton_err expand_steps(struct setup *setup, struct baton_error *error)
 {
     int n_steps, i, node;
     const struct policy_step *steps = policy_setup_steps(setup->policy, setup->which, &n_steps);
@@ -215,12 +213,12 @@ static enum baton_err expand_setup_steps_per_node(struct setup *setup, struct ba
     if (n_steps == 0) {
         return baton_fail(
             error, BATON_NOT_FOUND, "%s: this policy has no steps for baton %s (%s = { … })",
-            setup->group->policy_file, setup->name, get_step_list_name(setup));
+            setup->group->policy_file, setup->name, step_list_name(setup));
     }
     setup->unit = calloc((size_t)n_steps * GROUP_NODES_MAX, sizeof *setup->unit);
     for (i = 0; i < n_steps; i++) {
         for (node = 0; node < setup->group->n_nodes; node++) {
-            if (is_step_for_node(&steps[i], node)) {
+            if (step_applies_to(&steps[i], node)) {
                 struct setup_unit *unit = &setup->unit[setup->n_units++];
 
                 unit->step = &steps[i];
@@ -234,8 +232,7 @@ static enum baton_err expand_setup_steps_per_node(struct setup *setup, struct ba
     return BATON_OK;
 }
 
-static enum baton_err load_config_rejecting_peer_mode(
-    struct setup *setup, struct baton_error *error)
+static enum baton_err load_config(struct setup *setup, struct baton_error *error)
 {
     const char *file = setup->args->config != NULL ? setup->args->config : CONFIG_DEFAULT;
     enum baton_err err = config_load(file, &setup->config, error);
@@ -255,48 +252,48 @@ static enum baton_err load_config_rejecting_peer_mode(
     return err;
 }
 
-static enum baton_err load_config_policy_and_steps(struct setup *setup, struct baton_error *error)
+static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
 {
-    enum baton_err err = load_config_rejecting_peer_mode(setup, error);
+    enum baton_err err = load_config(setup, error);
 
     if (err == BATON_OK) {
-        err = select_named_or_only_group(setup, error);
+        err = select_group(setup, error);
     }
     if (err == BATON_OK) {
-        context_infer_daemon_user(setup->config);
-        use_setup_state_directory(setup);
-        err = step_log_lock_and_load(
-            setup->daemon_state, setup->group->name, get_step_list_name(setup),
-            setup->args->dry_run, &setup->record, error);
+        context_infer_user(setup->config);
+        use_setup_state(setup);
+        err = setup_record_open(
+            setup->daemon_state, setup->group->name, step_list_name(setup), setup->args->dry_run,
+            &setup->record, error);
     }
     if (err == BATON_OK) { /* the policy's scripts use this path as the migration's ID */
         setenv("BATON_RECORD", setup->config->state_directory, 1);
     }
     if (err == BATON_OK && setup->args->dry_run) {
-        err = use_temp_state_directory(setup, error);
+        err = use_temporary_state(setup, error);
     }
     if (err == BATON_OK) {
-        err = create_event_loop_and_io_layer(setup, error);
+        err = open_world(setup, error);
     }
     if (err == BATON_OK) {
-        struct loader_options want = loader_make_policy_load_options(
-            setup->config, setup->group, setup->world, &setup->site);
+        struct loader_options want =
+            loader_make_options(setup->config, setup->group, setup->world, &setup->site);
 
-        want.add_globals = rewriter_register_lua_functions;
+        want.add_globals = rewriter_register;
         err = loader_load_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
-        setup->state = give_policy_empty_group_state(setup->policy, setup->world);
-        err = expand_setup_steps_per_node(setup, error);
+        setup->state = context_set_empty_state(setup->policy, setup->world);
+        err = expand_steps(setup, error);
     }
     return err;
 }
 
-static void free_setup_resources(struct setup *setup)
+static void setup_fini(struct setup *setup)
 {
     policy_free(setup->policy);
     group_free(setup->state);
-    copy_progress_proxy_free(setup->world);
+    setup_world_free(setup->world);
     if (setup->shadow != NULL) {
         shadow_free(setup->shadow);
     }
@@ -315,12 +312,12 @@ static void free_setup_resources(struct setup *setup)
     if (setup->folder[0] != '\0') {
         rmdir(setup->folder); /* the directory is already empty */
     }
-    step_log_close(setup->record);
+    setup_record_close(setup->record);
     free(setup->unit);
     config_free(setup->config);
 }
 
-static void print_setup_heading(const struct setup *setup)
+static void print_heading(const struct setup *setup)
 {
     const struct args *args = setup->args;
     char nodes[GROUP_NODES_MAX * (GROUP_NAME_MAX + 16)] = "";
@@ -332,19 +329,19 @@ static void print_setup_heading(const struct setup *setup)
             nodes + used, sizeof nodes - used, "%s%s%s", i > 0 ? ", " : "",
             setup->group->node[i].name, i == 0 ? " (primary)" : "");
     }
-    setup_print_unless_json(
+    setup_print_note(
         setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", ansi_bold(), setup->name,
         args->undo ? " --undo" : "", setup->group->name, ansi_reset(),
         args->undo ? "undoing at most " : "", setup->n_units, nodes,
         args->dry_run ? " This is a dry run: nothing is changed." : "");
     if (!args->dry_run) {
-        setup_print_unless_json(
-            setup, "Completed steps are recorded in %s.", step_log_get_file_path(setup->record));
+        setup_print_note(
+            setup, "Completed steps are recorded in %s.", setup_record_path(setup->record));
     }
 }
 
 /* Asks the user for confirmation before anything is changed, unless --yes is given. */
-static enum baton_err ask_user_to_confirm_setup(struct setup *setup, struct baton_error *error)
+static enum baton_err confirm_setup(struct setup *setup, struct baton_error *error)
 {
     char line[64];
 
@@ -364,55 +361,55 @@ static enum baton_err ask_user_to_confirm_setup(struct setup *setup, struct bato
     return BATON_OK;
 }
 
-static int confirm_then_run_or_undo_steps(struct setup *setup)
+static int run_setup(struct setup *setup)
 {
     const struct args *args = setup->args;
     struct baton_error error = {0};
     enum baton_err err = BATON_OK;
 
-    if (args->undo && step_log_count_steps(setup->record) == 0) {
-        return setup_print_final_result(
+    if (args->undo && setup_record_count(setup->record) == 0) {
+        return setup_print_summary(
             setup, BATON_DONE, "", "There is nothing to undo: %s records no step.",
-            step_log_get_file_path(setup->record));
+            setup_record_path(setup->record));
     }
-    print_setup_heading(setup);
+    print_heading(setup);
     if (args->dry_run) {
-        return args->undo ? setup_undo_all_steps(setup) : setup_dry_run(setup);
+        return args->undo ? setup_undo(setup) : setup_dry_run(setup);
     }
-    if (args->undo || !setup_are_steps_finished(setup, NULL)) {
-        err = setup_check_group_not_managed(setup, &error);
+    if (args->undo || !setup_is_finished(setup, NULL)) {
+        err = setup_check_unmanaged(setup, &error);
         if (err == BATON_OK) {
-            err = ask_user_to_confirm_setup(setup, &error);
+            err = confirm_setup(setup, &error);
         }
         if (err != BATON_OK) {
-            return setup_print_final_result(setup, BATON_NO, baton_err_name(err), "%s", error.text);
+            return setup_print_summary(setup, BATON_NO, baton_err_name(err), "%s", error.text);
         }
     }
-    return args->undo ? setup_undo_all_steps(setup) : setup_run_all_steps(setup);
+    return args->undo ? setup_undo(setup) : setup_run(setup);
 }
 
-static int load_and_run_setup(const struct args *args, enum policy_setup which, const char *name)
+static int run_command(const struct args *args, enum policy_setup which, const char *name)
 {
     struct setup setup = {.args = args, .which = which, .name = name};
     struct baton_error error = {0};
     int code;
 
-    if (load_config_policy_and_steps(&setup, &error) != BATON_OK) {
+    if (setup_load(&setup, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        code = confirm_then_run_or_undo_steps(&setup);
+        code = run_setup(&setup);
     }
-    free_setup_resources(&setup);
+    setup_fini(&setup);
     return code;
 }
 
-int command_run_init_steps(const struct args *args)
+int command_init(const struct args *args)
 {
-    return load_and_run_setup(args, POLICY_INIT, "init");
+    return run_command(args, POLICY_INIT, "init");
 }
 
-int command_run_migration_steps(const struct args *args)
+int command_migrate(const struct args *args)
 {
-    return args->clean ? load_and_run_setup(args, POLICY_CLEAN, "migrate --clean")
-                       : load_and_run_setup(args, POLICY_MIGRATE, "migrate");
+    return args->clean ? run_command(args, POLICY_CLEAN, "migrate --clean")
+                       : run_command(args, POLICY_MIGRATE, "migrate");
 }

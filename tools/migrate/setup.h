@@ -43,30 +43,30 @@ struct record;
  * may share nodes. With `read_only`, nothing is created or locked, and the record must not be
  * changed. Returns BATON_REFUSED if another run is active or another user owns the directory, and
  * BATON_INVALID if the file can't be parsed. */
-enum baton_err step_log_lock_and_load(
+enum baton_err setup_record_open(
     const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error);
-void step_log_close(struct record *record);
-const char *step_log_get_file_path(const struct record *record);
+void setup_record_close(struct record *record);
+const char *setup_record_path(const struct record *record);
 
-enum record_state step_log_get_step_state(
+enum record_state setup_record_get_state(
     const struct record *record, const char *step, const char *node);
-/* Returns a step's saved undo data, or NULL. Valid until the next step_log_save_step_state. */
-const char *step_log_get_undo_data(const struct record *record, const char *step, const char *node);
+/* Returns a step's saved undo data, or NULL. Valid until the next setup_record_save. */
+const char *setup_record_get_undo(const struct record *record, const char *step, const char *node);
 /* Returns the time of a step's last update in RFC 3339 format, or "" if it has none. */
-const char *step_log_get_step_time(const struct record *record, const char *step, const char *node);
+const char *setup_record_get_time(const struct record *record, const char *step, const char *node);
 /* Saves a setup step's state to disk. If `memo` is NULL, the step's saved undo data is kept. */
-enum baton_err step_log_save_step_state(
+enum baton_err setup_record_save(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error);
 
-/* Returns the number of recorded steps. step_log_get_step_and_node_names indexes them in order of
+/* Returns the number of recorded steps. setup_record_get_names indexes them in order of
  * their start. */
-int step_log_count_steps(const struct record *record);
-void step_log_get_step_and_node_names(
+int setup_record_count(const struct record *record);
+void setup_record_get_names(
     const struct record *record, int index, const char **step, const char **node);
 /* Archives the file of setup step states under a name with `word`, so that a setup starts anew. */
-enum baton_err step_log_archive_file(
+enum baton_err setup_record_archive(
     struct record *record, const char *word, struct baton_error *error);
 
 /* ---- setup_world.c: a proxy world that tracks the progress of copies --------------------- */
@@ -76,8 +76,8 @@ typedef void watch_fn(void *arg, const char *node, const struct progress *progre
 
 /* Wraps the I/O interface `behind` to report the progress of file copies. `behind` must outlive the
  * wrapper. */
-struct world *copy_progress_proxy_new(struct world *behind, watch_fn *on_progress, void *arg);
-void copy_progress_proxy_free(struct world *world);
+struct world *setup_world_new(struct world *behind, watch_fn *on_progress, void *arg);
+void setup_world_free(struct world *world);
 
 /* ---- Running the steps -------------------------------------------------------------------- */
 
@@ -129,31 +129,31 @@ struct setup {
 };
 
 /* Returns BATON_OK if no batond controls the group, or if the group is paused. */
-enum baton_err setup_check_group_not_managed(const struct setup *setup, struct baton_error *error);
+enum baton_err setup_check_unmanaged(const struct setup *setup, struct baton_error *error);
 
-enum record_state setup_get_step_state(const struct setup *setup, const struct setup_unit *unit);
+enum record_state setup_get_state(const struct setup *setup, const struct setup_unit *unit);
 /* Records the state of a step. On failure, prints the error and returns false. */
-bool setup_record_step_state(
+bool setup_set_state(
     struct setup *setup, struct setup_unit *unit, enum record_state state, const char *memo,
     const char *detail);
 /* Returns true if the step with this name, or every step for NULL, is finished on all its nodes. */
-bool setup_are_steps_finished(const struct setup *setup, const char *step);
+bool setup_is_finished(const struct setup *setup, const char *step);
 
 /* Passes a step's saved undo data, if any, to the policy. Returns false if the data is too
  * large. */
-bool setup_load_undo_data(struct setup *setup, struct setup_unit *unit, struct baton_error *error);
+bool setup_load_undo(struct setup *setup, struct setup_unit *unit, struct baton_error *error);
 
 /* Run the setup steps, or show what they would do. Both functions return the exit code. */
-int setup_run_all_steps(struct setup *setup);
+int setup_run(struct setup *setup);
 int setup_dry_run(struct setup *setup);
 /* Runs a setup step's Lua function to completion. The caller frees `end` with setup_result_fini. */
-void setup_call_step_function(
+void setup_call_step(
     struct setup *setup, struct setup_unit *unit, enum policy_entry entry,
     struct setup_result *end);
 void setup_result_fini(struct setup_result *end);
 
 /* Undoes all recorded steps in reverse order. Returns the exit code. */
-int setup_undo_all_steps(struct setup *setup);
+int setup_undo(struct setup *setup);
 /* Undoes one started step and records that. On failure, prints the error and returns false. */
 bool setup_undo_step(struct setup *setup, struct setup_unit *unit);
 
@@ -165,21 +165,20 @@ bool setup_is_interactive(const struct setup *setup);
 
 int64_t setup_now_ms(void);
 /* Shows a starting step, on a terminal only. The step's result later overwrites the line. */
-void setup_print_step_start(struct setup *setup, const struct setup_unit *unit);
+void setup_print_start(struct setup *setup, const struct setup_unit *unit);
 /* Prints a step's result. `outcome` is "done", "already", "before" (done in an earlier run),
  * "failed", "unknown", "waits", "skipped", "undone", "stays", "plan" or "stopped". `more` has extra
  * lines to print below, or is NULL. */
-void setup_print_step_result(
+void setup_print_result(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more);
-void setup_print_copy_progress(void *arg, const char *node, const struct progress *progress);
+void setup_print_progress(void *arg, const char *node, const struct progress *progress);
 void setup_redraw_progress(struct setup *setup); /* redraws each second, so that a stall shows */
 /* Prints a message that belongs to no single setup step; prints nothing with --json. */
-void setup_print_unless_json(const struct setup *setup, const char *format, ...)
+void setup_print_note(const struct setup *setup, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Prints the final result, as an object with --json. Returns `code`. */
-int setup_print_final_result(
-    struct setup *setup, int code, const char *word, const char *format, ...)
+int setup_print_summary(struct setup *setup, int code, const char *word, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 #endif

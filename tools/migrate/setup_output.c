@@ -36,7 +36,7 @@ static const struct sign {
     {"", "·", "", "", ""},
 };
 
-static const struct sign *get_outcome_symbol_and_colour(const char *outcome)
+static const struct sign *get_outcome_style(const char *outcome)
 {
     const struct sign *sign = signs;
 
@@ -54,14 +54,14 @@ static void print_step_heading(
         unit->on[0] != '\0' ? ", " : "", unit->on);
 }
 
-void setup_print_step_start(struct setup *setup, const struct setup_unit *unit)
+void setup_print_start(struct setup *setup, const struct setup_unit *unit)
 {
     setup->reported_percent = 0;
     setup->drawn_ms = 0;
     if (setup->args->json || !ansi_is_enabled()) {
         return;
     }
-    printf("\r\033[K%s", ansi_colour_for_status("running"));
+    printf("\r\033[K%s", ansi_status_colour("running"));
     print_step_heading(setup, unit, "▸");
     printf("%s …", ansi_reset());
     fflush(stdout);
@@ -76,7 +76,7 @@ static json_t *lines_to_json(const char *more)
     for (; more != NULL && *more != '\0'; more = *end == '\n' ? end + 1 : end) {
         end = strchrnul(more, '\n');
         line = strndup(more, (size_t)(end - more));
-        json_array_append_new(lines, text_to_json_string(line));
+        json_array_append_new(lines, text_to_json(line));
         free(line);
     }
     return lines;
@@ -87,10 +87,10 @@ static void print_step_json(
     const char *detail, const char *more)
 {
     json_t *object = json_pack(
-        "{s:o,s:o,s:o,s:i,s:i,s:s,s:o,s:I}", "step", text_to_json_string(unit->step->name), "title",
-        text_to_json_string(unit->step->title), "node",
-        unit->on[0] != '\0' ? text_to_json_string(unit->on) : json_null(), "number", unit->number,
-        "of", setup->n_units, "outcome", outcome, "detail", text_to_json_string(detail), "took_ms",
+        "{s:o,s:o,s:o,s:i,s:i,s:s,s:o,s:I}", "step", text_to_json(unit->step->name), "title",
+        text_to_json(unit->step->title), "node",
+        unit->on[0] != '\0' ? text_to_json(unit->on) : json_null(), "number", unit->number, "of",
+        setup->n_units, "outcome", outcome, "detail", text_to_json(detail), "took_ms",
         (json_int_t)(setup_now_ms() - unit->began_ms));
 
     if (more != NULL) {
@@ -112,17 +112,17 @@ static void print_indented_lines(const char *text)
 }
 
 /* Returns false for result texts such as "done" or "exit 0", which are not worth printing. */
-static bool is_result_text_informative(const char *detail)
+static bool is_informative(const char *detail)
 {
     return detail[0] != '\0' && strcmp(detail, "yes") != 0 && strcmp(detail, "done") != 0 &&
            strcmp(detail, "exit 0") != 0;
 }
 
-void setup_print_step_result(
+void setup_print_result(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more)
 {
-    const struct sign *sign = get_outcome_symbol_and_colour(outcome);
+    const struct sign *sign = get_outcome_style(outcome);
     int64_t took_ms = setup_now_ms() - unit->began_ms;
     const char *words = sign->words;
     char age[64];
@@ -132,7 +132,7 @@ void setup_print_step_result(
         return;
     }
     if (ansi_is_enabled()) {
-        printf("\r\033[K%s", ansi_colour_for_status(sign->colour));
+        printf("\r\033[K%s", ansi_status_colour(sign->colour));
         print_step_heading(setup, unit, sign->fancy);
         printf("%s", ansi_reset());
     } else {
@@ -145,7 +145,7 @@ void setup_print_step_result(
     if (words[0] != '\0') {
         printf(": %s", words);
     }
-    if (is_result_text_informative(detail)) {
+    if (is_informative(detail)) {
         printf("%s%s", words[0] != '\0' ? ", " : ": ", detail);
     }
     if (unit->copied[0] != '\0') {
@@ -171,7 +171,7 @@ static void draw_copy_progress(
     }
     setup->drawn_ms = now_ms;
     snprintf(head, sizeof head, "▸ %2d/%d %.40s ", setup->current->number, setup->n_units, node);
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     progress_format_bar(progress, now_ms, columns - (int)strlen(head), bar, sizeof bar);
     printf("\r\033[K%s%s", head, bar);
     fflush(stdout);
@@ -190,7 +190,7 @@ static void print_copy_percentage(
     }
 }
 
-void setup_print_copy_progress(void *arg, const char *node, const struct progress *progress)
+void setup_print_progress(void *arg, const char *node, const struct progress *progress)
 {
     struct setup *setup = arg;
 
@@ -199,7 +199,7 @@ void setup_print_copy_progress(void *arg, const char *node, const struct progres
     if (setup->current == NULL || progress == NULL) {
         return;
     }
-    progress_format_bytes_files_and_rate(
+    progress_format_totals(
         progress, setup_now_ms(), setup->current->copied, sizeof setup->current->copied);
     if (setup->args->json) {
         return;
@@ -218,7 +218,7 @@ void setup_redraw_progress(struct setup *setup)
     }
 }
 
-void setup_print_unless_json(const struct setup *setup, const char *format, ...)
+void setup_print_note(const struct setup *setup, const char *format, ...)
 {
     va_list list;
 
@@ -232,8 +232,7 @@ void setup_print_unless_json(const struct setup *setup, const char *format, ...)
     fflush(stdout);
 }
 
-int setup_print_final_result(
-    struct setup *setup, int code, const char *word, const char *format, ...)
+int setup_print_summary(struct setup *setup, int code, const char *word, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX + 256];
     va_list list;
@@ -256,11 +255,10 @@ int setup_print_final_result(
         setup->group->name, "steps", setup->n_units, "done", setup->done, "already",
         setup->already);
     if (code == BATON_DONE) {
-        json_object_set_new(object, "text", text_to_json_string(text));
+        json_object_set_new(object, "text", text_to_json(text));
     } else {
         json_object_set_new(
-            object, "error",
-            json_pack("{s:s,s:o}", "code", word, "text", text_to_json_string(text)));
+            object, "error", json_pack("{s:s,s:o}", "code", word, "text", text_to_json(text)));
     }
     print_json_line(object);
     json_decref(object);

@@ -30,7 +30,7 @@ static const char *const state_names[] = {
     [RECORD_SKIPPED] = "skipped", [RECORD_UNDONE] = "undone",
 };
 
-static json_t *find_recorded_step(const struct record *record, const char *step, const char *node)
+static json_t *find_step(const struct record *record, const char *step, const char *node)
 {
     json_t *entry;
     size_t i;
@@ -45,10 +45,10 @@ static json_t *find_recorded_step(const struct record *record, const char *step,
     return NULL;
 }
 
-enum record_state step_log_get_step_state(
+enum record_state setup_record_get_state(
     const struct record *record, const char *step, const char *node)
 {
-    const char *name = json_text_at(find_recorded_step(record, step, node), "state");
+    const char *name = json_text_at(find_step(record, step, node), "state");
     size_t i;
 
     for (i = 0; i < sizeof state_names / sizeof state_names[0]; i++) {
@@ -59,22 +59,22 @@ enum record_state step_log_get_step_state(
     return RECORD_NONE;
 }
 
-const char *step_log_get_undo_data(const struct record *record, const char *step, const char *node)
+const char *setup_record_get_undo(const struct record *record, const char *step, const char *node)
 {
-    return json_string_value(json_object_get(find_recorded_step(record, step, node), "memo"));
+    return json_string_value(json_object_get(find_step(record, step, node), "memo"));
 }
 
-const char *step_log_get_step_time(const struct record *record, const char *step, const char *node)
+const char *setup_record_get_time(const struct record *record, const char *step, const char *node)
 {
-    return json_text_at(find_recorded_step(record, step, node), "time");
+    return json_text_at(find_step(record, step, node), "time");
 }
 
-int step_log_count_steps(const struct record *record)
+int setup_record_count(const struct record *record)
 {
     return (int)json_array_size(record->steps);
 }
 
-void step_log_get_step_and_node_names(
+void setup_record_get_names(
     const struct record *record, int index, const char **step, const char **node)
 {
     const json_t *entry = json_array_get(record->steps, (size_t)index);
@@ -83,7 +83,7 @@ void step_log_get_step_and_node_names(
     *node = json_text_at(entry, "node");
 }
 
-static enum baton_err save_step_states_to_disk(struct record *record, struct baton_error *error)
+static enum baton_err write_file(struct record *record, struct baton_error *error)
 {
     char *text = json_dumps(record->all, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
     char temporary[PATH_MAX + 8];
@@ -113,7 +113,7 @@ static enum baton_err save_step_states_to_disk(struct record *record, struct bat
     return BATON_OK;
 }
 
-static json_t *current_time_to_json(void)
+static json_t *now_to_json(void)
 {
     char text[DATE_SIZE];
 
@@ -122,7 +122,7 @@ static json_t *current_time_to_json(void)
 
 /* Moves a restarted setup step to the end of the list, because --undo relies on the start order.
  * Drops the step's old undo data. */
-static void move_restarted_step_to_list_end(struct record *record, json_t *entry)
+static void move_to_end(struct record *record, json_t *entry)
 {
     size_t at = 0;
 
@@ -135,11 +135,11 @@ static void move_restarted_step_to_list_end(struct record *record, json_t *entry
     json_array_append_new(record->steps, entry);
 }
 
-enum baton_err step_log_save_step_state(
+enum baton_err setup_record_save(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error)
 {
-    json_t *entry = find_recorded_step(record, step, node), *old;
+    json_t *entry = find_step(record, step, node), *old;
     json_t *memo_text = memo != NULL ? json_string(memo) : NULL;
     enum baton_err err;
 
@@ -153,16 +153,16 @@ enum baton_err step_log_save_step_state(
         entry = json_pack("{s:s,s:s}", "step", step, "node", node);
         json_array_append_new(record->steps, entry);
     } else if (
-        state == RECORD_RUNNING && step_log_get_step_state(record, step, node) == RECORD_UNDONE) {
-        move_restarted_step_to_list_end(record, entry);
+        state == RECORD_RUNNING && setup_record_get_state(record, step, node) == RECORD_UNDONE) {
+        move_to_end(record, entry);
     }
     json_object_set_new(entry, "state", json_string(state_names[state]));
     if (memo_text != NULL) {
         json_object_set_new(entry, "memo", memo_text);
     }
-    json_object_set_new(entry, "detail", text_to_json_string(detail != NULL ? detail : ""));
-    json_object_set_new(entry, "time", current_time_to_json());
-    err = save_step_states_to_disk(record, error);
+    json_object_set_new(entry, "detail", text_to_json(detail != NULL ? detail : ""));
+    json_object_set_new(entry, "time", now_to_json());
+    err = write_file(record, error);
     if (err != BATON_OK) { /* roll back, so that memory matches the file */
         json_object_set(record->all, "steps", old);
         record->steps = json_object_get(record->all, "steps");
@@ -171,7 +171,7 @@ enum baton_err step_log_save_step_state(
     return err;
 }
 
-enum baton_err step_log_archive_file(
+enum baton_err setup_record_archive(
     struct record *record, const char *word, struct baton_error *error)
 {
     char aside[PATH_MAX + 32];
@@ -190,19 +190,18 @@ enum baton_err step_log_archive_file(
 
 /* Opens the state directory, or returns -1 and sets errno. A symbolic link planted by batond's user
  * must not lead root to another user's directory. */
-static int open_daemon_state_directory_as_owner(
-    const struct record *record, const char *state_directory, bool make)
+static int open_state_directory(const struct record *record, const char *state_directory, bool make)
 {
-    uid_t owner = trust_find_untrusted_path_owner(record->directory, TRUST_NO_USER);
+    uid_t owner = trust_find_untrusted_owner(record->directory, TRUST_NO_USER);
     struct owner_saved saved;
     struct stat st;
     int fd = -1;
 
-    if (owner_impersonate_path_owner(record->directory, TRUST_NO_USER, &saved) &&
+    if (owner_impersonate(record->directory, TRUST_NO_USER, &saved) &&
         (!make || mkdir(state_directory, 0700) == 0 || errno == EEXIST)) {
         fd = open(state_directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
     }
-    owner_end_impersonation(&saved);
+    owner_restore(&saved);
     if (fd >= 0 && owner != 0 && (fstat(fd, &st) != 0 || st.st_uid != owner)) {
         close(fd);
         errno = EACCES;
@@ -211,10 +210,10 @@ static int open_daemon_state_directory_as_owner(
     return fd;
 }
 
-static enum baton_err open_step_states_directory(
+static enum baton_err open_directory(
     struct record *record, const char *state_directory, bool make, struct baton_error *error)
 {
-    int state = open_daemon_state_directory_as_owner(record, state_directory, make), why;
+    int state = open_state_directory(record, state_directory, make), why;
     struct stat st;
 
     if (state >= 0 && (!make || mkdirat(state, RECORD_FOLDER, 0700) == 0 || errno == EEXIST)) {
@@ -242,7 +241,7 @@ static enum baton_err open_step_states_directory(
     return BATON_OK;
 }
 
-static enum baton_err lock_step_states_directory(struct record *record, struct baton_error *error)
+static enum baton_err lock_directory(struct record *record, struct baton_error *error)
 {
     char path[PATH_MAX + 8];
 
@@ -262,7 +261,7 @@ static enum baton_err lock_step_states_directory(struct record *record, struct b
     return BATON_OK;
 }
 
-static enum baton_err read_step_states_file(
+static enum baton_err read_file(
     struct record *record, const char *group, const char *setup, struct baton_error *error)
 {
     json_error_t why;
@@ -294,7 +293,7 @@ static enum baton_err read_step_states_file(
     return BATON_OK;
 }
 
-enum baton_err step_log_lock_and_load(
+enum baton_err setup_record_open(
     const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error)
 {
@@ -310,23 +309,23 @@ enum baton_err step_log_lock_and_load(
         err = baton_fail(error, BATON_LIMIT, "%s: the directory name is too long", state_directory);
     } else {
         record->name = strrchr(record->file, '/') + 1;
-        err = open_step_states_directory(record, state_directory, !read_only, error);
+        err = open_directory(record, state_directory, !read_only, error);
     }
     if (err == BATON_OK && !read_only) {
-        err = lock_step_states_directory(record, error);
+        err = lock_directory(record, error);
     }
     if (err == BATON_OK) {
-        err = read_step_states_file(record, group, setup, error);
+        err = read_file(record, group, setup, error);
     }
     if (err != BATON_OK) {
-        step_log_close(record);
+        setup_record_close(record);
         return err;
     }
     *out = record;
     return BATON_OK;
 }
 
-void step_log_close(struct record *record)
+void setup_record_close(struct record *record)
 {
     if (record == NULL) {
         return;
@@ -341,7 +340,7 @@ void step_log_close(struct record *record)
     free(record);
 }
 
-const char *step_log_get_file_path(const struct record *record)
+const char *setup_record_path(const struct record *record)
 {
     return record->file;
 }

@@ -15,7 +15,7 @@ enum next { /* whether the run continues after a step */
 
 /* ---- One task ---------------------------------------------------------------------------- */
 
-static void on_step_function_end(void *arg, const struct policy_result *result)
+static void on_call_done(void *arg, const struct policy_result *result)
 {
     struct setup_result *end = arg;
 
@@ -26,7 +26,7 @@ static void on_step_function_end(void *arg, const struct policy_result *result)
     end->more = result->more != NULL ? strdup(result->more) : NULL;
 }
 
-void setup_call_step_function(
+void setup_call_step(
     struct setup *setup, struct setup_unit *unit, enum policy_entry entry, struct setup_result *end)
 {
     int64_t span_ms =
@@ -41,7 +41,7 @@ void setup_call_step_function(
     setup->current = unit;
     task = policy_start_task(
         setup->policy, entry, unit->index, unit->node, world_now_ms(setup->world) + span_ms,
-        on_step_function_end, end, &error);
+        on_call_done, end, &error);
     if (task == NULL) {
         *end = (struct setup_result){
             .ended = true, .outcome = GROUP_UNKNOWN, .detail = strdup(error.text)};
@@ -66,35 +66,35 @@ void setup_result_fini(struct setup_result *end)
 
 /* ---- Recording steps --------------------------------------------------------------------- */
 
-bool setup_record_step_state(
+bool setup_set_state(
     struct setup *setup, struct setup_unit *unit, enum record_state state, const char *memo,
     const char *detail)
 {
     struct baton_error error = {0};
 
-    if (step_log_save_step_state(
-            setup->record, unit->step->name, unit->on, state, memo, detail, &error) == BATON_OK) {
+    if (setup_record_save(setup->record, unit->step->name, unit->on, state, memo, detail, &error) ==
+        BATON_OK) {
         return true;
     }
-    setup_print_step_result(setup, unit, "failed", error.text, NULL);
+    setup_print_result(setup, unit, "failed", error.text, NULL);
     return false;
 }
 
-static enum next record_step_failure(
+static enum next record_failure(
     struct setup *setup, struct setup_unit *unit, enum record_state state,
     const struct setup_result *end, const char *outcome)
 {
-    if (setup_record_step_state(setup, unit, state, end->more, end->detail)) {
-        setup_print_step_result(setup, unit, end->stopped ? "stopped" : outcome, end->detail, NULL);
+    if (setup_set_state(setup, unit, state, end->more, end->detail)) {
+        setup_print_result(setup, unit, end->stopped ? "stopped" : outcome, end->detail, NULL);
     }
     return NEXT_STOP;
 }
 
-bool setup_load_undo_data(struct setup *setup, struct setup_unit *unit, struct baton_error *error)
+bool setup_load_undo(struct setup *setup, struct setup_unit *unit, struct baton_error *error)
 {
-    const char *memo = step_log_get_undo_data(setup->record, unit->step->name, unit->on);
+    const char *memo = setup_record_get_undo(setup->record, unit->step->name, unit->on);
 
-    return policy_pass_step_undo_data_to_lua(
+    return policy_set_undo_data(
                setup->policy, unit->index, unit->node,
                memo != NULL && memo[0] != '\0' ? memo : NULL, error) == BATON_OK;
 }
@@ -105,13 +105,13 @@ static bool is_step_finished(enum record_state state)
 }
 
 /* Reports a step that an earlier run completed or skipped. */
-static enum next report_step_done_earlier(
+static enum next report_done_earlier(
     struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     setup->already++;
-    setup_print_step_result(
+    setup_print_result(
         setup, unit, state == RECORD_SKIPPED ? "skipped" : "before",
-        step_log_get_step_time(setup->record, unit->step->name, unit->on), NULL);
+        setup_record_get_time(setup->record, unit->step->name, unit->on), NULL);
     return NEXT_CONTINUE;
 }
 
@@ -127,28 +127,27 @@ static bool verify_manual_step(
         end->detail = strdup("confirmed by you");
         return true;
     }
-    setup_call_step_function(setup, unit, POLICY_STEP_STATUS, end);
+    setup_call_step(setup, unit, POLICY_STEP_STATUS, end);
     return end->outcome == GROUP_OK;
 }
 
-static enum next record_manual_step_done(
+static enum next finish_manual_step(
     struct setup *setup, struct setup_unit *unit, enum record_state before,
     const struct setup_result *end)
 {
     if (is_step_finished(before)) {
-        return report_step_done_earlier(setup, unit, before);
+        return report_done_earlier(setup, unit, before);
     }
-    if (!setup_record_step_state(setup, unit, RECORD_DONE, NULL, end->detail)) {
+    if (!setup_set_state(setup, unit, RECORD_DONE, NULL, end->detail)) {
         return NEXT_STOP;
     }
     setup->done++;
-    setup_print_step_result(setup, unit, "done", end->detail, NULL);
+    setup_print_result(setup, unit, "done", end->detail, NULL);
     return NEXT_CONTINUE;
 }
 
 /* Prints the instructions of a manual step. `now` is its current status, or NULL if unknown. */
-static void print_manual_step_instructions(
-    struct setup *setup, struct setup_unit *unit, const char *now)
+static void print_instructions(struct setup *setup, struct setup_unit *unit, const char *now)
 {
     char detail[512];
 
@@ -156,7 +155,7 @@ static void print_manual_step_instructions(
         detail, sizeof detail, "you must %s this manually%s%s",
         unit->step->question ? "decide" : "do", now != NULL ? "; current status: " : "",
         now != NULL ? now : "");
-    setup_print_step_result(setup, unit, "waits", detail, unit->step->instructions);
+    setup_print_result(setup, unit, "waits", detail, unit->step->instructions);
 }
 
 static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit, const char *now)
@@ -165,7 +164,7 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
     bool question = unit->step->question;
     char line[64];
 
-    print_manual_step_instructions(setup, unit, now);
+    print_instructions(setup, unit, now);
     for (;;) {
         if (!setup_prompt(
                 setup, question ? "        Continue? [y/N] " : "        Done? [y/N/skip] ", line,
@@ -176,19 +175,19 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
         }
         unit->began_ms = setup_now_ms();
         if (strcasecmp(line, "skip") == 0) {
-            if (!setup_record_step_state(setup, unit, RECORD_SKIPPED, NULL, "skipped by hand")) {
+            if (!setup_set_state(setup, unit, RECORD_SKIPPED, NULL, "skipped by hand")) {
                 return NEXT_STOP;
             }
-            setup_print_step_result(setup, unit, "skipped", "", NULL);
+            setup_print_result(setup, unit, "skipped", "", NULL);
             return NEXT_CONTINUE;
         }
         if (verify_manual_step(setup, unit, true, &end)) {
-            enum next next = record_manual_step_done(setup, unit, RECORD_WAITS, &end);
+            enum next next = finish_manual_step(setup, unit, RECORD_WAITS, &end);
 
             setup_result_fini(&end);
             return next;
         }
-        setup_print_unless_json(setup, "        Not done yet: %s", end.detail);
+        setup_print_note(setup, "        Not done yet: %s", end.detail);
         setup_result_fini(&end);
         if (setup->stopped) {
             return NEXT_STOP;
@@ -198,7 +197,7 @@ static enum next prompt_manual_step(struct setup *setup, struct setup_unit *unit
 
 /* Has the user do a manual setup step, unless its status check passes. If there is neither a check
  * nor a terminal, running the command again counts as confirming the step. */
-static enum next check_or_prompt_manual_step(
+static enum next run_manual_step(
     struct setup *setup, struct setup_unit *unit, enum record_state before)
 {
     struct setup_result end = {0};
@@ -206,13 +205,13 @@ static enum next check_or_prompt_manual_step(
     bool waited = before == RECORD_WAITS && !setup_is_interactive(setup);
 
     if ((unit->step->has_status || waited) && verify_manual_step(setup, unit, waited, &end)) {
-        next = record_manual_step_done(setup, unit, before, &end);
-    } else if (setup->stopped || !setup_record_step_state(setup, unit, RECORD_WAITS, NULL, "")) {
+        next = finish_manual_step(setup, unit, before, &end);
+    } else if (setup->stopped || !setup_set_state(setup, unit, RECORD_WAITS, NULL, "")) {
         next = NEXT_STOP;
     } else if (setup_is_interactive(setup)) {
         next = prompt_manual_step(setup, unit, unit->step->has_status ? end.detail : NULL);
     } else {
-        print_manual_step_instructions(setup, unit, unit->step->has_status ? end.detail : NULL);
+        print_instructions(setup, unit, unit->step->has_status ? end.detail : NULL);
     }
     setup_result_fini(&end);
     return next;
@@ -221,84 +220,82 @@ static enum next check_or_prompt_manual_step(
 /* ---- Automatic steps --------------------------------------------------------------------- */
 
 /* Records and prints that a setup step need not run, because its status check already passes. */
-static enum next record_step_as_already_done(
+static enum next record_already_done(
     struct setup *setup, struct setup_unit *unit, enum record_state before,
     struct setup_result *end)
 {
     bool ours = before == RECORD_RUNNING || before == RECORD_FAILED;
 
     if (is_step_finished(before)) {
-        return report_step_done_earlier(setup, unit, before);
+        return report_done_earlier(setup, unit, before);
     }
-    if (!setup_record_step_state(
-            setup, unit, ours ? RECORD_DONE : RECORD_ALREADY, NULL, end->detail)) {
+    if (!setup_set_state(setup, unit, ours ? RECORD_DONE : RECORD_ALREADY, NULL, end->detail)) {
         return NEXT_STOP;
     }
     setup->already++;
-    setup_print_step_result(setup, unit, "already", end->detail, NULL);
+    setup_print_result(setup, unit, "already", end->detail, NULL);
     return NEXT_CONTINUE;
 }
 
 /* Executes a step. `memo` is undo data that is recorded first, in case the step is interrupted. */
-static enum next run_and_record_setup_step(
-    struct setup *setup, struct setup_unit *unit, const char *memo)
+static enum next execute_step(struct setup *setup, struct setup_unit *unit, const char *memo)
 {
     struct baton_error error = {0};
     struct setup_result end;
     enum next next = NEXT_STOP;
 
-    if (setup_check_group_not_managed(setup, &error) != BATON_OK) {
-        setup_print_step_result(setup, unit, "failed", error.text, NULL);
+    if (setup_check_unmanaged(setup, &error) != BATON_OK) {
+        setup_print_result(setup, unit, "failed", error.text, NULL);
         return NEXT_STOP;
     }
-    if (!setup_record_step_state(setup, unit, RECORD_RUNNING, memo, "")) {
+    if (!setup_set_state(setup, unit, RECORD_RUNNING, memo, "")) {
         return NEXT_STOP;
     }
-    if (!setup_load_undo_data(setup, unit, &error)) {
-        setup_print_step_result(setup, unit, "failed", error.text, NULL);
+    if (!setup_load_undo(setup, unit, &error)) {
+        setup_print_result(setup, unit, "failed", error.text, NULL);
         return NEXT_STOP;
     }
-    setup_call_step_function(setup, unit, POLICY_STEP_RUN, &end);
+    setup_call_step(setup, unit, POLICY_STEP_RUN, &end);
     if (end.stopped) {
-        next = record_step_failure(setup, unit, RECORD_RUNNING, &end, "stopped");
+        next = record_failure(setup, unit, RECORD_RUNNING, &end, "stopped");
     } else if (end.outcome != GROUP_OK) {
-        next = record_step_failure(setup, unit, RECORD_FAILED, &end, "failed");
-    } else if (setup_record_step_state(
+        next = record_failure(setup, unit, RECORD_FAILED, &end, "failed");
+    } else if (setup_set_state(
                    setup, unit, RECORD_DONE, end.more != NULL ? end.more : "", end.detail)) {
         setup->done++;
-        setup_print_step_result(setup, unit, "done", end.detail, NULL);
+        setup_print_result(setup, unit, "done", end.detail, NULL);
         next = NEXT_CONTINUE;
     }
     setup_result_fini(&end);
     return next;
 }
 
-static enum next run_automatic_step_unless_done(
+static enum next run_automatic_step(
     struct setup *setup, struct setup_unit *unit, enum record_state before)
 {
     struct baton_error error = {0};
     struct setup_result end = {0};
     enum next next = NEXT_CONTINUE;
 
-    setup_print_step_start(setup, unit);
+    setup_print_start(setup, unit);
     if (!unit->step->has_status) {
-        return run_and_record_setup_step(setup, unit, NULL);
+        return execute_step(setup, unit, NULL);
     }
-    if (!setup_load_undo_data(setup, unit, &error)) {
-        setup_print_step_result(setup, unit, "failed", error.text, NULL);
+    if (!setup_load_undo(setup, unit, &error)) {
+        setup_print_result(setup, unit, "failed", error.text, NULL);
         return NEXT_STOP;
     }
-    setup_call_step_function(setup, unit, POLICY_STEP_STATUS, &end);
+    setup_call_step(setup, unit, POLICY_STEP_STATUS, &end);
     if (end.stopped) {
-        setup_print_step_result(setup, unit, "stopped", "before it began", NULL);
+        setup_print_result(setup, unit, "stopped", "before it began", NULL);
         next = NEXT_STOP;
     } else if (end.outcome == GROUP_OK) {
-        next = record_step_as_already_done(setup, unit, before, &end);
+        next = record_already_done(setup, unit, before, &end);
     } else if (end.outcome == GROUP_UNKNOWN) { /* never act on an unknown status */
-        setup_print_step_result(setup, unit, "unknown", end.detail, NULL);
+        setup_print_result(setup, unit, "unknown", end.detail, NULL);
         next = NEXT_STOP;
     } else {
-        next = run_and_record_setup_step(setup, unit, end.more);
+        next = execute_step(setup, unit, end.more);
     }
     setup_result_fini(&end);
     return next;
@@ -306,19 +303,18 @@ static enum next run_automatic_step_unless_done(
 
 /* ---- The whole run ----------------------------------------------------------------------- */
 
-enum record_state setup_get_step_state(const struct setup *setup, const struct setup_unit *unit)
+enum record_state setup_get_state(const struct setup *setup, const struct setup_unit *unit)
 {
-    return step_log_get_step_state(setup->record, unit->step->name, unit->on);
+    return setup_record_get_state(setup->record, unit->step->name, unit->on);
 }
 
 /* Returns true if a finished setup step can no longer be verified, because a later step that may
  * change its result has started: one that depends on it, or on the same step. */
-static bool is_step_superseded_by_later_step(
-    const struct setup *setup, const struct setup_unit *unit)
+static bool is_superseded(const struct setup *setup, const struct setup_unit *unit)
 {
     for (int i = 0; i < setup->n_units; i++) {
         const struct setup_unit *later = &setup->unit[i];
-        enum record_state state = setup_get_step_state(setup, later);
+        enum record_state state = setup_get_state(setup, later);
 
         if (later->step->after >= 0 && state != RECORD_NONE && state != RECORD_UNDONE &&
             (POLICY_STEP_INDEX(setup->which, later->step->after) == unit->index ||
@@ -331,33 +327,33 @@ static bool is_step_superseded_by_later_step(
 
 /* Returns true if an automatic setup step can be skipped, because it only follows up another step
  * (named by `after`) that did not have to run. */
-static bool is_follow_up_step_unneeded(const struct setup *setup, const struct setup_unit *unit)
+static bool is_unneeded(const struct setup *setup, const struct setup_unit *unit)
 {
     int first = unit->step->after >= 0 ? POLICY_STEP_INDEX(setup->which, unit->step->after) : -1;
     bool already = false;
 
     for (int i = 0; i < setup->n_units; i++) {
         if (setup->unit[i].index == first) {
-            already = setup_get_step_state(setup, &setup->unit[i]) == RECORD_ALREADY;
+            already = setup_get_state(setup, &setup->unit[i]) == RECORD_ALREADY;
         }
     }
     return already && unit->step->instructions == NULL;
 }
 
 /* Returns true if a step is finished, and its status can't or need not be checked again. */
-static bool can_skip_status_check(
+static bool can_skip_check(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     return state == RECORD_SKIPPED ||
-           (is_step_finished(state) && (!unit->step->has_status || unit->step->question ||
-                                        is_step_superseded_by_later_step(setup, unit)));
+           (is_step_finished(state) &&
+            (!unit->step->has_status || unit->step->question || is_superseded(setup, unit)));
 }
 
-bool setup_are_steps_finished(const struct setup *setup, const char *step)
+bool setup_is_finished(const struct setup *setup, const char *step)
 {
     for (int i = 0; i < setup->n_units; i++) {
         if ((step == NULL || strcmp(setup->unit[i].step->name, step) == 0) &&
-            !is_step_finished(setup_get_step_state(setup, &setup->unit[i]))) {
+            !is_step_finished(setup_get_state(setup, &setup->unit[i]))) {
             return false;
         }
     }
@@ -374,10 +370,9 @@ static void undo_temporary_steps(struct setup *setup)
     setup->ignore_signals = true; /* a second Ctrl-C would leave the service stopped */
     for (int i = setup->n_units - 1; i >= 0; i--) {
         struct setup_unit *unit = &setup->unit[i];
-        enum record_state state = setup_get_step_state(setup, unit);
+        enum record_state state = setup_get_state(setup, unit);
 
-        if (unit->step->undo_until != NULL &&
-            !setup_are_steps_finished(setup, unit->step->undo_until) &&
+        if (unit->step->undo_until != NULL && !setup_is_finished(setup, unit->step->undo_until) &&
             (state == RECORD_DONE || state == RECORD_RUNNING || state == RECORD_FAILED)) {
             setup_undo_step(setup, unit);
         }
@@ -386,25 +381,25 @@ static void undo_temporary_steps(struct setup *setup)
     setup->stopped = stopped;
 }
 
-static enum next run_setup_step_unless_done(struct setup *setup, struct setup_unit *unit)
+static enum next run_step(struct setup *setup, struct setup_unit *unit)
 {
-    enum record_state before = setup_get_step_state(setup, unit);
+    enum record_state before = setup_get_state(setup, unit);
 
     unit->began_ms = setup_now_ms();
     unit->copied[0] = '\0';
-    if (can_skip_status_check(setup, unit, before)) {
-        return report_step_done_earlier(setup, unit, before);
+    if (can_skip_check(setup, unit, before)) {
+        return report_done_earlier(setup, unit, before);
     }
-    if (!is_step_finished(before) && is_follow_up_step_unneeded(setup, unit)) {
+    if (!is_step_finished(before) && is_unneeded(setup, unit)) {
         struct setup_result end = {
             .detail = strdup("this follow-up step is not needed: its main step was already done")};
-        enum next next = record_step_as_already_done(setup, unit, before, &end);
+        enum next next = record_already_done(setup, unit, before, &end);
 
         setup_result_fini(&end);
         return next;
     }
-    return unit->step->instructions != NULL ? check_or_prompt_manual_step(setup, unit, before)
-                                            : run_automatic_step_unless_done(setup, unit, before);
+    return unit->step->instructions != NULL ? run_manual_step(setup, unit, before)
+                                            : run_automatic_step(setup, unit, before);
 }
 
 /* After a signal, runs the remaining setup steps of an uninterruptible sequence, so that a stopped
@@ -414,10 +409,10 @@ static int finish_uninterruptible_steps(struct setup *setup, int at)
     bool begun = at > 0 && setup->unit[at - 1].step->uninterruptible;
 
     while (setup->stopped && at < setup->n_units && setup->unit[at].step->uninterruptible &&
-           (begun || setup_get_step_state(setup, &setup->unit[at]) == RECORD_RUNNING)) {
+           (begun || setup_get_state(setup, &setup->unit[at]) == RECORD_RUNNING)) {
         setup->stopped = false;
         setup->ignore_signals = true;
-        begun = run_setup_step_unless_done(setup, &setup->unit[at]) == NEXT_CONTINUE;
+        begun = run_step(setup, &setup->unit[at]) == NEXT_CONTINUE;
         setup->ignore_signals = false;
         setup->stopped = true;
         if (!begun) {
@@ -428,29 +423,29 @@ static int finish_uninterruptible_steps(struct setup *setup, int at)
     return at;
 }
 
-int setup_run_all_steps(struct setup *setup)
+int setup_run(struct setup *setup)
 {
     enum next next = NEXT_CONTINUE;
     int i;
 
     for (i = 0; i < setup->n_units && next == NEXT_CONTINUE; i++) {
-        next = run_setup_step_unless_done(setup, &setup->unit[i]);
+        next = run_step(setup, &setup->unit[i]);
     }
     if (next != NEXT_CONTINUE) {
         i = finish_uninterruptible_steps(setup, i - 1) + 1;
     }
     if (next != NEXT_CONTINUE && i <= setup->n_units) {
         undo_temporary_steps(setup);
-        return setup_print_final_result(
+        return setup_print_summary(
             setup, BATON_NO, setup->stopped ? "stopped" : "refused",
             "stopped at step %d of %d. To continue: baton %s %s; to undo the completed steps: "
             "baton %s %s --undo",
             i, setup->n_units, setup->name, setup->group->name, setup->name, setup->group->name);
     }
     if (setup->which == POLICY_CLEAN) {
-        return setup_print_final_result(setup, BATON_DONE, "", "The cleanup is complete.");
+        return setup_print_summary(setup, BATON_DONE, "", "The cleanup is complete.");
     }
-    return setup_print_final_result(
+    return setup_print_summary(
         setup, BATON_DONE, "",
         "%s. Now let batond guard %s: systemctl enable --now batond, or baton reload if it runs.",
         setup->done == 0 ? "There is nothing left to do" : "All is done", setup->group->name);
@@ -459,7 +454,7 @@ int setup_run_all_steps(struct setup *setup)
 /* ---- Dry run ----------------------------------------------------------------------------- */
 
 /* Returns true if an earlier step would run that changes the result of this step's status check. */
-static bool depends_on_pending_step(const struct setup *setup, const struct setup_unit *unit)
+static bool has_pending_dependency(const struct setup *setup, const struct setup_unit *unit)
 {
     const struct setup_unit *other;
 
@@ -472,33 +467,32 @@ static bool depends_on_pending_step(const struct setup *setup, const struct setu
     return false;
 }
 
-static bool print_what_step_would_do(
-    struct setup *setup, struct setup_unit *unit, enum record_state before)
+static bool preview_step(struct setup *setup, struct setup_unit *unit, enum record_state before)
 {
     struct setup_result end = {0};
     bool ok = true;
 
-    if (unit->step->has_status && !depends_on_pending_step(setup, unit)) {
-        setup_call_step_function(setup, unit, POLICY_STEP_STATUS, &end);
+    if (unit->step->has_status && !has_pending_dependency(setup, unit)) {
+        setup_call_step(setup, unit, POLICY_STEP_STATUS, &end);
         if (end.outcome == GROUP_OK && is_step_finished(before)) {
-            report_step_done_earlier(setup, unit, before);
+            report_done_earlier(setup, unit, before);
             goto out;
         } else if (end.outcome == GROUP_OK) {
             setup->already++;
-            setup_print_step_result(setup, unit, "already", end.detail, NULL);
+            setup_print_result(setup, unit, "already", end.detail, NULL);
             goto out;
         }
         setup_result_fini(&end);
     }
     unit->planned = true;
     if (unit->step->instructions != NULL) {
-        setup_print_step_result(
+        setup_print_result(
             setup, unit, "waits", "you will have to do this manually", unit->step->instructions);
         goto out;
     }
-    setup_call_step_function(setup, unit, POLICY_STEP_PLAN, &end);
+    setup_call_step(setup, unit, POLICY_STEP_PLAN, &end);
     ok = end.outcome == GROUP_OK && !end.shadowed;
-    setup_print_step_result(setup, unit, ok ? "plan" : "unknown", ok ? "" : end.detail, end.more);
+    setup_print_result(setup, unit, ok ? "plan" : "unknown", ok ? "" : end.detail, end.more);
 out:
     setup_result_fini(&end);
     return ok;
@@ -510,25 +504,25 @@ int setup_dry_run(struct setup *setup)
 
     for (i = 0; i < setup->n_units && !setup->stopped; i++) {
         struct setup_unit *unit = &setup->unit[i];
-        enum record_state before = setup_get_step_state(setup, unit);
+        enum record_state before = setup_get_state(setup, unit);
 
         unit->began_ms = setup_now_ms();
-        if (can_skip_status_check(setup, unit, before)) {
-            report_step_done_earlier(setup, unit, before);
+        if (can_skip_check(setup, unit, before)) {
+            report_done_earlier(setup, unit, before);
         } else {
-            setup_print_step_start(setup, unit);
-            failures += !print_what_step_would_do(setup, unit, before);
+            setup_print_start(setup, unit);
+            failures += !preview_step(setup, unit, before);
         }
     }
     if (setup->stopped) {
-        return setup_print_final_result(setup, BATON_NO, "stopped", "stopped; nothing was changed");
+        return setup_print_summary(setup, BATON_NO, "stopped", "stopped; nothing was changed");
     }
     if (failures > 0) {
-        return setup_print_final_result(
+        return setup_print_summary(
             setup, BATON_NO, "unknown", "%d step%s can't be planned; nothing was changed", failures,
             failures == 1 ? "" : "s");
     }
-    return setup_print_final_result(
+    return setup_print_summary(
         setup, BATON_DONE, "", "Nothing was changed. To run the steps: baton %s %s", setup->name,
         setup->group->name);
 }

@@ -8,8 +8,7 @@ struct name { /* identifies a recorded setup step: step name and node name */
     char step[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
 };
 
-static struct setup_unit *find_setup_step_by_name_and_node(
-    const struct setup *setup, const char *step, const char *node)
+static struct setup_unit *find_step(const struct setup *setup, const char *step, const char *node)
 {
     int i;
 
@@ -22,11 +21,11 @@ static struct setup_unit *find_setup_step_by_name_and_node(
 }
 
 /* Returns true if a temporary step, such as a stop, was reversed by its later `undo_until` step. */
-static bool is_temporary_step_reversed(const struct setup *setup, const struct setup_unit *unit)
+static bool is_reversed(const struct setup *setup, const struct setup_unit *unit)
 {
     for (int i = 0; unit->step->undo_until != NULL && i < setup->n_units; i++) {
         const struct setup_unit *later = &setup->unit[i];
-        enum record_state state = setup_get_step_state(setup, later);
+        enum record_state state = setup_get_state(setup, later);
 
         if (strcmp(later->step->name, unit->step->undo_until) == 0) {
             return state != RECORD_NONE && state != RECORD_FAILED;
@@ -36,7 +35,7 @@ static bool is_temporary_step_reversed(const struct setup *setup, const struct s
 }
 
 /* Returns the reason why a step can't or need not be undone, or NULL if it must be undone. */
-static const char *get_no_undo_reason(
+static const char *find_skip_reason(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     if (state == RECORD_ALREADY) {
@@ -47,7 +46,7 @@ static const char *get_no_undo_reason(
         return "done by hand: undo it by hand, if you want that";
     } else if (!unit->step->has_undo) {
         return "this step has no undo";
-    } else if (is_temporary_step_reversed(setup, unit)) {
+    } else if (is_reversed(setup, unit)) {
         return "its effect was temporary";
     }
     return NULL;
@@ -61,18 +60,17 @@ bool setup_undo_step(struct setup *setup, struct setup_unit *unit)
 
     unit->began_ms = setup_now_ms();
     unit->copied[0] = '\0';
-    setup_print_step_start(setup, unit);
-    if (!setup_load_undo_data(setup, unit, &error) ||
-        setup_check_group_not_managed(setup, &error) != BATON_OK) {
-        setup_print_step_result(setup, unit, "failed", error.text, NULL);
+    setup_print_start(setup, unit);
+    if (!setup_load_undo(setup, unit, &error) || setup_check_unmanaged(setup, &error) != BATON_OK) {
+        setup_print_result(setup, unit, "failed", error.text, NULL);
         return false;
     }
-    setup_call_step_function(setup, unit, POLICY_STEP_UNDO, &end);
+    setup_call_step(setup, unit, POLICY_STEP_UNDO, &end);
     if (end.outcome == GROUP_OK) {
-        ok = setup_record_step_state(setup, unit, RECORD_UNDONE, NULL, end.detail);
+        ok = setup_set_state(setup, unit, RECORD_UNDONE, NULL, end.detail);
     }
     if (end.outcome != GROUP_OK || ok) {
-        setup_print_step_result(
+        setup_print_result(
             setup, unit,
             ok            ? "undone"
             : end.stopped ? "stopped"
@@ -87,28 +85,27 @@ bool setup_undo_step(struct setup *setup, struct setup_unit *unit)
 /* Undoes one recorded step, if it needs that. Returns false if the undo must stop. */
 static bool undo_recorded_step(struct setup *setup, const char *step, const char *node)
 {
-    struct setup_unit *unit = find_setup_step_by_name_and_node(setup, step, node);
-    enum record_state state = step_log_get_step_state(setup->record, step, node);
+    struct setup_unit *unit = find_step(setup, step, node);
+    enum record_state state = setup_record_get_state(setup->record, step, node);
     const char *why;
 
     if (state == RECORD_UNDONE) {
         return true;
     }
     if (unit == NULL) {
-        setup_print_unless_json(
+        setup_print_note(
             setup, "  step %s%s%s is not undone: the policy no longer has it", step,
             node[0] != '\0' ? " on " : "", node);
         return true;
     }
     unit->began_ms = setup_now_ms();
-    why = get_no_undo_reason(setup, unit, state);
+    why = find_skip_reason(setup, unit, state);
     if (why != NULL) {
-        setup_print_step_result(setup, unit, "stays", why, NULL);
-        return setup->args->dry_run ||
-               setup_record_step_state(setup, unit, RECORD_UNDONE, NULL, why);
+        setup_print_result(setup, unit, "stays", why, NULL);
+        return setup->args->dry_run || setup_set_state(setup, unit, RECORD_UNDONE, NULL, why);
     }
     if (setup->args->dry_run) {
-        setup_print_step_result(setup, unit, "plan", "would be undone", NULL);
+        setup_print_result(setup, unit, "plan", "would be undone", NULL);
         return true;
     }
     return setup_undo_step(setup, unit);
@@ -121,7 +118,7 @@ static bool was_step_executed(enum record_state state)
 
 /* Returns true if a recorded step now applies to another server, after a change of names or
  * priorities. An undo there would appear to succeed, but leave the data on the original server. */
-static bool is_step_now_for_other_node(const struct setup *setup, const struct name *name)
+static bool has_node_changed(const struct setup *setup, const struct name *name)
 {
     bool elsewhere = false;
     int i;
@@ -135,22 +132,20 @@ static bool is_step_now_for_other_node(const struct setup *setup, const struct n
         }
     }
     return elsewhere &&
-           was_step_executed(step_log_get_step_state(setup->record, name->step, name->node));
+           was_step_executed(setup_record_get_state(setup->record, name->step, name->node));
 }
 
 /* Returns true if this machine found all undoable setup steps already done, which means that
  * another controller ran them and has their undo data. */
-static bool was_done_by_other_controller(
-    const struct setup *setup, const struct name *names, int count)
+static bool was_done_elsewhere(const struct setup *setup, const struct name *names, int count)
 {
     bool already = false;
     int i;
 
     for (i = 0; i < count; i++) {
-        const struct setup_unit *unit =
-            find_setup_step_by_name_and_node(setup, names[i].step, names[i].node);
+        const struct setup_unit *unit = find_step(setup, names[i].step, names[i].node);
         enum record_state state =
-            step_log_get_step_state(setup->record, names[i].step, names[i].node);
+            setup_record_get_state(setup->record, names[i].step, names[i].node);
 
         if ((was_step_executed(state) || state == RECORD_UNDONE) &&
             (unit == NULL || unit->step->has_undo)) {
@@ -163,7 +158,7 @@ static bool was_done_by_other_controller(
 
 /* Runs again the step that starts the service (the last `undo_until` step), because an interrupted
  * or failed undo may leave the service stopped. */
-static void restart_service_after_failed_undo(struct setup *setup)
+static void restart_service(struct setup *setup)
 {
     struct setup_unit *starts = NULL;
     struct baton_error error = {0};
@@ -177,24 +172,23 @@ static void restart_service_after_failed_undo(struct setup *setup)
         }
     }
     if (starts == NULL || setup->args->dry_run ||
-        setup_check_group_not_managed(setup, &error) != BATON_OK ||
-        setup_get_step_state(setup, starts) == RECORD_NONE ||
-        !setup_load_undo_data(setup, starts, &error)) {
+        setup_check_unmanaged(setup, &error) != BATON_OK ||
+        setup_get_state(setup, starts) == RECORD_NONE || !setup_load_undo(setup, starts, &error)) {
         return;
     }
     setup->stopped = false;
     setup->ignore_signals = true;
     starts->began_ms = setup_now_ms();
-    setup_call_step_function(setup, starts, POLICY_STEP_RUN, &end);
-    setup_print_step_result(
+    setup_call_step(setup, starts, POLICY_STEP_RUN, &end);
+    setup_print_result(
         setup, starts, end.outcome == GROUP_OK ? "done" : "failed", end.detail, NULL);
     setup_result_fini(&end);
     setup->ignore_signals = false;
 }
 
-int setup_undo_all_steps(struct setup *setup)
+int setup_undo(struct setup *setup)
 {
-    int count = step_log_count_steps(setup->record), i;
+    int count = setup_record_count(setup->record), i;
     struct name *names = calloc((size_t)count + 1, sizeof *names);
     struct baton_error error = {0};
     bool ok = true;
@@ -202,13 +196,13 @@ int setup_undo_all_steps(struct setup *setup)
     for (i = 0; i < count; i++) { /* copy the step names, because undoing modifies the list */
         const char *step, *node;
 
-        step_log_get_step_and_node_names(setup->record, i, &step, &node);
+        setup_record_get_names(setup->record, i, &step, &node);
         snprintf(names[i].step, sizeof names[i].step, "%s", step);
         snprintf(names[i].node, sizeof names[i].node, "%s", node);
     }
     for (i = 0; i < count; i++) {
-        if (is_step_now_for_other_node(setup, &names[i])) {
-            int code = setup_print_final_result(
+        if (has_node_changed(setup, &names[i])) {
+            int code = setup_print_summary(
                 setup, BATON_NO, "refused",
                 "nothing is undone: a step ran on %s, but the configuration now assigns it to "
                 "another server. Restore the old node names and priorities, run the undo, and then "
@@ -219,9 +213,9 @@ int setup_undo_all_steps(struct setup *setup)
             return code;
         }
     }
-    if (was_done_by_other_controller(setup, names, count)) {
+    if (was_done_elsewhere(setup, names, count)) {
         free(names);
-        return setup_print_final_result(
+        return setup_print_summary(
             setup, BATON_NO, "refused",
             "nothing is undone: every step was already done when the setup first ran on this "
             "controller, so it has no record of what was done. The data stay where they are");
@@ -231,19 +225,18 @@ int setup_undo_all_steps(struct setup *setup)
     }
     free(names);
     if (!ok || setup->stopped) {
-        restart_service_after_failed_undo(setup);
-        return setup_print_final_result(
+        restart_service(setup);
+        return setup_print_summary(
             setup, BATON_NO, "refused", "the undo is incomplete. To continue: baton %s %s --undo",
             setup->name, setup->group->name);
     }
     if (setup->args->dry_run) {
-        return setup_print_final_result(setup, BATON_DONE, "", "Nothing was changed.");
+        return setup_print_summary(setup, BATON_DONE, "", "Nothing was changed.");
     }
-    if (step_log_archive_file(setup->record, "undone", &error) != BATON_OK) {
-        return setup_print_final_result(
-            setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
+    if (setup_record_archive(setup->record, "undone", &error) != BATON_OK) {
+        return setup_print_summary(setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    return setup_print_final_result(
+    return setup_print_summary(
         setup, BATON_DONE, "",
         "Everything that can be undone is undone; data that was copied stays where "
         "it is.");

@@ -24,7 +24,7 @@ struct watch {
     struct watched *list;
 };
 
-static void free_tracked_copy(struct watched *watched)
+static void free_copy(struct watched *watched)
 {
     DL_DELETE(watched->watch->list, watched);
     free(watched->node);
@@ -36,7 +36,7 @@ static void on_copy_output(void *arg, const char *out, size_t len)
     struct watched *watched = arg;
     struct watch *watch = watched->watch;
 
-    progress_parse_copy_output(&watched->progress, out, len, setup_now_ms());
+    progress_feed(&watched->progress, out, len, setup_now_ms());
     watch->on_progress(watch->arg, watched->node, &watched->progress);
 }
 
@@ -45,11 +45,11 @@ static void on_copy_done(void *arg, uint64_t request, const struct world_result 
     struct watched *watched = arg, ended = *watched;
 
     ended.watch->on_progress(ended.watch->arg, watched->node, NULL);
-    free_tracked_copy(watched);
+    free_copy(watched);
     ended.done(ended.arg, request, result);
 }
 
-static uint64_t start_request_tracking_copy_progress(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct watch *watch = (struct watch *)world;
@@ -58,7 +58,7 @@ static uint64_t start_request_tracking_copy_progress(
 
     if (request->kind != WORLD_EXEC || request->u.exec.progress == NULL ||
         request->u.exec.on_output != NULL) {
-        return world_start_io_request(watch->front.behind, request, done, arg);
+        return world_start(watch->front.behind, request, done, arg);
     }
     watched = calloc(1, sizeof *watched);
     watched->node = strdup(request->u.exec.node != NULL ? request->u.exec.node : "");
@@ -69,37 +69,37 @@ static uint64_t start_request_tracking_copy_progress(
     DL_APPEND(watch->list, watched);
     copy.u.exec.on_output = on_copy_output;
     copy.u.exec.output_arg = watched;
-    watched->id = world_start_io_request(watch->front.behind, &copy, on_copy_done, watched);
+    watched->id = world_start(watch->front.behind, &copy, on_copy_done, watched);
     watch->on_progress(watch->arg, watched->node, &watched->progress);
     return watched->id;
 }
 
-static void cancel_request_and_stop_tracking_copy(struct world *world, uint64_t request)
+static void cancel_request(struct world *world, uint64_t request)
 {
     struct watch *watch = (struct watch *)world;
     struct watched *watched;
 
-    world_cancel_io_request(watch->front.behind, request);
+    world_cancel(watch->front.behind, request);
     DL_SEARCH_SCALAR(watch->list, watched, id, request);
     if (watched != NULL) {
         watch->on_progress(watch->arg, watched->node, NULL);
-        free_tracked_copy(watched);
+        free_copy(watched);
     }
 }
 
-struct world *copy_progress_proxy_new(struct world *behind, watch_fn *on_progress, void *arg)
+struct world *setup_world_new(struct world *behind, watch_fn *on_progress, void *arg)
 {
     struct watch *watch = calloc(1, sizeof *watch);
 
     world_proxy_init(&watch->front, behind);
-    watch->front.ops.start = start_request_tracking_copy_progress;
-    watch->front.ops.cancel = cancel_request_and_stop_tracking_copy;
+    watch->front.ops.start = start_request;
+    watch->front.ops.cancel = cancel_request;
     watch->on_progress = on_progress;
     watch->arg = arg;
     return &watch->front.world;
 }
 
-void copy_progress_proxy_free(struct world *world)
+void setup_world_free(struct world *world)
 {
     struct watch *watch = (struct watch *)world;
 
@@ -109,8 +109,8 @@ void copy_progress_proxy_free(struct world *world)
     while (watch->list != NULL) {
         struct watched *watched = watch->list;
 
-        world_cancel_io_request(watch->front.behind, watched->id);
-        free_tracked_copy(watched);
+        world_cancel(watch->front.behind, watched->id);
+        free_copy(watched);
     }
     free(watch);
 }

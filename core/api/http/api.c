@@ -45,7 +45,7 @@ static void set_certificate_paths(struct api *api)
     }
 }
 
-static bool load_tls_certificate_and_key(struct api *api, char *why, size_t size)
+static bool load_certificate(struct api *api, char *why, size_t size)
 {
     struct tls_files files = {api->certificate, api->key, api->config->client_ca};
     SSL_CTX *tls;
@@ -54,25 +54,25 @@ static bool load_tls_certificate_and_key(struct api *api, char *why, size_t size
         !api_ensure_certificate(api->certificate, api->key, api->config->address, why, size)) {
         return false;
     }
-    tls = tls_create_server_context(&files, why, size);
+    tls = tls_create_server(&files, why, size);
     if (tls == NULL) {
         return false;
     }
     if (files.ca != NULL) {
-        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, api_conn_record_certificate_error);
+        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, api_conn_on_verify);
     }
     SSL_CTX_free(api->tls);
     api->tls = tls;
     return true;
 }
 
-void api_disable_listener_on_error(struct evconnlistener *listener, void *unused)
+void api_on_accept_error(struct evconnlistener *listener, void *unused)
 {
     (void)unused;
     evconnlistener_disable(listener);
 }
 
-static bool bind_tls_listener(struct api *api, char *why, size_t size)
+static bool bind_listener(struct api *api, char *why, size_t size)
 {
     const struct config_api *config = api->config;
     char to[sizeof api->bound_to];
@@ -89,8 +89,7 @@ static bool bind_tls_listener(struct api *api, char *why, size_t size)
         snprintf(why, size, "can't listen on %s: %s", to, strerror(errno));
         return false;
     }
-    evconnlistener_set_error_cb(
-        evhttp_bound_socket_get_listener(api->bound), api_disable_listener_on_error);
+    evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(api->bound), api_on_accept_error);
     /* Accepted sockets inherit TCP_NODELAY. A response takes two writes, and Nagle's algorithm
      * would hold the second until the client's delayed ACK of the first. */
     setsockopt(
@@ -101,12 +100,12 @@ static bool bind_tls_listener(struct api *api, char *why, size_t size)
 
 /* Tries to load the TLS certificate and to listen. Runs each second until it succeeds, and logs an
  * error only if it differs from the previous one. */
-static void try_start_tls_listener(struct api *api)
+static void start_listener(struct api *api)
 {
     char why[sizeof api->why] = "";
 
-    if (api->bound == NULL && load_tls_certificate_and_key(api, why, sizeof why)) {
-        bind_tls_listener(api, why, sizeof why);
+    if (api->bound == NULL && load_certificate(api, why, sizeof why)) {
+        bind_listener(api, why, sizeof why);
     }
     if (why[0] != '\0' && strcmp(why, api->why) != 0) {
         control_log(
@@ -120,22 +119,22 @@ static void try_start_tls_listener(struct api *api)
     snprintf(api->why, sizeof api->why, "%s", why);
 }
 
-static void on_housekeeping_timer(evutil_socket_t fd, short what, void *arg)
+static void on_housekeeping(evutil_socket_t fd, short what, void *arg)
 {
     struct api *api = arg;
 
     (void)fd;
     (void)what;
     if (api->bound == NULL && api->config->enabled) {
-        try_start_tls_listener(api);
+        start_listener(api);
     }
     api_socket_enable_listener(api->socket);
-    api_close_idle_connections(api);
-    api_streams_send_heartbeat(api->streams);
-    api_free_metrics_scrapes(api, false);
+    api_expire_connections(api);
+    api_streams_heartbeat(api->streams);
+    api_free_scrapes(api, false);
 }
 
-struct evhttp *api_create_http_server(struct api *api)
+struct evhttp *api_create_server(struct api *api)
 {
     struct evhttp *http = evhttp_new(api->control->setup.base);
 
@@ -154,9 +153,9 @@ enum baton_err api_new(
 
     api->control = control;
     api->directory = strdup(setup->state_directory);
-    api->http = api_create_http_server(api);
-    api->tick = event_new(setup->base, -1, EV_PERSIST, on_housekeeping_timer, api);
-    api->keys = api_idempotency_keys_new(api->directory);
+    api->http = api_create_server(api);
+    api->tick = event_new(setup->base, -1, EV_PERSIST, on_housekeeping, api);
+    api->keys = idempotency_new(api->directory);
     api->streams = api_streams_new(api);
     evhttp_set_bevcb(api->http, create_tls_bufferevent, api);
     if (api_socket_open(api, setup->socket, error) != BATON_OK) {
@@ -182,19 +181,19 @@ void api_configure(struct api *api, const struct config_api *config)
         return;
     }
     if (api->bound == NULL) {
-        try_start_tls_listener(api);
+        start_listener(api);
         return;
     }
     /* If the new certificate can't be loaded, the old one stays in use. */
-    if (!load_tls_certificate_and_key(api, api->tls_error, sizeof api->tls_error)) {
+    if (!load_certificate(api, api->tls_error, sizeof api->tls_error)) {
         control_log(api->control, WORLD_WARNING, "%s", api->tls_error);
     }
-    if (!bind_tls_listener(api, why, sizeof why)) {
-        try_start_tls_listener(api);
+    if (!bind_listener(api, why, sizeof why)) {
+        start_listener(api);
     }
 }
 
-const char *api_get_listener_error_text(const struct api *api)
+const char *api_listener_error(const struct api *api)
 {
     return api->config->enabled && api->bound == NULL ? api->why : api->tls_error;
 }
@@ -204,21 +203,21 @@ void api_free(struct api *api)
     if (api == NULL) {
         return;
     }
-    api_abort_pending_requests(api);
+    api_abort_requests(api);
     api_streams_free(api->streams);
-    api_free_metrics_scrapes(api, true);
+    api_free_scrapes(api, true);
     api_socket_free(api->socket);
     evhttp_free(api->http);
     api_detach_connections(api);
     event_free(api->tick);
     SSL_CTX_free(api->tls);
-    api_idempotency_keys_free(api->keys);
+    idempotency_free(api->keys);
     free(api->directory);
     free(api);
 }
 
 /* Returns the certificate's SHA-256 fingerprint as "AB:CD:…", or JSON null if none is loaded. */
-static json_t *certificate_fingerprint_to_json(const struct api *api)
+static json_t *fingerprint_to_json(const struct api *api)
 {
     const X509 *certificate = api->tls != NULL ? SSL_CTX_get0_certificate(api->tls) : NULL;
     unsigned char sum[EVP_MAX_MD_SIZE];
@@ -231,14 +230,13 @@ static json_t *certificate_fingerprint_to_json(const struct api *api)
                : json_null();
 }
 
-json_t *api_listener_status_to_json(const struct api *api)
+json_t *api_listener_to_json(const struct api *api)
 {
     return json_pack(
         "{s:b,s:s,s:i,s:s,s:o,s:o,s:i,s:i}", "listens", api->bound != NULL, "address",
         api->config->address, "port", api->config->port, "certificate", api->certificate,
-        "fingerprint", certificate_fingerprint_to_json(api), "error",
-        control_json_optional_text(api->why), "clients", api->n_connections, "streams",
-        api_streams_count(api->streams));
+        "fingerprint", fingerprint_to_json(api), "error", control_json_text(api->why), "clients",
+        api->n_connections, "streams", api_streams_count(api->streams));
 }
 
 EMBED_TEXT(api_text, BATON_OPENAPI);
@@ -246,6 +244,5 @@ EMBED_TEXT(api_text, BATON_OPENAPI);
 void api_serve_openapi(struct control_client *client, const struct command *command)
 {
     (void)command;
-    api_send_response_with_body(
-        client->request, 200, "application/json", api_text, strlen(api_text));
+    api_send_body(client->request, 200, "application/json", api_text, strlen(api_text));
 }

@@ -27,17 +27,17 @@ void api_free(struct api *api); /* accepts NULL */
 /* Applies a new configuration and reloads the certificate files. Open connections are kept. */
 void api_configure(struct api *api, const struct config_api *config);
 /* Returns why the configured address or certificate is not in use, or "" if both are. */
-const char *api_get_listener_error_text(const struct api *api);
+const char *api_listener_error(const struct api *api);
 
 /* Start and stop sending a group's events to subscribers. Stopping closes the group's streams. */
-void api_start_publishing_group(struct api *api, const struct controller *controller);
-void api_stop_publishing_group(struct api *api, const struct controller *controller);
+void api_add_group(struct api *api, const struct controller *controller);
+void api_remove_group(struct api *api, const struct controller *controller);
 
 /* Queues a group's event record for delivery to the subscribers of server-sent events. */
-void api_queue_event_for_subscribers(
+void api_publish_event(
     struct api *api, const struct controller *controller, const struct group_record *record);
 
 /* Returns the state of the TLS listener as JSON: address, certificate, error and client counts. */
-json_t *api_listener_status_to_json(const struct api *api);
+json_t *api_listener_to_json(const struct api *api);
 
 #endif

@@ -21,7 +21,7 @@ struct alt_names {
 };
 
 /* Appends a subject alternative name, unless it is a duplicate or does not fit. */
-static void add_certificate_name(struct alt_names *names, const char *kind, const char *name)
+static void add_name(struct alt_names *names, const char *kind, const char *name)
 {
     char item[300];
     size_t len = (size_t)snprintf(item, sizeof item, "%s:%s,", kind, name);
@@ -35,7 +35,7 @@ static void add_certificate_name(struct alt_names *names, const char *kind, cons
 
 /* Adds the host name and its fully qualified forms from /etc/hosts to the certificate's names. Does
  * not query DNS. */
-static void add_hostname_alt_names(struct alt_names *names)
+static void add_host_names(struct alt_names *names)
 {
     char host[256] = "localhost", space[2048];
     struct hostent entry, *found;
@@ -44,21 +44,21 @@ static void add_hostname_alt_names(struct alt_names *names)
 
     gethostname(host, sizeof host - 1);
     len = strlen(host);
-    add_certificate_name(names, "DNS", host);
+    add_name(names, "DNS", host);
     sethostent(0);
     while (gethostent_r(&entry, space, sizeof space, &found, &error) == 0 && found != NULL) {
         const char *name = entry.h_name;
 
         for (i = 0; name != NULL; name = entry.h_aliases[i++]) {
             if (strncasecmp(name, host, len) == 0 && name[len] == '.') {
-                add_certificate_name(names, "DNS", name);
+                add_name(names, "DNS", name);
             }
         }
     }
     endhostent();
 }
 
-static void add_interface_ip_alt_names(struct alt_names *names)
+static void add_addresses(struct alt_names *names)
 {
     struct ifaddrs *all = NULL;
     const struct ifaddrs *one;
@@ -75,7 +75,7 @@ static void add_interface_ip_alt_names(struct alt_names *names)
         if (len != 0 &&
             getnameinfo(one->ifa_addr, len, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
             strchr(text, '%') == NULL) {
-            add_certificate_name(names, "IP", text);
+            add_name(names, "IP", text);
         }
     }
     freeifaddrs(all);
@@ -85,18 +85,18 @@ static void add_interface_ip_alt_names(struct alt_names *names)
  * address in <api> changes. */
 static void collect_alt_names(struct alt_names *names, const char *address)
 {
-    add_certificate_name(names, "DNS", "localhost");
-    add_certificate_name(names, "IP", "127.0.0.1");
-    add_certificate_name(names, "IP", "::1");
+    add_name(names, "DNS", "localhost");
+    add_name(names, "IP", "127.0.0.1");
+    add_name(names, "IP", "::1");
     if (strspn(address, "0.:") < strlen(address)) { /* skip the wildcard address */
-        add_certificate_name(names, "IP", address);
+        add_name(names, "IP", address);
     }
-    add_hostname_alt_names(names);
-    add_interface_ip_alt_names(names);
+    add_host_names(names);
+    add_addresses(names);
     names->text[names->len - 1] = '\0';
 }
 
-static X509 *make_self_signed_certificate(EVP_PKEY *key, const char *address)
+static X509 *make_certificate(EVP_PKEY *key, const char *address)
 {
     X509 *certificate = X509_new();
     struct alt_names names = {"", 0};
@@ -105,7 +105,7 @@ static X509 *make_self_signed_certificate(EVP_PKEY *key, const char *address)
     collect_alt_names(&names, address);
     name = X509_get_subject_name(certificate);
     if (X509_set_version(certificate, X509_VERSION_3) != 1 ||
-        !certificate_set_serial_and_dates(certificate, 365 * YEARS) ||
+        !certificate_init(certificate, 365 * YEARS) ||
         X509_NAME_add_entry_by_txt(
             name, "CN", MBSTRING_UTF8, (const unsigned char *)"Baton", -1, -1, 0) != 1 ||
         X509_set_issuer_name(certificate, name) != 1 || X509_set_pubkey(certificate, key) != 1 ||
@@ -130,7 +130,7 @@ bool api_ensure_certificate(
         return true;
     }
     key = EVP_EC_gen("P-256");
-    certificate = key != NULL ? make_self_signed_certificate(key, address) : NULL;
+    certificate = key != NULL ? make_certificate(key, address) : NULL;
     errno = 0;
     good = certificate != NULL && certificate_save_key(key_file, key) &&
            certificate_save(certificate_file, certificate);

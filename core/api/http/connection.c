@@ -40,7 +40,7 @@ static void set_listener_enabled(struct api *api, bool room)
 
 /* Frees a connection's state when libevent frees its SSL object, which it does last. `conn` is NULL
  * for SSL objects that do not belong to the API. */
-static void free_connection_on_ssl_free(
+static void on_ssl_free(
     void *parent, void *conn, CRYPTO_EX_DATA *ad, int index, long argl, void *argp)
 {
     struct api_conn *gone = conn;
@@ -59,12 +59,12 @@ static void free_connection_on_ssl_free(
     free(gone);
 }
 
-static int get_ssl_data_index(void)
+static int ssl_data_index(void)
 {
     static int index = -1;
 
     if (index < 0) {
-        index = SSL_get_ex_new_index(0, NULL, NULL, NULL, free_connection_on_ssl_free);
+        index = SSL_get_ex_new_index(0, NULL, NULL, NULL, on_ssl_free);
     }
     return index;
 }
@@ -76,7 +76,7 @@ static int64_t get_now_ms(const struct api *api)
 
 /* Shuts down a timed-out connection; evhttp then sees EOF and frees it. A client that has not
  * completed its first request gets a 408, written directly because evhttp has sent nothing yet. */
-static void close_timed_out_connection(struct api_conn *conn)
+static void expire_connection(struct api_conn *conn)
 {
     static const char slow[] = "HTTP/1.1 408 Request Timeout\r\nContent-Type: "
                                "application/json\r\nConnection: close\r\n\r\n"
@@ -100,7 +100,7 @@ void api_conn_register(struct api *api, SSL *ssl, struct bufferevent *stream)
 {
     struct api_conn *conn = calloc(1, sizeof *conn);
 
-    SSL_set_ex_data(ssl, get_ssl_data_index(), conn);
+    SSL_set_ex_data(ssl, ssl_data_index(), conn);
     conn->api = api;
     conn->stream = stream;
     conn->idle_since_ms = get_now_ms(api);
@@ -112,19 +112,19 @@ void api_conn_register(struct api *api, SSL *ssl, struct bufferevent *stream)
 }
 
 /* Returns the TLS connection of a request; NULL if it is closed, or for the UNIX socket. */
-static struct api_conn *find_request_connection(struct evhttp_request *request)
+static struct api_conn *find_connection(struct evhttp_request *request)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
     SSL *ssl = connection == NULL
                    ? NULL
                    : bufferevent_openssl_get_ssl(evhttp_connection_get_bufferevent(connection));
 
-    return ssl == NULL ? NULL : SSL_get_ex_data(ssl, get_ssl_data_index());
+    return ssl == NULL ? NULL : SSL_get_ex_data(ssl, ssl_data_index());
 }
 
-void api_conn_clear_idle_deadline(struct evhttp_request *request)
+void api_conn_clear_deadline(struct evhttp_request *request)
 {
-    struct api_conn *conn = find_request_connection(request);
+    struct api_conn *conn = find_connection(request);
 
     if (conn != NULL) {
         conn->has_request = true;
@@ -134,16 +134,16 @@ void api_conn_clear_idle_deadline(struct evhttp_request *request)
 
 void api_conn_set_authenticated(struct evhttp_request *request)
 {
-    struct api_conn *conn = find_request_connection(request);
+    struct api_conn *conn = find_connection(request);
 
     if (conn != NULL) {
         conn->authenticated = true;
     }
 }
 
-void api_conn_restart_idle_deadline(struct evhttp_request *request)
+void api_conn_reset_deadline(struct evhttp_request *request)
 {
-    struct api_conn *conn = find_request_connection(request);
+    struct api_conn *conn = find_connection(request);
 
     if (conn != NULL) {
         conn->idle_since_ms = get_now_ms(conn->api);
@@ -151,7 +151,7 @@ void api_conn_restart_idle_deadline(struct evhttp_request *request)
     }
 }
 
-void api_close_idle_connections(struct api *api)
+void api_expire_connections(struct api *api)
 {
     int64_t now_ms = get_now_ms(api);
     bool crowded = api->n_connections >= API_CONNECTIONS_MAX;
@@ -162,7 +162,7 @@ void api_close_idle_connections(struct api *api)
     {
         if (conn->until_ms <= now_ms || (crowded && conn->until_ms != INT64_MAX &&
                                          conn->idle_since_ms + API_CROWDED_MS <= now_ms)) {
-            close_timed_out_connection(conn);
+            expire_connection(conn);
         }
     }
 }
@@ -182,10 +182,10 @@ void api_detach_connections(struct api *api)
 
 /* Records a client certificate's error but lets the TLS handshake succeed, to explain it in
  * HTTP. */
-int api_conn_record_certificate_error(int good, X509_STORE_CTX *store)
+int api_conn_on_verify(int good, X509_STORE_CTX *store)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct api_conn *conn = SSL_get_ex_data(ssl, get_ssl_data_index());
+    struct api_conn *conn = SSL_get_ex_data(ssl, ssl_data_index());
 
     if (good != 1 && conn->certificate == X509_V_OK) {
         conn->certificate = X509_STORE_CTX_get_error(store);
@@ -193,9 +193,9 @@ int api_conn_record_certificate_error(int good, X509_STORE_CTX *store)
     return 1;
 }
 
-long api_conn_get_certificate_error(struct evhttp_request *request)
+long api_conn_verify_error(struct evhttp_request *request)
 {
-    return find_request_connection(request)->certificate;
+    return find_connection(request)->certificate;
 }
 
 /* ---- Rate limits ------------------------------------------------------------------------- */
@@ -204,7 +204,7 @@ long api_conn_get_certificate_error(struct evhttp_request *request)
 
 /* Returns the rate limit bucket of the caller `name`. If there is none, reuses the least recently
  * used of the hash table slots that were searched. */
-static struct api_bucket *find_rate_limit_bucket(struct api *api, const char *name)
+static struct api_bucket *find_bucket(struct api *api, const char *name)
 {
     uint64_t hash = text_hash(TEXT_HASH, name);
     struct api_bucket *found = &api->bucket[hash % API_BUCKETS];
@@ -224,20 +224,20 @@ static struct api_bucket *find_rate_limit_bucket(struct api *api, const char *na
     return found;
 }
 
-static double subtract_clamped_at_zero(double spent, double refill)
+static double subtract_clamped(double spent, double refill)
 {
     return spent > refill ? spent - refill : 0;
 }
 
 bool api_check_rate_limit(struct api *api, const char *name, bool failed)
 {
-    struct api_bucket *bucket = find_rate_limit_bucket(api, name);
+    struct api_bucket *bucket = find_bucket(api, name);
     double *spent = failed ? &bucket->failures : &bucket->requests;
     int64_t now_ms = get_now_ms(api);
     double seconds = (double)(now_ms - bucket->seen_ms) / 1000;
 
-    bucket->requests = subtract_clamped_at_zero(bucket->requests, seconds * API_RATE);
-    bucket->failures = subtract_clamped_at_zero(bucket->failures, seconds * API_FAILED_RATE);
+    bucket->requests = subtract_clamped(bucket->requests, seconds * API_RATE);
+    bucket->failures = subtract_clamped(bucket->failures, seconds * API_FAILED_RATE);
     bucket->seen_ms = now_ms;
     if (*spent >= (failed ? API_FAILED_BURST : API_BURST)) {
         return false;

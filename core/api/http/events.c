@@ -61,7 +61,7 @@ struct api_streams {
 /* ---- Formatting events ------------------------------------------------------------------- */
 
 /* Formats a server-sent event into `sse`. With `id` 0 it has no ID, and can't be replayed. */
-static void format_sse_event(
+static void format_event(
     struct sse_event *sse, int64_t id, const struct controller *controller, const char *event,
     const char *json)
 {
@@ -76,16 +76,16 @@ static void format_sse_event(
     sse->controller = controller;
 }
 
-static void store_event_for_replay(
+static void store_event(
     struct api_streams *streams, const struct controller *controller, const char *event,
     const char *json)
 {
     int64_t id = ++streams->last_id;
 
-    format_sse_event(&streams->kept[id % KEPT], id, controller, event, json);
+    format_event(&streams->kept[id % KEPT], id, controller, event, json);
 }
 
-static json_t *move_summary_to_json(const struct group *group)
+static json_t *move_to_json(const struct group *group)
 {
     const struct group_move *move = &group->move;
 
@@ -94,66 +94,64 @@ static json_t *move_summary_to_json(const struct group *group)
     }
     return json_pack(
         "{s:s,s:o,s:o,s:i}", "kind", group_move_kind_name(move->kind), "from",
-        control_json_node_name(group, move->from), "target",
-        control_json_node_name(group, move->target), "steps", move->n_steps);
+        control_json_node(group, move->from), "target", control_json_node(group, move->target),
+        "steps", move->n_steps);
 }
 
 /* Returns whether this peer's view of etcd is stale. Ages are omitted, because they would produce a
  * new "state" event each second. */
-static json_t *etcd_staleness_to_json(const struct controller *controller)
+static json_t *staleness_to_json(const struct controller *controller)
 {
     struct controller_peer_visibility peer_view;
 
-    controller_get_peer_data_staleness(controller, &peer_view);
+    controller_get_staleness(controller, &peer_view);
     return json_pack(
         "{s:b,s:b,s:o}", "stale", peer_view.stale_ms > 0, "service_unknown",
         peer_view.service_unknown, "failsafe_node",
-        control_json_node_name(controller_group(controller), peer_view.failsafe_owner));
+        control_json_node(controller_group(controller), peer_view.failsafe_owner));
 }
 
 /* Returns the summary of a group that is the payload of a "state" event. */
-static json_t *group_state_to_json(const struct controller *controller)
+static json_t *state_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
-    const struct readiness *checks = controller_get_readiness_checks(controller);
-    const struct site *site = policy_get_group_config(controller_policy(controller));
+    const struct readiness *checks = controller_readiness(controller);
+    const struct site *site = policy_site(controller_policy(controller));
     json_t *nodes = json_array(), *state;
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         struct group_node copy;
-        const struct group_node *node = node_view_get_node_for_display(controller, i, &copy);
+        const struct group_node *node = node_view_get(controller, i, &copy);
 
         json_array_append_new(
-            nodes, json_pack(
-                       "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
-                       site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
-                       group_yes_no_unsure_name(node->healthy), "status",
-                       node_view_running_status_name(node->running), "maintenance",
-                       control_json_optional_text(node->maintenance)));
+            nodes,
+            json_pack(
+                "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
+                site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
+                group_answer_name(node->healthy), "status", node_view_running_name(node->running),
+                "maintenance", control_json_text(node->maintenance)));
     }
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
         group->phase == GROUP_SETTLING ? "settling" : "running", "active_node",
-        control_json_node_name(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
+        control_json_node(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
         group->paused, "blocked",
-        group->blocked == GROUP_BLOCKED_NONE
-            ? json_null()
-            : json_string(group_blocked_reason_name(group->blocked)),
-        "shadow", group->shadow, "moving", move_summary_to_json(group), "unready",
+        group->blocked == GROUP_BLOCKED_NONE ? json_null()
+                                             : json_string(group_blocked_name(group->blocked)),
+        "shadow", group->shadow, "moving", move_to_json(group), "unready",
         checks != NULL ? readiness_summary(checks).fail : 0, "nodes", nodes);
     json_object_set_new(
-        state, "serves",
-        json_string(group_yes_no_unsure_name(node_view_is_group_serving(controller))));
+        state, "serves", json_string(group_answer_name(node_view_is_serving(controller))));
     if (group->peers != NULL) {
-        json_object_set_new(state, "peer_view", etcd_staleness_to_json(controller));
+        json_object_set_new(state, "peer_view", staleness_to_json(controller));
     }
     return state;
 }
 
 /* ---- Delivery --------------------------------------------------------------------------- */
 
-static void close_event_stream(struct stream *stream)
+static void close_stream(struct stream *stream)
 {
     DL_DELETE(stream->streams->streams, stream);
     stream->streams->count--;
@@ -164,33 +162,32 @@ static void close_event_stream(struct stream *stream)
 }
 
 /* Authenticates an event subscriber again: its API token may have been removed or have expired. */
-static bool is_subscriber_still_authorized(const struct stream *stream)
+static bool is_authorized(const struct stream *stream)
 {
     struct api_caller caller;
     char why[256];
 
-    return api_authenticate_request(
-               stream->streams->api, stream->request, &caller, why, sizeof why) ==
+    return api_authenticate(stream->streams->api, stream->request, &caller, why, sizeof why) ==
            API_AUTHENTICATED;
 }
 
 /* Sends an HTTP chunk to an event subscriber. Frees the stream if the subscriber has disconnected,
  * reads too slowly, or is no longer authorised. */
-static void send_or_drop_subscriber(struct stream *stream, struct evbuffer *what)
+static void send_chunk(struct stream *stream, struct evbuffer *what)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(stream->request);
 
     if (connection == NULL ||
         evbuffer_get_length(bufferevent_get_output(evhttp_connection_get_bufferevent(connection))) >
             UNSENT_MAX ||
-        !is_subscriber_still_authorized(stream)) {
-        close_event_stream(stream);
+        !is_authorized(stream)) {
+        close_stream(stream);
     } else if (evbuffer_get_length(what) > 0) {
         evhttp_send_reply_chunk(stream->request, what);
     }
 }
 
-static void append_event_if_subscribed(
+static void append_event(
     const struct stream *stream, const struct sse_event *sse, struct evbuffer *to)
 {
     if (sse->text != NULL && (stream->only == NULL || stream->only == sse->controller)) {
@@ -198,7 +195,7 @@ static void append_event_if_subscribed(
     }
 }
 
-static void append_unsent_events(struct stream *stream, struct evbuffer *to)
+static void append_unsent(struct stream *stream, struct evbuffer *to)
 {
     const struct api_streams *streams = stream->streams;
     int i;
@@ -208,16 +205,16 @@ static void append_unsent_events(struct stream *stream, struct evbuffer *to)
         stream->seen = streams->last_id - KEPT;
     }
     while (stream->seen < streams->last_id) {
-        append_event_if_subscribed(stream, &streams->kept[++stream->seen % KEPT], to);
+        append_event(stream, &streams->kept[++stream->seen % KEPT], to);
     }
     for (i = 0; i < streams->n_observed && stream->observations; i++) {
-        append_event_if_subscribed(stream, &streams->observed[i], to);
+        append_event(stream, &streams->observed[i], to);
     }
 }
 
-static char *format_group_state(const struct controller *controller)
+static char *format_state(const struct controller *controller)
 {
-    json_t *state = group_state_to_json(controller);
+    json_t *state = state_to_json(controller);
     char *text = json_dumps(state, JSON_COMPACT);
 
     json_decref(state);
@@ -225,7 +222,7 @@ static char *format_group_state(const struct controller *controller)
 }
 
 /* Publishes a "state" event for each group whose summary has changed. */
-static void publish_changed_group_states(struct api_streams *streams)
+static void publish_states(struct api_streams *streams)
 {
     int i;
 
@@ -237,12 +234,12 @@ static void publish_changed_group_states(struct api_streams *streams)
             continue;
         }
         published->changed = false;
-        text = format_group_state(published->controller);
+        text = format_state(published->controller);
         if (published->text != NULL && strcmp(text, published->text) == 0) {
             free(text);
             continue;
         }
-        store_event_for_replay(streams, published->controller, "state", text);
+        store_event(streams, published->controller, "state", text);
         free(published->text);
         published->text = text;
     }
@@ -256,11 +253,11 @@ static void on_delivery_timer(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    publish_changed_group_states(streams);
+    publish_states(streams);
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
-        append_unsent_events(stream, buffer);
-        send_or_drop_subscriber(stream, buffer);
+        append_unsent(stream, buffer);
+        send_chunk(stream, buffer);
         evbuffer_drain(buffer, evbuffer_get_length(buffer));
     }
     evbuffer_free(buffer);
@@ -269,7 +266,7 @@ static void on_delivery_timer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Public functions -------------------------------------------------------------------- */
 
-static void schedule_event_delivery(struct api_streams *streams, bool urgent)
+static void schedule_delivery(struct api_streams *streams, bool urgent)
 {
     if (streams->count > 0 &&
         (!evtimer_pending(streams->deliver, NULL) || (urgent && !streams->urgent))) {
@@ -279,7 +276,7 @@ static void schedule_event_delivery(struct api_streams *streams, bool urgent)
 }
 
 /* Returns the group's state as last sent to subscribers, or NULL if the group is not registered. */
-static struct published *find_last_sent_group_state(
+static struct published *find_sent_state(
     const struct api_streams *streams, const struct controller *controller)
 {
     int i;
@@ -292,22 +289,22 @@ static struct published *find_last_sent_group_state(
     return NULL;
 }
 
-void api_start_publishing_group(struct api *api, const struct controller *controller)
+void api_add_group(struct api *api, const struct controller *controller)
 {
     struct api_streams *streams = api->streams;
     size_t wanted = (size_t)streams->n_published + 1;
 
     streams->published = realloc(streams->published, wanted * sizeof streams->published[0]);
     streams->published[streams->n_published++] = (struct published){controller, true, NULL};
-    schedule_event_delivery(streams, false);
+    schedule_delivery(streams, false);
 }
 
 /* Unregisters a group's controller. Clears its pointer in the events kept for replay too, because a
  * new controller may be allocated at the same address. */
-void api_stop_publishing_group(struct api *api, const struct controller *controller)
+void api_remove_group(struct api *api, const struct controller *controller)
 {
     struct api_streams *streams = api->streams;
-    struct published *gone = find_last_sent_group_state(streams, controller);
+    struct published *gone = find_sent_state(streams, controller);
     struct stream *stream, *next;
     int i;
 
@@ -324,7 +321,7 @@ void api_stop_publishing_group(struct api *api, const struct controller *control
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
         if (stream->only == controller) {
-            close_event_stream(stream);
+            close_stream(stream);
         }
     }
     if (gone != NULL) {
@@ -333,7 +330,7 @@ void api_stop_publishing_group(struct api *api, const struct controller *control
     }
 }
 
-static void queue_probe_result_event(
+static void queue_probe_event(
     struct api_streams *streams, const struct controller *controller,
     const struct group_record *record)
 {
@@ -359,12 +356,12 @@ static void queue_probe_result_event(
         group_outcome_name(health->last), "latency_us", (json_int_t)health->latency_us, "time",
         control_json_time(world->ops->wall_ms(world)));
     text = json_dumps(line, JSON_COMPACT);
-    format_sse_event(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
+    format_event(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
     free(text);
     json_decref(line);
 }
 
-void api_queue_event_for_subscribers(
+void api_publish_event(
     struct api *api, const struct controller *controller, const struct group_record *record)
 {
     struct api_streams *streams = api->streams;
@@ -374,20 +371,19 @@ void api_queue_event_for_subscribers(
 
     if (record->kind == GROUP_REC_OBSERVED) {
         if (streams->observing > 0) {
-            queue_probe_result_event(streams, controller, record);
-            schedule_event_delivery(streams, false);
+            queue_probe_event(streams, controller, record);
+            schedule_delivery(streams, false);
         }
         return;
     }
-    published = find_last_sent_group_state(streams, controller);
-    line = control_group_event_to_json(controller, api->control->setup.world, record);
+    published = find_sent_state(streams, controller);
+    line = control_json_event(controller, api->control->setup.world, record);
     text = json_dumps(line, JSON_COMPACT);
-    store_event_for_replay(
-        streams, controller, json_string_value(json_object_get(line, "event")), text);
+    store_event(streams, controller, json_string_value(json_object_get(line, "event")), text);
     if (published != NULL) {
         published->changed = true;
     }
-    schedule_event_delivery(streams, record->kind != GROUP_REC_PROBE);
+    schedule_delivery(streams, record->kind != GROUP_REC_PROBE);
     free(text);
     json_decref(line);
 }
@@ -401,14 +397,14 @@ static void send_initial_events(struct stream *stream, int64_t after)
 
     evbuffer_add_printf(buffer, "retry: 1000\n\n");
     stream->seen = after > 0 && after < stream->streams->last_id ? after : stream->streams->last_id;
-    append_unsent_events(stream, buffer);
+    append_unsent(stream, buffer);
     for (i = 0; i < setup->n_controllers; i++) {
         if (stream->only == NULL || stream->only == setup->controller[i]) {
             struct sse_event sse = {0};
-            char *text = format_group_state(setup->controller[i]);
+            char *text = format_state(setup->controller[i]);
 
-            format_sse_event(&sse, stream->seen, setup->controller[i], "state", text);
-            append_event_if_subscribed(stream, &sse, buffer);
+            format_event(&sse, stream->seen, setup->controller[i], "state", text);
+            append_event(stream, &sse, buffer);
             free(sse.text);
             free(text);
         }
@@ -428,7 +424,7 @@ void api_serve_events(struct control_client *client, const struct command *comma
     struct stream *stream;
 
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) { /* a stream would never end */
-        api_send_response_with_body(request, 200, "text/event-stream", "", 0);
+        api_send_body(request, 200, "text/event-stream", "", 0);
         return;
     }
     if (command->group != NULL) {
@@ -461,7 +457,7 @@ void api_serve_events(struct control_client *client, const struct command *comma
 
 /* Sends a heartbeat comment on each event stream to detect dead connections. Also rechecks all
  * groups, because their state can change without an event. */
-void api_streams_send_heartbeat(struct api_streams *streams)
+void api_streams_heartbeat(struct api_streams *streams)
 {
     struct stream *stream, *next;
     struct evbuffer *heartbeat;
@@ -474,14 +470,14 @@ void api_streams_send_heartbeat(struct api_streams *streams)
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
         evbuffer_add(heartbeat, ":\n\n", 3);
-        send_or_drop_subscriber(stream, heartbeat);
+        send_chunk(stream, heartbeat);
         evbuffer_drain(heartbeat, evbuffer_get_length(heartbeat));
     }
     evbuffer_free(heartbeat);
     for (i = 0; i < streams->n_published; i++) {
         streams->published[i].changed = true;
     }
-    schedule_event_delivery(streams, false);
+    schedule_delivery(streams, false);
 }
 
 int api_streams_count(const struct api_streams *streams)
@@ -507,7 +503,7 @@ void api_streams_free(struct api_streams *streams)
     int i;
 
     while (streams->streams != NULL) {
-        close_event_stream(streams->streams);
+        close_stream(streams->streams);
     }
     for (i = 0; i < KEPT; i++) {
         free(streams->kept[i].text);

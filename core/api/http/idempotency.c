@@ -23,7 +23,7 @@ struct api_keys {
     struct key key[KEYS];
 };
 
-struct api_keys *api_idempotency_keys_new(const char *directory)
+struct api_keys *idempotency_new(const char *directory)
 {
     struct api_keys *keys = calloc(1, sizeof *keys);
     int i;
@@ -40,7 +40,7 @@ struct api_keys *api_idempotency_keys_new(const char *directory)
     return keys;
 }
 
-void api_idempotency_keys_free(struct api_keys *keys)
+void idempotency_free(struct api_keys *keys)
 {
     if (keys->fd >= 0) {
         close(keys->fd);
@@ -49,7 +49,7 @@ void api_idempotency_keys_free(struct api_keys *keys)
 }
 
 /* Writes an idempotency key to its file. If that fails, the key is lost at the next restart. */
-static void write_idempotency_key_to_file(struct api_keys *keys, const struct key *key)
+static void save_key(struct api_keys *keys, const struct key *key)
 {
     ssize_t written;
 
@@ -60,12 +60,12 @@ static void write_idempotency_key_to_file(struct api_keys *keys, const struct ke
     (void)written;
 }
 
-static const char *get_idempotency_key_header(struct evhttp_request *request)
+static const char *get_request_key(struct evhttp_request *request)
 {
     return api_get_header(request, "Idempotency-Key");
 }
 
-static struct key *find_idempotency_key(struct api_keys *keys, const char *text)
+static struct key *find_key(struct api_keys *keys, const char *text)
 {
     int i;
 
@@ -77,7 +77,7 @@ static struct key *find_idempotency_key(struct api_keys *keys, const char *text)
     return NULL;
 }
 
-static struct key *find_oldest_idempotency_key(struct api_keys *keys)
+static struct key *find_oldest_key(struct api_keys *keys)
 {
     struct key *found = &keys->key[0];
     int i;
@@ -88,9 +88,9 @@ static struct key *find_oldest_idempotency_key(struct api_keys *keys)
     return found;
 }
 
-bool api_record_key_or_reject_replay(struct api *api, struct evhttp_request *request)
+bool idempotency_admit(struct api *api, struct evhttp_request *request)
 {
-    const char *text = get_idempotency_key_header(request);
+    const char *text = get_request_key(request);
     struct key *key;
 
     if (text == NULL) {
@@ -102,29 +102,29 @@ bool api_record_key_or_reject_replay(struct api *api, struct evhttp_request *req
             API_KEY_MAX);
         return false;
     }
-    if (find_idempotency_key(api->keys, text) != NULL) {
+    if (find_key(api->keys, text) != NULL) {
         api_send_error(
             request, 409, "refused",
             "replayed: a request with this Idempotency-Key was already received, and is not "
             "executed again");
         return false;
     }
-    key = find_oldest_idempotency_key(api->keys);
+    key = find_oldest_key(api->keys);
     memset(key, 0, sizeof *key);
     key->number = ++api->keys->last;
     snprintf(key->id, sizeof key->id, "%s", text);
-    write_idempotency_key_to_file(api->keys, key);
+    save_key(api->keys, key);
     return true;
 }
 
-void api_forget_idempotency_key(struct api *api, struct evhttp_request *request)
+void idempotency_forget(struct api *api, struct evhttp_request *request)
 {
-    const char *text = get_idempotency_key_header(request);
-    struct key *key = text != NULL ? find_idempotency_key(api->keys, text) : NULL;
+    const char *text = get_request_key(request);
+    struct key *key = text != NULL ? find_key(api->keys, text) : NULL;
 
     /* Only a POST records its key, so no other request may erase one. */
     if (key != NULL && evhttp_request_get_command(request) == EVHTTP_REQ_POST) {
         memset(key, 0, sizeof *key);
-        write_idempotency_key_to_file(api->keys, key);
+        save_key(api->keys, key);
     }
 }

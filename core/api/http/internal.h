@@ -74,10 +74,10 @@ struct api {
 /* ---- api.c ------------------------------------------------------------------------------ */
 
 /* Creates an HTTP server that passes its requests to api_route_request. It does not listen yet. */
-struct evhttp *api_create_http_server(struct api *api);
+struct evhttp *api_create_server(struct api *api);
 /* Callback for evconnlistener_set_error_cb. Disables the listener for up to a second: if
  * descriptors have run out, the socket stays readable and the event loop would spin. */
-void api_disable_listener_on_error(struct evconnlistener *listener, void *unused);
+void api_on_accept_error(struct evconnlistener *listener, void *unused);
 
 /* ---- socket.c --------------------------------------------------------------------------- */
 
@@ -99,14 +99,14 @@ bool api_ensure_certificate(
 /* Starts tracking a new TLS connection. Its state is freed together with `ssl`. */
 void api_conn_register(struct api *api, SSL *ssl, struct bufferevent *stream);
 /* The three timeout functions below act only on a TLS connection that is still open. */
-void api_conn_clear_idle_deadline(struct evhttp_request *request); /* stops the request timeout */
+void api_conn_clear_deadline(struct evhttp_request *request);    /* stops the request timeout */
 void api_conn_set_authenticated(struct evhttp_request *request); /* allows the long idle timeout */
-void api_conn_restart_idle_deadline(struct evhttp_request *request); /* starts the idle timeout */
+void api_conn_reset_deadline(struct evhttp_request *request);    /* starts the idle timeout */
 /* Returns X509_V_OK, or the verification error of a TLS request's client certificate. */
-long api_conn_get_certificate_error(struct evhttp_request *request);
-int api_conn_record_certificate_error(int good, X509_STORE_CTX *store); /* for SSL_CTX_set_verify */
+long api_conn_verify_error(struct evhttp_request *request);
+int api_conn_on_verify(int good, X509_STORE_CTX *store); /* for SSL_CTX_set_verify */
 /* Closes the connections whose timeout has expired. */
-void api_close_idle_connections(struct api *api);
+void api_expire_connections(struct api *api);
 void api_detach_connections(struct api *api);
 
 /* Counts a request, or a failed login if `failed`. Returns false if the caller `name` exceeds its
@@ -128,12 +128,12 @@ enum api_login {
 };
 
 /* Authenticates the caller of a request. On failure, `why` has the error message for the caller. */
-enum api_login api_authenticate_request(
+enum api_login api_authenticate(
     struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size);
 
 /* Identifies the peer of the UNIX socket `fd` by SO_PEERCRED, which the client can't forge. */
-bool api_identify_socket_peer(int fd, struct api_caller *caller);
+bool api_identify_peer(int fd, struct api_caller *caller);
 
 /* Returns true if a browser sent the request on behalf of another site's page (CSRF). */
 bool api_is_cross_site(struct evhttp_request *request);
@@ -147,13 +147,13 @@ command_fn api_serve_openapi;
 
 /* ---- idempotency.c ----------------------------------------------------------------------- */
 
-struct api_keys *api_idempotency_keys_new(const char *directory);
-void api_idempotency_keys_free(struct api_keys *keys);
+struct api_keys *idempotency_new(const char *directory);
+void idempotency_free(struct api_keys *keys);
 /* Records the request's Idempotency-Key, and returns true if the key is new or missing. Otherwise
  * sends an error response and returns false. */
-bool api_record_key_or_reject_replay(struct api *api, struct evhttp_request *request);
+bool idempotency_admit(struct api *api, struct evhttp_request *request);
 /* Forgets the Idempotency-Key of a refused request, so that the client may retry with it. */
-void api_forget_idempotency_key(struct api *api, struct evhttp_request *request);
+void idempotency_forget(struct api *api, struct evhttp_request *request);
 
 /* ---- response.c ----------------------------------------------------------------------------- */
 
@@ -162,32 +162,32 @@ const char *api_client_address(struct evhttp_request *request);
 
 /* Disables a connection's idle timeout until the whole response has been sent; a client that stops
  * reading for API_IDLE_MS is still closed. Must be called first for each request. */
-void api_suspend_idle_timeout(struct evhttp_request *request);
+void api_suspend_timeout(struct evhttp_request *request);
 
 void api_send_error(
     struct evhttp_request *request, int status, const char *code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void api_send_response_with_body(
+void api_send_body(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len);
 /* Begins a chunked response with status 200. There is no time limit between chunks. */
-void api_begin_chunked_response(struct evhttp_request *request, const char *type);
+void api_begin_chunks(struct evhttp_request *request, const char *type);
 
 /* Serves the file of the web page at `path`. Returns false if there is no such file. */
-bool api_serve_page_file(struct evhttp_request *request, const char *path);
+bool api_serve_page(struct evhttp_request *request, const char *path);
 
 /* Allocates the state of an API request and runs its handler `run`. The state is freed after the
  * response. */
-void api_create_client_and_run_handler(
+void api_run_handler(
     struct api *api, struct evhttp_request *request, const struct api_caller *caller,
     command_fn *run, const struct command *command);
-void api_abort_pending_requests(struct api *api);
+void api_abort_requests(struct api *api);
 
 /* ---- monitoring.c -------------------------------------------------------------------------- */
 
 /* HTTP handlers for the Prometheus metrics, and for one group's Nagios, PRTG or JSON status. */
-command_fn api_serve_metrics, api_serve_group_check_result;
+command_fn api_serve_metrics, api_serve_check;
 /* Frees all Prometheus scrapes, or only those whose connection has closed. */
-void api_free_metrics_scrapes(struct api *api, bool all);
+void api_free_scrapes(struct api *api, bool all);
 
 /* ---- events.c --------------------------------------------------------------------------- */
 
@@ -195,7 +195,7 @@ struct api_streams *api_streams_new(struct api *api);
 void api_streams_free(struct api_streams *streams);
 /* Responds with an event stream that begins now, or after the event in Last-Event-ID. */
 command_fn api_serve_events;
-void api_streams_send_heartbeat(struct api_streams *streams);
+void api_streams_heartbeat(struct api_streams *streams);
 int api_streams_count(const struct api_streams *streams);
 
 #endif

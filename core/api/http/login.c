@@ -17,7 +17,7 @@
 
 /* Extracts the token from an Authorization header: Bearer (RFC 6750, 2.1), or the password of Basic
  * (RFC 7617) for senders that support nothing else. */
-static bool parse_authorization_header(const char *value, char token[TOKEN_LONGEST])
+static bool parse_authorization(const char *value, char token[TOKEN_LONGEST])
 {
     char *pair;
     const char *colon;
@@ -39,7 +39,7 @@ static bool parse_authorization_header(const char *value, char token[TOKEN_LONGE
     return colon != NULL;
 }
 
-static bool login_by_api_token(
+static bool login_by_token(
     struct api *api, const char *value, struct api_caller *caller, char *why, size_t size)
 {
     struct world *world = api->control->setup.world;
@@ -47,12 +47,11 @@ static bool login_by_api_token(
     const struct token *token;
     bool expired;
 
-    if (!parse_authorization_header(value, text)) {
+    if (!parse_authorization(value, text)) {
         snprintf(why, size, "Authorization must be \"Bearer TOKEN\"; baton token add makes one");
         return false;
     }
-    token = tokens_find_unexpired_by_secret(
-        api->control->tokens, text, world->ops->wall_ms(world), &expired);
+    token = tokens_find(api->control->tokens, text, world->ops->wall_ms(world), &expired);
     OPENSSL_cleanse(text, sizeof text);
     if (token == NULL) {
         snprintf(
@@ -67,7 +66,7 @@ static bool login_by_api_token(
 
 /* Reads access_token from a form body (RFC 6750, 2.2), for senders that can't set headers. Writes
  * "Bearer TOKEN" or "" to `value`. */
-static void read_api_token_from_form(struct evhttp_request *request, char value[TOKEN_LONGEST])
+static void read_form_token(struct evhttp_request *request, char value[TOKEN_LONGEST])
 {
     static const char key[] = "access_token=";
     struct evbuffer *input = evhttp_request_get_input_buffer(request);
@@ -110,7 +109,7 @@ static bool login_by_certificate(
     size_t size)
 {
     X509 *certificate = get_client_certificate(request);
-    long wrong = api_conn_get_certificate_error(request);
+    long wrong = api_conn_verify_error(request);
     char name[sizeof caller->name] = "";
     int i, len;
 
@@ -144,7 +143,7 @@ static bool login_by_certificate(
     return false;
 }
 
-bool api_identify_socket_peer(int fd, struct api_caller *caller)
+bool api_identify_peer(int fd, struct api_caller *caller)
 {
     struct ucred peer;
     socklen_t len = sizeof peer;
@@ -160,7 +159,7 @@ bool api_identify_socket_peer(int fd, struct api_caller *caller)
     return true;
 }
 
-enum api_login api_authenticate_request(
+enum api_login api_authenticate(
     struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size)
 {
@@ -171,14 +170,14 @@ enum api_login api_authenticate_request(
 
     if (evhttp_connection_get_server(connection) != api->http) {
         snprintf(why, size, "can't get the user ID of the socket's client from the kernel");
-        return api_identify_socket_peer(
+        return api_identify_peer(
                    bufferevent_getfd(evhttp_connection_get_bufferevent(connection)), caller)
                    ? API_AUTHENTICATED
                    : API_NO_CREDENTIALS;
     }
-    read_api_token_from_form(request, form);
+    read_form_token(request, form);
     authorization = authorization == NULL && form[0] != '\0' ? form : authorization;
-    known = authorization != NULL ? login_by_api_token(api, authorization, caller, why, size)
+    known = authorization != NULL ? login_by_token(api, authorization, caller, why, size)
                                   : login_by_certificate(api, request, caller, why, size);
     OPENSSL_cleanse(form, sizeof form);
     return known                                                              ? API_AUTHENTICATED

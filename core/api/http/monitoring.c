@@ -20,7 +20,7 @@ struct api_scrape {
     struct api_scrape *prev, *next;
 };
 
-static void end_metrics_scrape(struct api_scrape *scrape)
+static void end_scrape(struct api_scrape *scrape)
 {
     DL_DELETE(scrape->api->scrapes, scrape);
     /* ending the reply frees the HTTP request, even if its connection is closed */
@@ -28,53 +28,53 @@ static void end_metrics_scrape(struct api_scrape *scrape)
     free(scrape);
 }
 
-static char *format_next_metrics_chunk(struct api *api, int64_t *at, size_t *len)
+static char *format_chunk(struct api *api, int64_t *at, size_t *len)
 {
     const struct control_setup *setup = &api->control->setup;
     struct metrics_facts facts = {
         .version = BATON_VERSION,
         .socket_clients = api_socket_count_clients(api->socket),
         .api_clients = api->n_connections,
-        .journal_write_errors = journal_get_write_error_count(setup->journal),
+        .journal_write_errors = journal_error_count(setup->journal),
         .in_pool = setup->pool != NULL};
     struct pool_state state;
 
     if (facts.in_pool) {
-        controller_pool_get_state(setup->pool, &state);
+        pool_get_state(setup->pool, &state);
         facts.lease_valid = state.proven_ms != 0;
     }
     return metrics_format_chunk(api->control->metrics, &facts, METRICS_PIECE, at, len);
 }
 
-static void on_metrics_chunk_sent(struct evhttp_connection *connection, void *arg);
+static void on_chunk_sent(struct evhttp_connection *connection, void *arg);
 
-static void send_next_metrics_chunk(struct api_scrape *scrape)
+static void send_chunk(struct api_scrape *scrape)
 {
     struct evbuffer *piece;
     size_t len;
     char *text;
 
     if (scrape->begun && scrape->at == 0) {
-        end_metrics_scrape(scrape);
+        end_scrape(scrape);
         return;
     }
     scrape->begun = true;
     piece = evbuffer_new();
-    text = format_next_metrics_chunk(scrape->api, &scrape->at, &len);
+    text = format_chunk(scrape->api, &scrape->at, &len);
     evbuffer_add(piece, text, len);
     free(text);
-    evhttp_send_reply_chunk_with_cb(scrape->request, piece, on_metrics_chunk_sent, scrape);
+    evhttp_send_reply_chunk_with_cb(scrape->request, piece, on_chunk_sent, scrape);
     evbuffer_free(piece);
 }
 
 /* Sends the next chunk of metrics only if the output buffer is empty. libevent 2.1 may call this
  * late, for an earlier chunk; ending the response then would discard the unsent data. */
-static void on_metrics_chunk_sent(struct evhttp_connection *connection, void *arg)
+static void on_chunk_sent(struct evhttp_connection *connection, void *arg)
 {
     struct bufferevent *stream = evhttp_connection_get_bufferevent(connection);
 
     if (evbuffer_get_length(bufferevent_get_output(stream)) == 0) {
-        send_next_metrics_chunk(arg);
+        send_chunk(arg);
     }
 }
 
@@ -87,30 +87,30 @@ void api_serve_metrics(struct control_client *client, const struct command *comm
 
     (void)command;
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) {
-        api_send_response_with_body(request, 200, type, "", 0);
+        api_send_body(request, 200, type, "", 0);
         return;
     }
     scrape = calloc(1, sizeof *scrape);
     scrape->api = api;
     scrape->request = request;
     DL_APPEND(api->scrapes, scrape);
-    api_begin_chunked_response(request, type);
-    send_next_metrics_chunk(scrape);
+    api_begin_chunks(request, type);
+    send_chunk(scrape);
 }
 
-void api_free_metrics_scrapes(struct api *api, bool all)
+void api_free_scrapes(struct api *api, bool all)
 {
     struct api_scrape *scrape, *next;
 
     DL_FOREACH_SAFE(api->scrapes, scrape, next)
     {
         if (all || evhttp_request_get_connection(scrape->request) == NULL) {
-            end_metrics_scrape(scrape);
+            end_scrape(scrape);
         }
     }
 }
 
-void api_serve_group_check_result(struct control_client *client, const struct command *command)
+void api_serve_check(struct control_client *client, const struct command *command)
 {
     struct evhttp_request *request = client->request;
     struct baton_error error;
@@ -119,17 +119,17 @@ void api_serve_group_check_result(struct control_client *client, const struct co
     enum verdict_format format = VERDICT_JSON;
     enum verdict_level level;
 
-    if (command->format != NULL && !verdict_parse_output_format(command->format, &format)) {
+    if (command->format != NULL && !verdict_parse_format(command->format, &format)) {
         api_send_error(
             request, 400, "invalid", "format=%.64s: must be json, nagios or prtg", command->format);
     } else if (controller == NULL) {
         api_send_error(request, 404, baton_err_name(error.code), "%s", error.text);
     } else {
-        json_t *groups = json_pack(
-            "[o]", control_group_status_to_json(controller, client->control->setup.world));
-        char *text = verdict_format_monitoring_output(groups, format, &level);
+        json_t *groups =
+            json_pack("[o]", control_json_status(controller, client->control->setup.world));
+        char *text = verdict_format_check(groups, format, &level);
 
-        api_send_response_with_body(
+        api_send_body(
             request, 200,
             format == VERDICT_NAGIOS ? "text/plain; charset=utf-8" : "application/json", text,
             strlen(text));

@@ -13,20 +13,20 @@
 
 static const struct timeval idle = {API_IDLE_MS / 1000, 0};
 
-static void restore_idle_timeout_after_send(struct evhttp_request *request, void *unused)
+static void restore_timeout(struct evhttp_request *request, void *unused)
 {
     (void)unused;
     bufferevent_set_timeouts(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), &idle, &idle);
-    api_conn_restart_idle_deadline(request);
+    api_conn_reset_deadline(request);
 }
 
-void api_suspend_idle_timeout(struct evhttp_request *request)
+void api_suspend_timeout(struct evhttp_request *request)
 {
     bufferevent_set_timeouts(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), NULL, &idle);
-    evhttp_request_set_on_complete_cb(request, restore_idle_timeout_after_send, NULL);
-    api_conn_clear_idle_deadline(request);
+    evhttp_request_set_on_complete_cb(request, restore_timeout, NULL);
+    api_conn_clear_deadline(request);
 }
 
 static void add_common_headers(struct evhttp_request *request, const char *type)
@@ -48,8 +48,7 @@ static void send_reply(
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
     add_common_headers(request, type);
-    api_conn_restart_idle_deadline(
-        request); /* also limits a client that reads the response very slowly */
+    api_conn_reset_deadline(request); /* also limits a client that reads the response very slowly */
     evhttp_send_reply(request, status, NULL, wanted ? body : NULL);
     /* Enable writing again: evhttp does not notice if the kernel refused to register the event. */
     if (connection != NULL) {
@@ -57,13 +56,13 @@ static void send_reply(
     }
 }
 
-void api_begin_chunked_response(struct evhttp_request *request, const char *type)
+void api_begin_chunks(struct evhttp_request *request, const char *type)
 {
     add_common_headers(request, type);
     evhttp_send_reply_start(request, 200, NULL);
 }
 
-void api_send_response_with_body(
+void api_send_body(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len)
 {
     struct evbuffer *body = evbuffer_new();
@@ -74,7 +73,7 @@ void api_send_response_with_body(
 }
 
 /* Maps the error code of a JSON response to an HTTP status (RFC 9110). */
-static int http_status_from_json_error(const json_t *answer)
+static int get_http_status(const json_t *answer)
 {
     static const struct {
         const char *code;
@@ -104,7 +103,7 @@ static void send_json_response(struct evhttp_request *request, int status, json_
     size_t len = strlen(text);
 
     text[len++] = '\n'; /* overwrites the terminating NUL */
-    api_send_response_with_body(request, status, "application/json", text, len);
+    api_send_body(request, status, "application/json", text, len);
     free(text);
     json_decref(answer);
 }
@@ -120,9 +119,7 @@ void api_send_error(
     va_end(args);
     send_json_response(
         request, status,
-        json_pack(
-            "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text",
-            text_to_json_string(text)));
+        json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text", text_to_json(text)));
 }
 
 const char *api_get_header(struct evhttp_request *request, const char *name)
@@ -148,7 +145,7 @@ const char *api_client_address(struct evhttp_request *request)
 
 /* ---- The web page ------------------------------------------------------------------------ */
 
-bool api_serve_page_file(struct evhttp_request *request, const char *path)
+bool api_serve_page(struct evhttp_request *request, const char *path)
 {
     const struct page_asset *asset = page_find_asset(path);
     struct evkeyvalq *out = evhttp_request_get_output_headers(request);
@@ -159,7 +156,7 @@ bool api_serve_page_file(struct evhttp_request *request, const char *path)
     if (asset == NULL || (method != EVHTTP_REQ_GET && method != EVHTTP_REQ_HEAD)) {
         return false;
     }
-    evhttp_add_header(out, "Content-Security-Policy", page_get_csp_header());
+    evhttp_add_header(out, "Content-Security-Policy", page_csp_header());
     evhttp_add_header(out, "Referrer-Policy", "no-referrer");
     evhttp_add_header(out, "Cache-Control", "no-cache"); /* the browser revalidates by ETag */
     evhttp_add_header(out, "ETag", asset->etag);
@@ -168,9 +165,9 @@ bool api_serve_page_file(struct evhttp_request *request, const char *path)
         send_reply(request, 304, asset->type, NULL);
     } else if (accepts != NULL && strstr(accepts, "gzip") != NULL) {
         evhttp_add_header(out, "Content-Encoding", "gzip");
-        api_send_response_with_body(request, 200, asset->type, asset->gzip, asset->gzip_len);
+        api_send_body(request, 200, asset->type, asset->gzip, asset->gzip_len);
     } else {
-        api_send_response_with_body(request, 200, asset->type, asset->plain, asset->plain_len);
+        api_send_body(request, 200, asset->type, asset->plain, asset->plain_len);
     }
     return true;
 }
@@ -201,7 +198,7 @@ static void free_client_callback(evutil_socket_t fd, short what, void *arg)
  * that began and then failed. */
 static bool was_command_refused(const json_t *answer)
 {
-    int status = http_status_from_json_error(answer);
+    int status = get_http_status(answer);
 
     return status >= 400 && status < 500 && json_object_get(answer, "took_ms") == NULL;
 }
@@ -212,7 +209,7 @@ static void send_json_line(struct control_client *client, const json_t *line)
     char *text = json_dumps(line, JSON_COMPACT);
 
     if (!client->streams) {
-        api_begin_chunked_response(client->request, JSON_LINES);
+        api_begin_chunks(client->request, JSON_LINES);
         client->streams = true;
     }
     evbuffer_add_printf(chunk, "%s\n", text);
@@ -234,20 +231,20 @@ void control_send_progress(struct control_client *client, json_t *line)
 void control_send_response(struct control_client *client, json_t *answer)
 {
     if (was_command_refused(answer)) {
-        api_forget_idempotency_key(client->control->api, client->request);
+        idempotency_forget(client->control->api, client->request);
     }
     if (client->streams) {
         send_json_line(client, answer);
         evhttp_send_reply_end(client->request);
         json_decref(answer);
     } else {
-        send_json_response(client->request, http_status_from_json_error(answer), answer);
+        send_json_response(client->request, get_http_status(answer), answer);
     }
     client->request = NULL;
     event_active(client->free_event, EV_TIMEOUT, 0);
 }
 
-void api_create_client_and_run_handler(
+void api_run_handler(
     struct api *api, struct evhttp_request *request, const struct api_caller *caller,
     command_fn *run, const struct command *command)
 {
@@ -270,7 +267,7 @@ void api_create_client_and_run_handler(
     }
 }
 
-void api_abort_pending_requests(struct api *api)
+void api_abort_requests(struct api *api)
 {
     struct control_client *client, *next;
 

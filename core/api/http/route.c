@@ -31,32 +31,31 @@ static const struct route {
      * body itself. */
     const char *keys;
 } routes[] = {
-    {GET, "/healthz", ANYBODY, queries_answer_liveness_check, NULL},
+    {GET, "/healthz", ANYBODY, queries_liveness, NULL},
     {GET, "/metrics", OBSERVER, api_serve_metrics, NULL},
     {GET, "/v1/openapi.json", ANYBODY, api_serve_openapi, NULL},
-    {GET, "/v1/whoami", OBSERVER, queries_get_caller_identity, NULL},
-    {GET, "/v1/machine", OBSERVER, queries_get_state_machine, NULL},
-    {GET, "/v1/groups", OBSERVER, queries_list_groups, "group after limit"},
-    {GET, GROUP, OBSERVER, queries_send_group_status, ""},
-    {GET, GROUP "/check", OBSERVER, api_serve_group_check_result, "format"},
-    {GET, "/v1/history", OBSERVER, queries_get_history,
+    {GET, "/v1/whoami", OBSERVER, queries_whoami, NULL},
+    {GET, "/v1/machine", OBSERVER, queries_machine, NULL},
+    {GET, "/v1/groups", OBSERVER, queries_groups, "group after limit"},
+    {GET, GROUP, OBSERVER, queries_status, ""},
+    {GET, GROUP "/check", OBSERVER, api_serve_check, "format"},
+    {GET, "/v1/history", OBSERVER, queries_history,
      "group node kind probe search since until after limit observations"},
     {GET, "/v1/events", OBSERVER, api_serve_events, "group observations"},
     {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait " COMMON_KEYS},
     {POST, GROUP "/failback", OPERATOR, actions_failback, "wait " COMMON_KEYS},
-    {POST, GROUP "/drill", OPERATOR, actions_start_or_schedule_drill,
+    {POST, GROUP "/drill", OPERATOR, actions_drill,
      "at cancel wait fence node dry_run " COMMON_KEYS},
     {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " COMMON_KEYS},
     {POST, GROUP "/resume", OPERATOR, actions_resume, COMMON_KEYS},
     {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " COMMON_KEYS},
-    {POST, GROUP "/maintenance", OPERATOR, actions_set_maintenance,
-     "node until end wait " COMMON_KEYS},
-    {POST, GROUP "/announce", OPERATOR, actions_announce_addresses, COMMON_KEYS},
+    {POST, GROUP "/maintenance", OPERATOR, actions_maintenance, "node until end wait " COMMON_KEYS},
+    {POST, GROUP "/announce", OPERATOR, actions_announce, COMMON_KEYS},
     {POST, GROUP "/alerts", OPERATOR, control_receive_alerts, NULL},
     {POST, "/v1/reload", OPERATOR, actions_reload, "reason by"},
-    {GET, "/v1/tokens", LOCAL, control_list_api_tokens, ""},
-    {POST, "/v1/tokens", LOCAL, control_create_api_token, "name role expires_ms"},
-    {POST, "/v1/tokens/remove", LOCAL, control_remove_api_token, "name"},
+    {GET, "/v1/tokens", LOCAL, control_token_list, ""},
+    {POST, "/v1/tokens", LOCAL, control_token_add, "name role expires_ms"},
+    {POST, "/v1/tokens/remove", LOCAL, control_token_remove, "name"},
 };
 
 /* State of one request during routing. */
@@ -187,12 +186,12 @@ static bool authorize_request(struct routing *routing)
 }
 
 /* Authenticates the caller and applies the rate limit. If exceeded, sends 429 and returns false. */
-static bool authenticate_and_rate_limit(struct routing *routing)
+static bool admit_caller(struct routing *routing)
 {
     const char *from = api_client_address(routing->request);
     char name[API_RATE_KEY];
 
-    routing->login = api_authenticate_request(
+    routing->login = api_authenticate(
         routing->api, routing->request, &routing->caller, routing->why, sizeof routing->why);
     snprintf(
         name, sizeof name, "%s%s", routing->login == API_AUTHENTICATED ? "person " : "",
@@ -217,13 +216,13 @@ static json_t *parse_query(const struct routing *routing)
 
     TAILQ_FOREACH(pair, &routing->query, next)
     {
-        json_object_set_new_nocheck(given, pair->key, text_to_json_string(pair->value));
+        json_object_set_new_nocheck(given, pair->key, text_to_json(pair->value));
     }
     return given;
 }
 
 /* Parses the body as a JSON object. On error, sends the response and returns NULL. */
-static json_t *parse_json_request_body(struct routing *routing)
+static json_t *parse_body(struct routing *routing)
 {
     struct evbuffer *input = evhttp_request_get_input_buffer(routing->request);
     size_t len = evbuffer_get_length(input);
@@ -260,8 +259,7 @@ static json_t *parse_json_request_body(struct routing *routing)
 }
 
 /* Checks a command's reason, epoch and Idempotency-Key. On error, responds and returns false. */
-static bool check_command_not_stale_or_duplicate(
-    struct routing *routing, const struct command *command)
+static bool admit_command(struct routing *routing, const struct command *command)
 {
     const struct controller *controller =
         control_find_group(routing->api->control, routing->group, NULL);
@@ -283,7 +281,7 @@ static bool check_command_not_stale_or_duplicate(
             group->name, (long long)group->epoch, (long long)command->epoch);
         return false;
     }
-    return api_record_key_or_reject_replay(routing->api, routing->request);
+    return idempotency_admit(routing->api, routing->request);
 }
 
 static void dispatch_request(struct routing *routing)
@@ -301,18 +299,17 @@ static void dispatch_request(struct routing *routing)
         return;
     }
     given = route->keys == NULL ? json_object()
-            : posts             ? parse_json_request_body(routing)
+            : posts             ? parse_body(routing)
                                 : parse_query(routing);
     if (given == NULL) {
         return;
     }
-    if (command_parse_parameters(
-            given, !posts, route->keys, world->ops->wall_ms(world), &command, &error) != BATON_OK) {
+    if (command_parse(given, !posts, route->keys, world->ops->wall_ms(world), &command, &error) !=
+        BATON_OK) {
         api_send_error(routing->request, 400, "invalid", "%s", error.text);
-    } else if (!posts || check_command_not_stale_or_duplicate(routing, &command)) {
+    } else if (!posts || admit_command(routing, &command)) {
         command.group = routing->group[0] != '\0' ? routing->group : command.group;
-        api_create_client_and_run_handler(
-            routing->api, routing->request, &routing->caller, route->run, &command);
+        api_run_handler(routing->api, routing->request, &routing->caller, route->run, &command);
     }
     json_decref(given);
 }
@@ -323,9 +320,9 @@ void api_route_request(struct evhttp_request *request, void *arg)
     char path[512];
 
     TAILQ_INIT(&routing.query);
-    api_suspend_idle_timeout(request);
-    if (authenticate_and_rate_limit(&routing) && parse_uri(&routing, path, sizeof path) &&
-        !api_serve_page_file(request, path)) {
+    api_suspend_timeout(request);
+    if (admit_caller(&routing) && parse_uri(&routing, path, sizeof path) &&
+        !api_serve_page(request, path)) {
         routing.route = find_route(&routing, path);
         if (routing.route != NULL && authorize_request(&routing)) {
             dispatch_request(&routing);

@@ -18,7 +18,7 @@ struct api_socket {
     struct evhttp *http;
     struct evconnlistener *listener; /* owned by `http` */
     /* The newest connection, not yet counted: evhttp sets its descriptor only after
-     * create_connection_bufferevent has returned. */
+     * create_bufferevent has returned. */
     struct bufferevent *newest;
     struct event *count;
     /* Open connections. evhttp does not report a close, so each is identified by its inode. */
@@ -50,7 +50,7 @@ int api_socket_count_clients(const struct api_socket *socket)
     return count;
 }
 
-static void admit_or_reject_new_connection(struct api_socket *socket)
+static void admit_connection(struct api_socket *socket)
 {
     static const char busy[] =
         "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n\r\n"
@@ -60,7 +60,7 @@ static void admit_or_reject_new_connection(struct api_socket *socket)
     struct api_caller caller;
     struct stat status;
 
-    if (fd >= 0 && fstat(fd, &status) == 0 && api_identify_socket_peer(fd, &caller)) {
+    if (fd >= 0 && fstat(fd, &status) == 0 && api_identify_peer(fd, &caller)) {
         int room = caller.may_act ? CONTROL_CLIENTS_MAX : CONTROL_READERS_MAX;
 
         while (place < room && is_connection_open(&socket->connection[place])) {
@@ -84,19 +84,19 @@ static void admit_or_reject_new_connection(struct api_socket *socket)
     }
 }
 
-static void on_admit_connection_event(evutil_socket_t fd, short what, void *arg)
+static void on_admit(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    admit_or_reject_new_connection(arg);
+    admit_connection(arg);
 }
 
-static struct bufferevent *create_connection_bufferevent(struct event_base *base, void *arg)
+static struct bufferevent *create_bufferevent(struct event_base *base, void *arg)
 {
     struct api_socket *socket = arg;
     struct bufferevent *stream = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
 
-    admit_or_reject_new_connection(socket);
+    admit_connection(socket);
     bufferevent_incref(stream);
     socket->newest = stream;
     event_active(socket->count, EV_TIMEOUT, 0);
@@ -214,8 +214,8 @@ enum baton_err api_socket_open(struct api *api, const char *path, struct baton_e
     int fd = -1;
 
     socket->path = strdup(path);
-    socket->http = api_create_http_server(api);
-    socket->count = event_new(base, -1, 0, on_admit_connection_event, socket);
+    socket->http = api_create_server(api);
+    socket->count = event_new(base, -1, 0, on_admit, socket);
     if (bind_unix_socket(socket, &fd, error) != BATON_OK) {
         return error->code;
     }
@@ -226,9 +226,9 @@ enum baton_err api_socket_open(struct api *api, const char *path, struct baton_e
         close(fd);
         return BATON_IO;
     }
-    evhttp_set_bevcb(socket->http, create_connection_bufferevent, socket);
+    evhttp_set_bevcb(socket->http, create_bufferevent, socket);
     evhttp_bind_listener(socket->http, socket->listener);
-    evconnlistener_set_error_cb(socket->listener, api_disable_listener_on_error);
+    evconnlistener_set_error_cb(socket->listener, api_on_accept_error);
     return BATON_OK;
 }
 
@@ -239,7 +239,7 @@ void api_socket_free(struct api_socket *socket)
     if (socket == NULL) {
         return;
     }
-    admit_or_reject_new_connection(socket);
+    admit_connection(socket);
     evhttp_free(socket->http);
     event_free(socket->count);
     if (lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&

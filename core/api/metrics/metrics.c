@@ -81,7 +81,7 @@ static bool has_same_probes(const struct metrics_group *m, const struct group *g
     return true;
 }
 
-static void carry_over_probe_counters(
+static void copy_probe_counters(
     struct metrics_probe *probe, const char *name, const struct metrics_group *m, int node)
 {
     int i;
@@ -103,8 +103,7 @@ static void rebuild_probe_counters(struct metrics_group *m, const struct group *
 
     for (node = 0; node < group->n_nodes; node++) {
         for (i = 0; i < n_probes; i++) {
-            carry_over_probe_counters(
-                &probe[node * n_probes + i], group->rules.probe[i].name, m, node);
+            copy_probe_counters(&probe[node * n_probes + i], group->rules.probe[i].name, m, node);
         }
     }
     free(m->probe);
@@ -112,7 +111,7 @@ static void rebuild_probe_counters(struct metrics_group *m, const struct group *
     m->n_probes = n_probes;
 }
 
-static int find_histogram_bucket(const int64_t *bound, int n, int64_t value)
+static int find_bucket(const int64_t *bound, int n, int64_t value)
 {
     int i = 0;
 
@@ -135,8 +134,7 @@ static void count_probe_result(
     probe = &m->probe[record->node * m->n_probes + record->probe];
     probe->outcomes[health->last]++;
     if (health->last != GROUP_UNKNOWN) {
-        probe->latencies[find_histogram_bucket(
-            metrics_latency_us, METRICS_LATENCIES, health->latency_us)]++;
+        probe->latencies[find_bucket(metrics_latency_us, METRICS_LATENCIES, health->latency_us)]++;
         probe->latency_us += health->latency_us;
     }
 }
@@ -154,7 +152,7 @@ static void count_finished_move(struct metrics_group *m, enum group_notice notic
     moves = &m->moves[m->moving];
     moves->ends[notice - GROUP_NOTICE_COMPLETED]++;
     if (notice == GROUP_NOTICE_COMPLETED) {
-        moves->durations[find_histogram_bucket(metrics_duration_ms, METRICS_DURATIONS, took_ms)]++;
+        moves->durations[find_bucket(metrics_duration_ms, METRICS_DURATIONS, took_ms)]++;
         moves->duration_ms += took_ms;
     }
     m->moving = -1;
@@ -162,7 +160,7 @@ static void count_finished_move(struct metrics_group *m, enum group_notice notic
 
 /* Remembers the kind and start time of the running move. The next move may already have begun when
  * the end of the previous one is reported. */
-static void record_move_kind_and_start_time(struct metrics_group *m, const struct group *group)
+static void track_move(struct metrics_group *m, const struct group *group)
 {
     int i;
 
@@ -184,17 +182,17 @@ static bool is_service_down(const struct controller *controller)
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (node_view_get_node_for_display(controller, i, &copy)->state == FSM_ACTIVE) {
-            return node_view_is_group_serving(controller) == GROUP_NO;
+        if (node_view_get(controller, i, &copy)->state == FSM_ACTIVE) {
+            return node_view_is_serving(controller) == GROUP_NO;
         }
     }
-    controller_get_peer_data_staleness(controller, &peer_view);
+    controller_get_staleness(controller, &peer_view);
     return group->phase == GROUP_RUNNING && !peer_view.service_unknown;
 }
 
 /* Adds the time since the last call to the outage total if the service was down, and notes whether
  * it is down now. */
-static void accumulate_outage_time(struct metrics_group *m, int64_t now_ms)
+static void count_outage(struct metrics_group *m, int64_t now_ms)
 {
     if (m->down) {
         m->down_ms += now_ms - m->counted_ms;
@@ -205,17 +203,17 @@ static void accumulate_outage_time(struct metrics_group *m, int64_t now_ms)
 
 /* ---- Public functions ----------------------------------------------------------------------- */
 
-void metrics_update_outage_and_probes(struct metrics *metrics, struct metrics_group *m)
+void metrics_update_group(struct metrics *metrics, struct metrics_group *m)
 {
     const struct group *group = controller_group(m->controller);
 
-    accumulate_outage_time(m, world_now_ms(metrics->world));
+    count_outage(m, world_now_ms(metrics->world));
     if (!has_same_probes(m, group)) {
         rebuild_probe_counters(m, group);
     }
 }
 
-void metrics_count_group_event(
+void metrics_count_event(
     struct metrics *metrics, const struct controller *controller, const struct group_record *record)
 {
     const struct group *group = controller_group(controller);
@@ -231,7 +229,7 @@ void metrics_count_group_event(
         return;
     }
     now_ms = world_now_ms(metrics->world);
-    accumulate_outage_time(m, now_ms);
+    count_outage(m, now_ms);
     if (group_record_is_notice(record)) {
         assert(record->notice < METRICS_NOTICES);
         m->notices[record->notice]++;
@@ -240,5 +238,5 @@ void metrics_count_group_event(
             count_finished_move(m, record->notice, now_ms);
         }
     }
-    record_move_kind_and_start_time(m, group);
+    track_move(m, group);
 }

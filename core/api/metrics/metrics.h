@@ -25,7 +25,7 @@ void metrics_remove_group(struct metrics *metrics, const struct controller *cont
 
 /* Updates the metrics from a group's event record. Must be cheap: it runs for every probe
  * result. */
-void metrics_count_group_event(
+void metrics_count_event(
     struct metrics *metrics, const struct controller *controller,
     const struct group_record *record);
 

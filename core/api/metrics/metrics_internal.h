@@ -53,7 +53,7 @@ extern const int64_t metrics_duration_ms[METRICS_DURATIONS];
 extern const enum group_move_kind metrics_kinds[METRICS_KINDS];
 
 /* Updates a group's outage time, and rebuilds its probe counters if the policy has changed. */
-void metrics_update_outage_and_probes(struct metrics *metrics, struct metrics_group *group);
+void metrics_update_group(struct metrics *metrics, struct metrics_group *group);
 
 /* ---- exposition.c --------------------------------------------------------------------------- */
 
@@ -84,6 +84,6 @@ void exposition_write_histogram(
 
 /* ---- metrics_process.c ----------------------------------------------------------------------- */
 
-void metrics_write_process_stats(struct metrics_page *page, int64_t began_wall_ms);
+void metrics_write_process(struct metrics_page *page, int64_t began_wall_ms);
 
 #endif

@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-static int64_t get_cpu_time_us(void)
+static int64_t cpu_time_us(void)
 {
     struct rusage usage;
 
@@ -18,7 +18,7 @@ static int64_t get_cpu_time_us(void)
            usage.ru_utime.tv_usec + usage.ru_stime.tv_usec;
 }
 
-static void write_memory_metrics(struct metrics_page *page)
+static void write_memory(struct metrics_page *page)
 {
     FILE *file = fopen("/proc/self/statm", "re");
     int64_t all, resident, page_size = sysconf(_SC_PAGESIZE);
@@ -41,7 +41,7 @@ static void write_memory_metrics(struct metrics_page *page)
     fclose(file);
 }
 
-static void write_descriptor_metrics(struct metrics_page *page)
+static void write_descriptors(struct metrics_page *page)
 {
     DIR *directory = opendir("/proc/self/fd");
     struct rlimit limit;
@@ -63,15 +63,15 @@ static void write_descriptor_metrics(struct metrics_page *page)
     }
 }
 
-void metrics_write_process_stats(struct metrics_page *page, int64_t began_wall_ms)
+void metrics_write_process(struct metrics_page *page, int64_t began_wall_ms)
 {
     exposition_write_header(
         page, "process_cpu_seconds_total", "counter", "Processor time of batond, user and system.");
-    exposition_write_sample(page, "process_cpu_seconds_total", NULL, get_cpu_time_us(), 1000000);
+    exposition_write_sample(page, "process_cpu_seconds_total", NULL, cpu_time_us(), 1000000);
     exposition_write_header(
         page, "process_start_time_seconds", "gauge",
         "Start time of batond, in seconds since 1970.");
     exposition_write_sample(page, "process_start_time_seconds", NULL, began_wall_ms, 1000);
-    write_memory_metrics(page);
-    write_descriptor_metrics(page);
+    write_memory(page);
+    write_descriptors(page);
 }

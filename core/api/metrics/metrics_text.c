@@ -31,7 +31,7 @@ static void write_sample(struct cursor *cursor, int64_t value)
     exposition_write_sample(cursor->page, cursor->name, &cursor->labels, value, 1);
 }
 
-static void write_sample_in_seconds(struct cursor *cursor, int64_t ms)
+static void write_seconds(struct cursor *cursor, int64_t ms)
 {
     exposition_write_sample(cursor->page, cursor->name, &cursor->labels, ms, 1000);
 }
@@ -53,18 +53,18 @@ static void write_build_info(struct cursor *cursor)
     write_labelled_sample(cursor, "version", cursor->facts->version, 1);
 }
 
-static void write_client_counts(struct cursor *cursor)
+static void write_clients(struct cursor *cursor)
 {
     write_labelled_sample(cursor, "listener", "socket", cursor->facts->socket_clients);
     write_labelled_sample(cursor, "listener", "api", cursor->facts->api_clients);
 }
 
-static void write_journal_error_metric(struct cursor *cursor)
+static void write_journal_errors(struct cursor *cursor)
 {
     write_sample(cursor, cursor->facts->journal_write_errors);
 }
 
-static void write_controller_lease_valid(struct cursor *cursor)
+static void write_controller_lease(struct cursor *cursor)
 {
     if (cursor->facts->in_pool) {
         write_sample(cursor, cursor->facts->lease_valid);
@@ -73,82 +73,82 @@ static void write_controller_lease_valid(struct cursor *cursor)
 
 /* ---- Groups --------------------------------------------------------------------------------- */
 
-static void write_service_up_metric(struct cursor *cursor)
+static void write_group_active(struct cursor *cursor)
 {
     struct controller_peer_visibility peer_view;
     int64_t count = 0;
     int i;
 
-    controller_get_peer_data_staleness(cursor->controller, &peer_view);
+    controller_get_staleness(cursor->controller, &peer_view);
     if (peer_view.service_unknown) {
         return;
     }
     for (i = 0; i < cursor->group->n_nodes; i++) {
         struct group_node copy;
 
-        count += node_view_get_node_for_display(cursor->controller, i, &copy)->state == FSM_ACTIVE;
+        count += node_view_get(cursor->controller, i, &copy)->state == FSM_ACTIVE;
     }
-    write_sample(cursor, count > 0 && node_view_is_group_serving(cursor->controller) != GROUP_NO);
+    write_sample(cursor, count > 0 && node_view_is_serving(cursor->controller) != GROUP_NO);
 }
 
-static void write_outage_time_metric(struct cursor *cursor)
+static void write_outage(struct cursor *cursor)
 {
-    write_sample_in_seconds(cursor, cursor->m->down_ms);
+    write_seconds(cursor, cursor->m->down_ms);
 }
 
-static void write_daemon_is_starting_metric(struct cursor *cursor)
+static void write_group_settling(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->phase == GROUP_SETTLING);
 }
 
-static void write_group_epoch_metric(struct cursor *cursor)
+static void write_group_epoch(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->epoch);
 }
 
-static void write_group_paused_metric(struct cursor *cursor)
+static void write_group_paused(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->paused);
 }
 
-static void write_shadow_mode_metric(struct cursor *cursor)
+static void write_group_shadow(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->shadow);
 }
 
-static void write_blocked_reason_metric(struct cursor *cursor)
+static void write_group_blocked(struct cursor *cursor)
 {
     int i;
 
     for (i = GROUP_BLOCKED_NONE + 1; i < GROUP_BLOCKED_REASONS; i++) {
         write_labelled_sample(
-            cursor, "reason", group_blocked_reason_name((enum group_blocked)i),
+            cursor, "reason", group_blocked_name((enum group_blocked)i),
             (int)cursor->group->blocked == i);
     }
 }
 
-static void write_step_waiting_time(struct cursor *cursor)
+static void write_group_waiting(struct cursor *cursor)
 {
     struct node_view_wait wait;
 
-    if (node_view_find_step_group_awaits(cursor->controller, &wait)) {
+    if (node_view_find_wait(cursor->controller, &wait)) {
         exposition_add_label(&cursor->labels, "node", group_node_name(cursor->group, wait.node));
         exposition_add_label(&cursor->labels, "what", wait.what);
-        write_sample_in_seconds(cursor, cursor->now_ms - wait.since_ms);
+        write_seconds(cursor, cursor->now_ms - wait.since_ms);
     }
 }
 
-static void write_recent_failover_count(struct cursor *cursor)
+static void write_recent_failovers(struct cursor *cursor)
 {
     write_sample(cursor, group_count_recent_failovers(cursor->group));
 }
 
-static void write_move_running_metric(struct cursor *cursor)
+static void write_move_running(struct cursor *cursor)
 {
     write_sample(cursor, cursor->m->moving >= 0);
 }
 
-static void write_move_counts(struct cursor *cursor)
+static void write_moves(struct cursor *cursor)
 {
     static const char *const ends[METRICS_ENDS] = {"completed", "cancelled", "failed"};
     size_t len = cursor->labels.len;
@@ -163,7 +163,7 @@ static void write_move_counts(struct cursor *cursor)
     }
 }
 
-static void write_move_durations(struct cursor *cursor)
+static void write_move_duration(struct cursor *cursor)
 {
     size_t len = cursor->labels.len;
     int kind;
@@ -179,7 +179,7 @@ static void write_move_durations(struct cursor *cursor)
     }
 }
 
-static void write_notification_counts_by_kind(struct cursor *cursor)
+static void write_notices(struct cursor *cursor)
 {
     int i;
 
@@ -189,9 +189,9 @@ static void write_notification_counts_by_kind(struct cursor *cursor)
     }
 }
 
-static void write_readiness_check_counts(struct cursor *cursor)
+static void write_group_checks(struct cursor *cursor)
 {
-    const struct readiness *readiness = controller_get_readiness_checks(cursor->controller);
+    const struct readiness *readiness = controller_readiness(cursor->controller);
     struct readiness_summary sum;
 
     if (readiness != NULL) {
@@ -202,9 +202,9 @@ static void write_readiness_check_counts(struct cursor *cursor)
     }
 }
 
-static void write_certificate_expiry_metric(struct cursor *cursor)
+static void write_certificate_expiry(struct cursor *cursor)
 {
-    const struct readiness *readiness = controller_get_readiness_checks(cursor->controller);
+    const struct readiness *readiness = controller_readiness(cursor->controller);
     int64_t ends_ms = readiness != NULL ? readiness_summary(readiness).ends_ms : 0;
 
     if (ends_ms != 0) {
@@ -214,101 +214,94 @@ static void write_certificate_expiry_metric(struct cursor *cursor)
 
 /* ---- Policies ------------------------------------------------------------------------------- */
 
-static void write_lua_cpu_time(struct cursor *cursor)
+static void write_lua_seconds(struct cursor *cursor)
 {
-    struct policy_usage usage =
-        policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller));
+    struct policy_usage usage = policy_get_usage(controller_policy(cursor->controller));
 
     exposition_write_sample(cursor->page, cursor->name, &cursor->labels, usage.ran_ns, 1000000000);
 }
 
-static void write_lua_call_count(struct cursor *cursor)
+static void write_lua_entries(struct cursor *cursor)
 {
-    write_sample(
-        cursor, policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).entries);
+    write_sample(cursor, policy_get_usage(controller_policy(cursor->controller)).entries);
 }
 
-static void write_lua_instruction_metric(struct cursor *cursor)
+static void write_lua_instructions(struct cursor *cursor)
 {
-    write_sample(
-        cursor,
-        policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).instructions);
+    write_sample(cursor, policy_get_usage(controller_policy(cursor->controller)).instructions);
 }
 
-static void write_lua_memory_metric(struct cursor *cursor)
+static void write_lua_memory(struct cursor *cursor)
 {
-    write_sample(
-        cursor,
-        (int64_t)policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller)).memory);
+    write_sample(cursor, (int64_t)policy_get_usage(controller_policy(cursor->controller)).memory);
 }
 
-static void write_lua_memory_limit(struct cursor *cursor)
+static void write_lua_memory_max(struct cursor *cursor)
 {
     write_sample(
-        cursor, (int64_t)policy_get_lua_memory_and_cpu_usage(controller_policy(cursor->controller))
-                    .memory_max);
+        cursor, (int64_t)policy_get_usage(controller_policy(cursor->controller)).memory_max);
 }
 
 /* ---- Peer mode ------------------------------------------------------------------------------ */
 
-static void write_lease_time_left(struct cursor *cursor)
+static void write_lease_margin(struct cursor *cursor)
 {
     const struct group_peers *peers = cursor->group->peers;
 
     if (peers != NULL) {
-        write_sample_in_seconds(
+        write_seconds(
             cursor, peers->stop_at_ms > cursor->now_ms ? peers->stop_at_ms - cursor->now_ms : 0);
     }
 }
 
-static void write_lease_renewal_counts(struct cursor *cursor)
+static void write_lease_renewals(struct cursor *cursor)
 {
     struct controller_lease lease;
 
     if (cursor->group->peers != NULL) {
-        controller_get_etcd_lease_status(cursor->controller, &lease);
+        controller_get_lease_status(cursor->controller, &lease);
         write_labelled_sample(cursor, "outcome", "ok", lease.renewals);
         write_labelled_sample(cursor, "outcome", "fail", lease.failures);
     }
 }
 
-static void write_guardian_armed_metric(struct cursor *cursor)
+static void write_guardian_armed(struct cursor *cursor)
 {
     struct controller_lease lease;
 
     if (cursor->group->peers != NULL) {
-        controller_get_etcd_lease_status(cursor->controller, &lease);
+        controller_get_lease_status(cursor->controller, &lease);
         write_sample(cursor, lease.guard_ms > cursor->now_ms);
     }
 }
 
-static void write_serving_without_etcd_metric(struct cursor *cursor)
+static void write_failsafe(struct cursor *cursor)
 {
     if (cursor->group->peers != NULL) {
         write_sample(cursor, group_is_serving_without_etcd(cursor->group));
     }
 }
 
-static void write_peer_alive_metric(struct cursor *cursor)
+static void write_peer_alive(struct cursor *cursor)
 {
     if (cursor->group->peers != NULL) {
-        write_sample(cursor, node_view_is_peer_alive(cursor->controller, cursor->node));
+        write_sample(cursor, node_view_is_alive(cursor->controller, cursor->node));
     }
 }
 
-static void write_peer_data_staleness(struct cursor *cursor)
+static void write_peers_stale(struct cursor *cursor)
 {
     struct controller_peer_visibility peer_view;
 
     if (cursor->group->peers != NULL) {
-        controller_get_peer_data_staleness(cursor->controller, &peer_view);
-        write_sample_in_seconds(cursor, peer_view.stale_ms);
+        controller_get_staleness(cursor->controller, &peer_view);
+        write_seconds(cursor, peer_view.stale_ms);
     }
 }
 
 /* ---- Nodes and probes ----------------------------------------------------------------------- */
 
-static void write_node_state_metric(struct cursor *cursor)
+static void write_node_state(struct cursor *cursor)
 {
     int i;
 
@@ -318,50 +311,49 @@ static void write_node_state_metric(struct cursor *cursor)
     }
 }
 
-static void write_node_ownership_metric(struct cursor *cursor)
+static void write_node_ownership(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->owner == cursor->node);
 }
 
 static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
 
-static void write_node_health_metric(struct cursor *cursor)
+static void write_node_healthy(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
-            cursor, "healthy", group_yes_no_unsure_name(answers[i]),
-            cursor->shown->healthy == answers[i]);
+            cursor, "healthy", group_answer_name(answers[i]), cursor->shown->healthy == answers[i]);
     }
 }
 
-static void write_node_running_status(struct cursor *cursor)
+static void write_node_status(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
-            cursor, "status", node_view_running_status_name(answers[i]),
+            cursor, "status", node_view_running_name(answers[i]),
             cursor->shown->running == answers[i]);
     }
 }
 
-static void write_node_maintenance_metric(struct cursor *cursor)
+static void write_node_maintenance(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->node[cursor->node].maintenance[0] != '\0');
 }
 
-static void write_maintenance_end_time(struct cursor *cursor)
+static void write_maintenance_end(struct cursor *cursor)
 {
     const struct group_node *node = &cursor->group->node[cursor->node];
 
     if (node->maintenance[0] != '\0' && node->maintenance_wall.until_ms != 0) {
-        write_sample_in_seconds(cursor, node->maintenance_wall.until_ms);
+        write_seconds(cursor, node->maintenance_wall.until_ms);
     }
 }
 
-static void write_forgotten_maintenance_metric(struct cursor *cursor)
+static void write_maintenance_forgotten(struct cursor *cursor)
 {
     write_sample(
-        cursor, group_is_open_ended_maintenance_too_long(
-                    &cursor->group->node[cursor->node], cursor->group->wall_ms));
+        cursor,
+        group_is_maintenance_overlong(&cursor->group->node[cursor->node], cursor->group->wall_ms));
 }
 
 static void add_resource_labels(struct cursor *cursor, int i)
@@ -370,7 +362,7 @@ static void add_resource_labels(struct cursor *cursor, int i)
     exposition_add_label(&cursor->labels, "kind", cursor->group->rules.resource[i].kind);
 }
 
-static void write_resource_state_metric(struct cursor *cursor)
+static void write_resource_state(struct cursor *cursor)
 {
     size_t len = cursor->labels.len;
 
@@ -385,14 +377,14 @@ static void write_resource_state_metric(struct cursor *cursor)
     }
 }
 
-static void write_resource_time_in_state_metric(struct cursor *cursor)
+static void write_resource_seconds(struct cursor *cursor)
 {
     size_t len = cursor->labels.len;
 
     for (int i = 0; i < cursor->group->rules.n_resources; i++) {
         if (cursor->shown->resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
             add_resource_labels(cursor, i);
-            write_sample_in_seconds(cursor, cursor->now_ms - cursor->shown->resource[i].since_ms);
+            write_seconds(cursor, cursor->now_ms - cursor->shown->resource[i].since_ms);
             cursor->labels.len = len;
         }
     }
@@ -400,7 +392,7 @@ static void write_resource_time_in_state_metric(struct cursor *cursor)
 
 /* Normalises an error for use as a label, since each label value creates a time series. Truncates
  * it, and replaces times and numbers of four or more digits, such as PIDs, by "#". */
-static void mask_numbers_in_error_label(const char *error, char *label, size_t size)
+static void normalise_error(const char *error, char *label, size_t size)
 {
     size_t used = 0;
 
@@ -419,23 +411,23 @@ static void mask_numbers_in_error_label(const char *error, char *label, size_t s
     text_repair_utf8(label);
 }
 
-static void write_last_failed_start_time_metric(struct cursor *cursor)
+static void write_start_failure(struct cursor *cursor)
 {
     const struct group_start_failure *failure =
         controller_last_failed_start(cursor->controller, cursor->node);
     char error[120 + 1];
 
     if (failure != NULL) {
-        mask_numbers_in_error_label(failure->error, error, sizeof error);
+        normalise_error(failure->error, error, sizeof error);
         exposition_add_label(&cursor->labels, "step", failure->step);
         exposition_add_label(&cursor->labels, "error", error);
-        write_sample_in_seconds(cursor, failure->wall_ms);
+        write_seconds(cursor, failure->wall_ms);
     }
 }
 
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
-static void write_probe_status_metric(struct cursor *cursor)
+static void write_probe_status(struct cursor *cursor)
 {
     const struct group_health *health = &cursor->shown->health[cursor->probe];
     size_t i;
@@ -452,7 +444,7 @@ static const struct metrics_probe *get_probe_counters(const struct cursor *curso
     return &cursor->m->probe[cursor->node * cursor->m->n_probes + cursor->probe];
 }
 
-static void write_probe_outcome_metric(struct cursor *cursor)
+static void write_probe_observations(struct cursor *cursor)
 {
     size_t i;
 
@@ -463,7 +455,7 @@ static void write_probe_outcome_metric(struct cursor *cursor)
     }
 }
 
-static void write_probe_latencies(struct cursor *cursor)
+static void write_probe_latency(struct cursor *cursor)
 {
     const struct metrics_probe *probe = get_probe_counters(cursor);
 
@@ -483,106 +475,103 @@ static const struct metric {
 } metric_table[] = {
     {"baton_build_info", DAEMON, "gauge", write_build_info,
      "Always 1; the version of batond is a label."},
-    {"baton_clients", DAEMON, "gauge", write_client_counts,
+    {"baton_clients", DAEMON, "gauge", write_clients,
      "Connections to the control socket and to the API."},
-    {"baton_journal_errors_total", DAEMON, "counter", write_journal_error_metric,
+    {"baton_journal_errors_total", DAEMON, "counter", write_journal_errors,
      "Journal writes that failed. Failed writes are retried."},
-    {"baton_controller_lease", DAEMON, "gauge", write_controller_lease_valid,
+    {"baton_controller_lease", DAEMON, "gauge", write_controller_lease,
      "In a pool of controllers: 1 while this controller holds its etcd lease, 0 while "
      "it can't reach etcd and therefore controls no group."},
 
-    {"baton_group_active", GROUP, "gauge", write_service_up_metric,
+    {"baton_group_active", GROUP, "gauge", write_group_active,
      "1 while a node of the group is Active; 0 if none is, or if clients get no answer. "
      "Absent while this peer can't see whether the active node serves."},
-    {"baton_outage_seconds_total", GROUP, "counter", write_outage_time_metric,
+    {"baton_outage_seconds_total", GROUP, "counter", write_outage,
      "Time in which no node of the group was Active: the service was down, impaired or being "
      "moved. Time in which batond did not run, or had just started and did not know yet, is not "
      "counted."},
-    {"baton_group_settling", GROUP, "gauge", write_daemon_is_starting_metric,
+    {"baton_group_settling", GROUP, "gauge", write_group_settling,
      "1 while batond has just started and is determining which node serves."},
-    {"baton_group_epoch", GROUP, "gauge", write_group_epoch_metric,
+    {"baton_group_epoch", GROUP, "gauge", write_group_epoch,
      "Epoch of the group. It increases each time a node is granted ownership."},
-    {"baton_group_paused", GROUP, "gauge", write_group_paused_metric,
+    {"baton_group_paused", GROUP, "gauge", write_group_paused,
      "1 while an operator has paused the group."},
-    {"baton_group_blocked", GROUP, "gauge", write_blocked_reason_metric,
+    {"baton_group_blocked", GROUP, "gauge", write_group_blocked,
      "1 for the label that names why the group is blocked; it then makes no move until an operator "
      "decides. "
      "All 0 if it is not blocked."},
-    {"baton_group_waiting_seconds", GROUP, "gauge", write_step_waiting_time,
+    {"baton_group_waiting_seconds", GROUP, "gauge", write_group_waiting,
      "How long the group has waited for the running step, or for a resource to start or stop. "
      "Absent if it waits for nothing."},
-    {"baton_group_shadow", GROUP, "gauge", write_shadow_mode_metric,
+    {"baton_group_shadow", GROUP, "gauge", write_group_shadow,
      "1 in shadow mode, in which batond only observes and reports what it would do."},
-    {"baton_group_recent_failovers", GROUP, "gauge", write_recent_failover_count,
+    {"baton_group_recent_failovers", GROUP, "gauge", write_recent_failovers,
      "Unplanned moves within the last day, excluding those that an operator requested."},
-    {"baton_group_checks", GROUP, "gauge", write_readiness_check_counts,
+    {"baton_group_checks", GROUP, "gauge", write_group_checks,
      "Number of readiness checks by their last outcome. They test the prerequisites of a move."},
-    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", write_certificate_expiry_metric,
+    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", write_certificate_expiry,
      "Earliest expiry of the certificates that the group depends on, in seconds since 1970."},
-    {"baton_move_running", GROUP, "gauge", write_move_running_metric,
-     "1 while the group is being moved."},
-    {"baton_moves_total", GROUP, "counter", write_move_counts,
-     "Finished moves, by kind and result."},
-    {"baton_move_duration_seconds", GROUP, "histogram", write_move_durations,
+    {"baton_move_running", GROUP, "gauge", write_move_running, "1 while the group is being moved."},
+    {"baton_moves_total", GROUP, "counter", write_moves, "Finished moves, by kind and result."},
+    {"baton_move_duration_seconds", GROUP, "histogram", write_move_duration,
      "Duration of completed moves, from the decision until all resources were running."},
-    {"baton_notices_total", GROUP, "counter", write_notification_counts_by_kind,
+    {"baton_notices_total", GROUP, "counter", write_notices,
      "Number of notifications to administrators, by kind (the name of the hook event)."},
 
-    {"baton_node_state", NODE, "gauge", write_node_state_metric,
+    {"baton_node_state", NODE, "gauge", write_node_state,
      "1 if the node is in the state that the label names, otherwise 0."},
-    {"baton_node_owns_group", NODE, "gauge", write_node_ownership_metric,
+    {"baton_node_owns_group", NODE, "gauge", write_node_ownership,
      "1 for the active node, which owns the group."},
-    {"baton_node_healthy", NODE, "gauge", write_node_health_metric,
+    {"baton_node_healthy", NODE, "gauge", write_node_healthy,
      "1 if the label (yes, no or unsure) matches the node's health according to the policy."},
-    {"baton_node_status", NODE, "gauge", write_node_running_status,
+    {"baton_node_status", NODE, "gauge", write_node_status,
      "1 if the label (running, stopped or unknown) matches the node's last status check."},
-    {"baton_node_maintenance", NODE, "gauge", write_node_maintenance_metric,
+    {"baton_node_maintenance", NODE, "gauge", write_node_maintenance,
      "1 while the node is in maintenance."},
-    {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", write_maintenance_end_time,
+    {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", write_maintenance_end,
      "When the maintenance of the node ends automatically; absent if no end was given."},
-    {"baton_node_maintenance_forgotten", NODE, "gauge", write_forgotten_maintenance_metric,
+    {"baton_node_maintenance_forgotten", NODE, "gauge", write_maintenance_forgotten,
      "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
 
-    {"baton_resource_state", NODE, "gauge", write_resource_state_metric,
+    {"baton_resource_state", NODE, "gauge", write_resource_state,
      "1 if the resource on the node is in the state that the label names. It keeps its last state "
      "while the node does not "
      "answer."},
-    {"baton_resource_state_seconds", NODE, "gauge", write_resource_time_in_state_metric,
+    {"baton_resource_state_seconds", NODE, "gauge", write_resource_seconds,
      "How long the resource has been in its state on the node."},
-    {"baton_start_failure_timestamp_seconds", NODE, "gauge", write_last_failed_start_time_metric,
+    {"baton_start_failure_timestamp_seconds", NODE, "gauge", write_start_failure,
      "When the last start on the node failed, with its error as a label. Absent once a start has "
      "succeeded there."},
-    {"baton_probe_status", PROBE, "gauge", write_probe_status_metric,
+    {"baton_probe_status", PROBE, "gauge", write_probe_status,
      "1 for the probe's status after its rise and fall thresholds. All 0 if the probe is inactive "
      "on this node."},
-    {"baton_probe_observations_total", PROBE, "counter", write_probe_outcome_metric,
+    {"baton_probe_observations_total", PROBE, "counter", write_probe_observations,
      "Probe results by outcome; unknown means that the probe could not be run."},
-    {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latencies,
+    {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latency,
      "How long the probe took, if it was ok or failed."},
 
-    {"baton_lease_margin_seconds", GROUP, "gauge", write_lease_time_left,
+    {"baton_lease_margin_seconds", GROUP, "gauge", write_lease_margin,
      "Time until this node must stop serving unless its lease is renewed; 0 if it must not "
      "serve."},
-    {"baton_lease_renewals_total", GROUP, "counter", write_lease_renewal_counts,
+    {"baton_lease_renewals_total", GROUP, "counter", write_lease_renewals,
      "Renewals of this node's lease in etcd, by outcome."},
-    {"baton_guardian_armed", GROUP, "gauge", write_guardian_armed_metric,
+    {"baton_guardian_armed", GROUP, "gauge", write_guardian_armed,
      "1 while baton-guardian would stop the service on this node if batond hung or died."},
-    {"baton_failsafe", GROUP, "gauge", write_serving_without_etcd_metric,
+    {"baton_failsafe", GROUP, "gauge", write_failsafe,
      "1 while this node serves without etcd, because all other peers consent."},
-    {"baton_peers_stale_seconds", GROUP, "gauge", write_peer_data_staleness,
+    {"baton_peers_stale_seconds", GROUP, "gauge", write_peers_stale,
      "While etcd is unreachable, the age of the last update from the other nodes. Otherwise 0."},
-    {"baton_peer_alive", NODE, "gauge", write_peer_alive_metric,
-     "1 if batond on the node is reporting."},
+    {"baton_peer_alive", NODE, "gauge", write_peer_alive, "1 if batond on the node is reporting."},
 
-    {"baton_lua_seconds_total", GROUP, "counter", write_lua_cpu_time,
+    {"baton_lua_seconds_total", GROUP, "counter", write_lua_seconds,
      "CPU time in the Lua code of the group's policy since it was loaded, estimated by sampling."},
-    {"baton_lua_entries_total", GROUP, "counter", write_lua_call_count,
+    {"baton_lua_entries_total", GROUP, "counter", write_lua_entries,
      "Calls into the policy's Lua code since it was loaded."},
-    {"baton_lua_instructions_total", GROUP, "counter", write_lua_instruction_metric,
+    {"baton_lua_instructions_total", GROUP, "counter", write_lua_instructions,
      "Approximate number of Lua instructions that the policy has executed since it was loaded."},
-    {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory_metric,
+    {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory,
      "Memory that the policy currently uses."},
-    {"baton_lua_memory_max_bytes", GROUP, "gauge", write_lua_memory_limit,
+    {"baton_lua_memory_max_bytes", GROUP, "gauge", write_lua_memory_max,
      "Memory limit of the policy. A policy that exceeds it is stopped, and its group is blocked."},
 };
 
@@ -607,11 +596,11 @@ static void write_node_samples(const struct metric *metric, struct cursor *curso
 
 /* Refreshes the group's counters before writing its samples, because the policy may have been
  * reloaded since the last chunk of this scrape. */
-static void write_metric_for_one_group(
+static void write_group_samples(
     const struct metric *metric, struct cursor *cursor, struct metrics *metrics,
     struct metrics_group *m)
 {
-    metrics_update_outage_and_probes(metrics, m);
+    metrics_update_group(metrics, m);
     cursor->m = m;
     cursor->controller = m->controller;
     cursor->group = controller_group(m->controller);
@@ -624,7 +613,7 @@ static void write_metric_for_one_group(
     for (cursor->node = 0; cursor->node < cursor->group->n_nodes; cursor->node++) {
         struct group_node copy;
 
-        cursor->shown = node_view_get_node_for_display(m->controller, cursor->node, &copy);
+        cursor->shown = node_view_get(m->controller, cursor->node, &copy);
         write_node_samples(metric, cursor);
         cursor->shown = NULL;
     }
@@ -632,7 +621,7 @@ static void write_metric_for_one_group(
 
 /* Writes one metric for the groups whose number is above `after`, until the chunk has `want` bytes.
  * Returns the number of the last group written, or 0 if all are done. */
-static int32_t write_metric_for_all_groups(
+static int32_t write_metric(
     const struct metric *metric, struct cursor *cursor, struct metrics *metrics, int32_t after,
     size_t want)
 {
@@ -649,7 +638,7 @@ static int32_t write_metric_for_all_groups(
     }
     for (m = metrics->groups; m != NULL; m = m->hh.next) {
         if (m->number > after) {
-            write_metric_for_one_group(metric, cursor, metrics, m);
+            write_group_samples(metric, cursor, metrics, m);
             if (cursor->page->len >= want) {
                 return m->number;
             }
@@ -669,11 +658,11 @@ char *metrics_format_chunk(
     int32_t after = (int32_t)*at;
 
     while (i < count && page.len < want) {
-        after = write_metric_for_all_groups(&metric_table[i], &cursor, metrics, after, want);
+        after = write_metric(&metric_table[i], &cursor, metrics, after, want);
         i += after == 0;
     }
     if (i == count) {
-        metrics_write_process_stats(&page, metrics->began_wall_ms);
+        metrics_write_process(&page, metrics->began_wall_ms);
     }
     *at = i == count ? 0 : ((int64_t)i << 32) + after;
     *len = page.len;

@@ -68,7 +68,7 @@ const struct page_asset *page_find_asset(const char *path)
 }
 
 /* Computes the CSP hash, "sha256-…", of the text between <style> and </style>. */
-static void hash_inline_style_for_csp(const struct page_asset *index, char *text, size_t size)
+static void hash_inline_style(const struct page_asset *index, char *text, size_t size)
 {
     static const char begin[] = "<style>", end[] = "</style>";
     const char *plain = index->plain,
@@ -84,13 +84,13 @@ static void hash_inline_style_for_csp(const struct page_asset *index, char *text
     snprintf(text, size, "sha256-%s", (const char *)base64);
 }
 
-const char *page_get_csp_header(void)
+const char *page_csp_header(void)
 {
     static char policy[400];
     char style[2 * EVP_MAX_MD_SIZE];
 
     if (policy[0] == 0) {
-        hash_inline_style_for_csp(page_find_asset("/"), style, sizeof style);
+        hash_inline_style(page_find_asset("/"), style, sizeof style);
         snprintf(
             policy, sizeof policy,
             "default-src 'none'; script-src 'self'; style-src 'self' '%s'; connect-src 'self'; "

@@ -1,6 +1,6 @@
 /* The files of the web page, embedded in the program both plain and gzipped, and found by path.
  *
- * The HTTP server sends them with the Content-Security-Policy from page_get_csp_header. It
+ * The HTTP server sends them with the Content-Security-Policy from page_csp_header. It
  * allows only these script files and the one inline style (by its hash), and no requests to
  * other origins. */
 #ifndef BATON_API_PAGE_PAGE_H
@@ -21,7 +21,7 @@ struct page_asset {
 const struct page_asset *page_find_asset(const char *path);
 
 /* Returns the Content-Security-Policy header for all assets. */
-const char *page_get_csp_header(void);
+const char *page_csp_header(void);
 
 /* Returns all embedded files of the web page, for tests. */
 const struct page_asset *page_list_assets(size_t *count);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-json_t *control_split_lines_to_json(const char *text)
+json_t *control_json_lines(const char *text)
 {
     json_t *lines = json_array();
 
@@ -14,7 +14,7 @@ json_t *control_split_lines_to_json(const char *text)
         char line[BATON_ERROR_TEXT_MAX];
 
         snprintf(line, sizeof line, "%.*s", (int)len, text);
-        json_array_append_new(lines, text_to_json_string(line));
+        json_array_append_new(lines, text_to_json(line));
         text += len + (text[len] == '\n');
     }
     return lines;
@@ -32,40 +32,39 @@ json_t *control_json_optional_time(int64_t wall_ms)
     return wall_ms != 0 ? control_json_time(wall_ms) : json_null();
 }
 
-json_t *control_json_optional_text(const char *text)
+json_t *control_json_text(const char *text)
 {
-    return text[0] != '\0' ? text_to_json_string(text) : json_null();
+    return text[0] != '\0' ? text_to_json(text) : json_null();
 }
 
-json_t *control_json_node_name(const struct group *group, int node)
+json_t *control_json_node(const struct group *group, int node)
 {
-    return node >= 0 ? text_to_json_string(group_node_name(group, node)) : json_null();
+    return node >= 0 ? text_to_json(group_node_name(group, node)) : json_null();
 }
 
-static void set_json_member(json_t *object, const char *key, json_t *value)
+static void set_member(json_t *object, const char *key, json_t *value)
 {
     json_object_set_new(object, key, value);
 }
 
-static void set_json_string(json_t *object, const char *key, const char *text)
+static void set_string(json_t *object, const char *key, const char *text)
 {
-    set_json_member(object, key, text_to_json_string(text));
+    set_member(object, key, text_to_json(text));
 }
 
-static void set_json_integer(json_t *object, const char *key, int64_t value)
+static void set_integer(json_t *object, const char *key, int64_t value)
 {
-    set_json_member(object, key, json_integer((json_int_t)value));
+    set_member(object, key, json_integer((json_int_t)value));
 }
 
-static void set_json_boolean(json_t *object, const char *key, bool value)
+static void set_boolean(json_t *object, const char *key, bool value)
 {
-    set_json_member(object, key, json_boolean(value));
+    set_member(object, key, json_boolean(value));
 }
 
-static void set_node_name_member(
-    json_t *object, const char *key, const struct group *group, int node)
+static void set_node(json_t *object, const char *key, const struct group *group, int node)
 {
-    set_json_member(object, key, control_json_node_name(group, node));
+    set_member(object, key, control_json_node(group, node));
 }
 
 /* The clocks, read once per response so that all its times are consistent. */
@@ -91,23 +90,23 @@ static json_t *probe_to_json(
 {
     json_t *probe = json_object();
 
-    set_json_string(probe, "name", rules->name);
-    set_json_string(probe, "status", group_outcome_name(health->status));
-    set_json_string(probe, "last", group_outcome_name(health->last));
-    set_json_boolean(probe, "resting", health->resting);
+    set_string(probe, "name", rules->name);
+    set_string(probe, "status", group_outcome_name(health->status));
+    set_string(probe, "last", group_outcome_name(health->last));
+    set_boolean(probe, "resting", health->resting);
     if (health->since_ms != 0) {
-        set_json_integer(probe, "for_ms", compute_age_ms(moment, health->since_ms));
+        set_integer(probe, "for_ms", compute_age_ms(moment, health->since_ms));
     }
-    set_json_string(probe, "detail", own || health->last != GROUP_OK ? health->detail : "");
+    set_string(probe, "detail", own || health->last != GROUP_OK ? health->detail : "");
     if (!own) {
         return probe;
     }
-    set_json_integer(probe, "run", health->run);
+    set_integer(probe, "run", health->run);
     if (health->seen_ms != 0) {
-        set_json_integer(probe, "age_ms", compute_age_ms(moment, health->seen_ms));
+        set_integer(probe, "age_ms", compute_age_ms(moment, health->seen_ms));
     }
-    set_json_integer(probe, "latency_us", health->latency_us);
-    set_json_member(probe, "value", json_real(health->value));
+    set_integer(probe, "latency_us", health->latency_us);
+    set_member(probe, "value", json_real(health->value));
     return probe;
 }
 
@@ -116,18 +115,16 @@ static void add_maintenance_keys(json_t *object, const struct group_node *node, 
     int64_t since_ms = node->maintenance_wall.since_ms, until_ms = node->maintenance_wall.until_ms;
 
     if (node->maintenance[0] == '\0') {
-        set_json_member(object, "maintenance", json_null());
+        set_member(object, "maintenance", json_null());
         return;
     }
-    set_json_string(object, "maintenance", node->maintenance);
-    set_json_member(object, "maintenance_since", control_json_time(since_ms));
-    set_json_integer(object, "maintenance_for_ms", wall_ms > since_ms ? wall_ms - since_ms : 0);
-    set_json_member(object, "maintenance_until", control_json_optional_time(until_ms));
-    set_json_boolean(
-        object, "maintenance_forgotten", group_is_open_ended_maintenance_too_long(node, wall_ms));
+    set_string(object, "maintenance", node->maintenance);
+    set_member(object, "maintenance_since", control_json_time(since_ms));
+    set_integer(object, "maintenance_for_ms", wall_ms > since_ms ? wall_ms - since_ms : 0);
+    set_member(object, "maintenance_until", control_json_optional_time(until_ms));
+    set_boolean(object, "maintenance_forgotten", group_is_maintenance_overlong(node, wall_ms));
     if (until_ms != 0) {
-        set_json_integer(
-            object, "maintenance_left_ms", until_ms > wall_ms ? until_ms - wall_ms : 0);
+        set_integer(object, "maintenance_left_ms", until_ms > wall_ms ? until_ms - wall_ms : 0);
     }
 }
 
@@ -143,16 +140,15 @@ static json_t *resources_to_json(
         bool known = resource->status.state != GROUP_RESOURCE_UNKNOWN;
         json_t *object = json_object();
 
-        set_json_string(object, "name", rules->resource[i].name);
-        set_json_string(object, "kind", rules->resource[i].kind);
-        set_json_string(object, "state", group_resource_state_name(resource->shown));
+        set_string(object, "name", rules->resource[i].name);
+        set_string(object, "kind", rules->resource[i].kind);
+        set_string(object, "state", group_resource_state_name(resource->shown));
         if (known) {
-            set_json_integer(object, "for_ms", compute_age_ms(moment, resource->since_ms));
+            set_integer(object, "for_ms", compute_age_ms(moment, resource->since_ms));
         }
-        set_json_string(
+        set_string(
             object, "detail",
-            known ? controller_resource_status_text(controller, index, i)
-                  : resource->status.detail);
+            known ? controller_resource_detail(controller, index, i) : resource->status.detail);
         json_array_append_new(array, object);
     }
     return array;
@@ -167,10 +163,10 @@ static json_t *start_failure_to_json(
         return json_null();
     }
     object = json_object();
-    set_json_string(object, "step", failure->step);
-    set_json_string(object, "error", failure->error);
-    set_json_member(object, "time", control_json_time(failure->wall_ms));
-    set_json_integer(
+    set_string(object, "step", failure->step);
+    set_string(object, "error", failure->error);
+    set_member(object, "time", control_json_time(failure->wall_ms));
+    set_integer(
         object, "age_ms",
         moment->wall_ms > failure->wall_ms ? moment->wall_ms - failure->wall_ms : 0);
     return object;
@@ -182,67 +178,66 @@ static json_t *awaited_step_to_json(
     struct node_view_wait wait;
     json_t *object;
 
-    if (!node_view_find_step_group_awaits(controller, &wait)) {
+    if (!node_view_find_wait(controller, &wait)) {
         return json_null();
     }
     object = json_object();
-    set_json_string(object, "what", wait.what);
-    set_node_name_member(object, "node", controller_group(controller), wait.node);
-    set_json_integer(object, "for_ms", compute_age_ms(moment, wait.since_ms));
+    set_string(object, "what", wait.what);
+    set_node(object, "node", controller_group(controller), wait.node);
+    set_integer(object, "for_ms", compute_age_ms(moment, wait.since_ms));
     if (wait.due_ms != GROUP_NEVER_MS && wait.due_ms > moment->now_ms) {
-        set_json_integer(object, "due_in_ms", wait.due_ms - moment->now_ms);
+        set_integer(object, "due_in_ms", wait.due_ms - moment->now_ms);
     }
-    set_json_string(object, "detail", wait.detail);
+    set_string(object, "detail", wait.detail);
     return object;
 }
 
 static json_t *node_to_json(
     const struct moment *moment, const struct controller *controller, int index)
 {
-    const struct site *site = policy_get_group_config(controller_policy(controller));
+    const struct site *site = policy_site(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct group_node copy;
-    const struct group_node *node = node_view_get_node_for_display(controller, index, &copy);
+    const struct group_node *node = node_view_get(controller, index, &copy);
     json_t *object = json_object(), *probes = json_array();
     int i;
 
-    set_json_string(object, "name", node->name);
-    set_json_string(object, "address", site->node[index].address);
-    set_json_integer(object, "priority", node->priority);
-    set_json_string(object, "state", fsm_state_name(node->state));
-    set_json_member(
+    set_string(object, "name", node->name);
+    set_string(object, "address", site->node[index].address);
+    set_integer(object, "priority", node->priority);
+    set_string(object, "state", fsm_state_name(node->state));
+    set_member(
         object, "since",
         control_json_time(moment->wall_ms - compute_age_ms(moment, node->state_since_ms)));
-    set_json_integer(object, "for_ms", compute_age_ms(moment, node->state_since_ms));
-    set_json_string(object, "state_why", node->state_why);
-    set_json_boolean(object, "owns_group", group->owner == index);
-    set_json_boolean(object, "is_controller", site->is_controller[index]);
-    set_json_string(object, "healthy", group_yes_no_unsure_name(node->healthy));
-    set_json_integer(object, "health_for_ms", compute_age_ms(moment, node->health_since_ms));
-    set_json_string(object, "health_why", node->health_why);
+    set_integer(object, "for_ms", compute_age_ms(moment, node->state_since_ms));
+    set_string(object, "state_why", node->state_why);
+    set_boolean(object, "owns_group", group->owner == index);
+    set_boolean(object, "is_controller", site->is_controller[index]);
+    set_string(object, "healthy", group_answer_name(node->healthy));
+    set_integer(object, "health_for_ms", compute_age_ms(moment, node->health_since_ms));
+    set_string(object, "health_why", node->health_why);
     add_maintenance_keys(object, node, moment->wall_ms);
-    set_json_string(object, "status", node_view_running_status_name(node->running));
-    set_json_string(object, "status_why", node->status_why);
+    set_string(object, "status", node_view_running_name(node->running));
+    set_string(object, "status_why", node->status_why);
     if (node->running_seen_ms != 0) {
-        set_json_integer(object, "status_age_ms", compute_age_ms(moment, node->running_seen_ms));
-        set_json_integer(object, "status_for_ms", compute_age_ms(moment, node->status_since_ms));
+        set_integer(object, "status_age_ms", compute_age_ms(moment, node->running_seen_ms));
+        set_integer(object, "status_for_ms", compute_age_ms(moment, node->status_since_ms));
     }
-    set_json_member(object, "resources", resources_to_json(moment, controller, index, node));
-    set_json_member(
+    set_member(object, "resources", resources_to_json(moment, controller, index, node));
+    set_member(
         object, "start_failure",
         start_failure_to_json(moment, controller_last_failed_start(controller, index)));
-    set_json_member(
-        object, "stop_error",
-        node->stop_fails > 0 ? text_to_json_string(node->stop_error) : json_null());
-    set_json_member(object, "listener", control_json_optional_text(node->listener));
-    set_json_boolean(object, "answers", group_is_node_reachable(group, index));
-    set_json_boolean(object, "clear", group_is_node_confirmed_stopped(node));
+    set_member(
+        object, "stop_error", node->stop_fails > 0 ? text_to_json(node->stop_error) : json_null());
+    set_member(object, "listener", control_json_text(node->listener));
+    set_boolean(object, "answers", group_is_node_reachable(group, index));
+    set_boolean(object, "clear", group_node_is_clear(node));
     if (group->peers != NULL) {
-        set_json_boolean(object, "alive", node_view_is_peer_alive(controller, index));
+        set_boolean(object, "alive", node_view_is_alive(controller, index));
         if (group->peers->blocked[index] != GROUP_BLOCKED_NONE) {
-            set_json_string(
+            set_string(
                 object, "blocked",
-                group_blocked_reason_name((enum group_blocked)group->peers->blocked[index]));
+                group_blocked_name((enum group_blocked)group->peers->blocked[index]));
         }
     }
     for (i = 0; i < group->rules.n_probes; i++) {
@@ -251,40 +246,39 @@ static json_t *node_to_json(
                         moment, &group->rules.probe[i], &node->health[i],
                         group->peers == NULL || group->peers->self == index));
     }
-    set_json_member(object, "probes", probes);
+    set_member(object, "probes", probes);
     return object;
 }
 
 /* Adds the JSON keys that describe a step of a move, both in the status and in events. */
-static void add_move_step_json_keys(
+static void add_step_keys(
     json_t *object, const struct moment *moment, const struct group *group,
     const struct group_step_state *step)
 {
-    set_json_string(object, "what", group_step_name(step->kind));
-    set_json_string(object, "status", group_step_status_name(step->status));
-    set_node_name_member(object, "node", group, step->node);
-    set_json_string(
-        object, "action", group_step_resource_or_fence_name(group, step->kind, step->action));
-    set_json_integer(object, "attempt", step->attempt);
-    set_json_integer(object, "attempts", group_step_max_attempts(group, step->kind, step->action));
+    set_string(object, "what", group_step_name(step->kind));
+    set_string(object, "status", group_step_status_name(step->status));
+    set_node(object, "node", group, step->node);
+    set_string(object, "action", group_step_action_name(group, step->kind, step->action));
+    set_integer(object, "attempt", step->attempt);
+    set_integer(object, "attempts", group_step_max_attempts(group, step->kind, step->action));
     if (step->status >= GROUP_STEP_DONE && step->ended_ms >= step->began_ms) {
-        set_json_integer(object, "took_ms", step->ended_ms - step->began_ms);
+        set_integer(object, "took_ms", step->ended_ms - step->began_ms);
     } else if (step->status == GROUP_STEP_RUNNING) {
-        set_json_integer(object, "took_ms", compute_age_ms(moment, step->began_ms));
+        set_integer(object, "took_ms", compute_age_ms(moment, step->began_ms));
     }
 }
 
-static json_t *move_step_to_json(
+static json_t *step_to_json(
     const struct moment *moment, const struct group *group, const struct group_step_state *step)
 {
     json_t *object = json_object();
 
-    add_move_step_json_keys(object, moment, group, step);
+    add_step_keys(object, moment, group, step);
     if ((step->status == GROUP_STEP_RUNNING || step->status == GROUP_STEP_RESTING) &&
         step->due_ms > moment->now_ms && step->due_ms != GROUP_NEVER_MS) {
-        set_json_integer(object, "due_in_ms", step->due_ms - moment->now_ms);
+        set_integer(object, "due_in_ms", step->due_ms - moment->now_ms);
     }
-    set_json_string(object, "detail", step->detail);
+    set_string(object, "detail", step->detail);
     return object;
 }
 
@@ -294,23 +288,23 @@ static json_t *move_to_json(
     json_t *object = json_object(), *steps = json_array();
     int i;
 
-    set_json_integer(object, "id", move->id);
-    set_json_string(object, "kind", group_move_kind_name(move->kind));
-    set_node_name_member(object, "from", group, move->from);
-    set_node_name_member(object, "target", group, move->target);
-    set_json_integer(object, "epoch", group->epoch);
-    set_json_boolean(object, "granted", move->granted);
-    set_json_boolean(object, "by_operator", move->by_operator);
-    set_json_integer(object, "for_ms", compute_age_ms(moment, move->began_ms));
-    set_json_string(object, "why", move->why);
+    set_integer(object, "id", move->id);
+    set_string(object, "kind", group_move_kind_name(move->kind));
+    set_node(object, "from", group, move->from);
+    set_node(object, "target", group, move->target);
+    set_integer(object, "epoch", group->epoch);
+    set_boolean(object, "granted", move->granted);
+    set_boolean(object, "by_operator", move->by_operator);
+    set_integer(object, "for_ms", compute_age_ms(moment, move->began_ms));
+    set_string(object, "why", move->why);
     for (i = 0; i < move->n_steps; i++) {
-        json_array_append_new(steps, move_step_to_json(moment, group, &move->steps[i]));
+        json_array_append_new(steps, step_to_json(moment, group, &move->steps[i]));
     }
-    set_json_member(object, "steps", steps);
+    set_member(object, "steps", steps);
     return object;
 }
 
-static json_t *blocked_state_to_json(const struct moment *moment, const struct group *group)
+static json_t *blocked_to_json(const struct moment *moment, const struct group *group)
 {
     json_t *blocked;
 
@@ -318,20 +312,20 @@ static json_t *blocked_state_to_json(const struct moment *moment, const struct g
         return json_null();
     }
     blocked = json_object();
-    set_json_string(blocked, "name", group_blocked_reason_name(group->blocked));
-    set_json_string(blocked, "why", group->blocked_why);
+    set_string(blocked, "name", group_blocked_name(group->blocked));
+    set_string(blocked, "why", group->blocked_why);
     if (group->blocked == GROUP_BLOCKED_UNCONFIRMED || group->blocked == GROUP_BLOCKED_ASK) {
-        set_node_name_member(blocked, "node", group, group->blocked_node);
+        set_node(blocked, "node", group, group->blocked_node);
     }
-    set_json_member(
+    set_member(
         blocked, "since",
         control_json_time(moment->wall_ms - compute_age_ms(moment, group->blocked_since_ms)));
-    set_json_integer(blocked, "for_ms", compute_age_ms(moment, group->blocked_since_ms));
+    set_integer(blocked, "for_ms", compute_age_ms(moment, group->blocked_since_ms));
     return blocked;
 }
 
 /* Returns the last move that a group in shadow mode would have made, or JSON null. */
-static json_t *shadow_mode_move_to_json(const struct moment *moment, const struct group *group)
+static json_t *shadow_move_to_json(const struct moment *moment, const struct group *group)
 {
     const struct group_would *would = group->would;
     json_t *object;
@@ -340,50 +334,49 @@ static json_t *shadow_mode_move_to_json(const struct moment *moment, const struc
         return json_null();
     }
     object = json_object();
-    set_json_string(object, "kind", group_move_kind_name(would->kind));
-    set_node_name_member(object, "from", group, would->from);
-    set_node_name_member(object, "target", group, would->target);
-    set_json_member(
+    set_string(object, "kind", group_move_kind_name(would->kind));
+    set_node(object, "from", group, would->from);
+    set_node(object, "target", group, would->target);
+    set_member(
         object, "time", control_json_time(moment->wall_ms - compute_age_ms(moment, would->at_ms)));
-    set_json_integer(object, "for_ms", compute_age_ms(moment, would->at_ms));
-    set_json_string(object, "why", would->why);
-    set_json_string(object, "text", would->text);
-    set_json_string(object, "ended", would->end);
+    set_integer(object, "for_ms", compute_age_ms(moment, would->at_ms));
+    set_string(object, "why", would->why);
+    set_string(object, "text", would->text);
+    set_string(object, "ended", would->end);
     return object;
 }
 
-static json_t *recent_failover_count_to_json(const struct moment *moment, const struct group *group)
+static json_t *failovers_to_json(const struct moment *moment, const struct group *group)
 {
     json_t *moves = json_object();
-    int64_t damped_ms = group_move_rate_limit_end_ms(group);
+    int64_t damped_ms = group_earliest_move_ms(group);
 
-    set_json_integer(moves, "count", group_count_recent_failovers(group));
-    set_json_integer(
-        moves, "damped_ms", damped_ms > moment->now_ms ? damped_ms - moment->now_ms : 0);
+    set_integer(moves, "count", group_count_recent_failovers(group));
+    set_integer(moves, "damped_ms", damped_ms > moment->now_ms ? damped_ms - moment->now_ms : 0);
     return moves;
 }
 
-static json_t *lua_resource_usage_to_json(const struct policy *policy)
+static json_t *lua_usage_to_json(const struct policy *policy)
 {
-    struct policy_usage usage = policy_get_lua_memory_and_cpu_usage(policy);
+    struct policy_usage usage = policy_get_usage(policy);
     json_t *object = json_object();
 
-    set_json_string(object, "file", policy_file(policy));
-    set_json_integer(object, "memory", (int64_t)usage.memory);
-    set_json_integer(object, "memory_max", (int64_t)usage.memory_max);
-    set_json_integer(object, "entries", usage.entries);
-    set_json_integer(object, "instructions", usage.instructions);
-    set_json_integer(object, "tasks", usage.tasks);
+    set_string(object, "file", policy_file(policy));
+    set_integer(object, "memory", (int64_t)usage.memory);
+    set_integer(object, "memory_max", (int64_t)usage.memory_max);
+    set_integer(object, "entries", usage.entries);
+    set_integer(object, "instructions", usage.instructions);
+    set_integer(object, "tasks", usage.tasks);
     return object;
 }
 
 /* Returns a message about the etcd outage, which the status shows instead of the reasons for the
  * group's decisions while those rest on stale data. Returns NULL if etcd is reachable. */
-static const char *describe_effect_of_etcd_outage(const struct controller *controller)
+static const char *describe_etcd_outage(const struct controller *controller)
 {
     struct controller_peer_visibility peer_view;
 
-    controller_get_peer_data_staleness(controller, &peer_view);
+    controller_get_staleness(controller, &peer_view);
     if (peer_view.failsafe_owner != GROUP_NOBODY) {
         return "the active node can't reach etcd, but keeps the group because all peers consent "
                "(failsafe)";
@@ -395,48 +388,48 @@ static const char *describe_effect_of_etcd_outage(const struct controller *contr
 
 #define WHY_MAX (GROUP_NODES_MAX * POLICY_TRANSITIONS_MAX)
 
-static json_t *transition_reasons_to_json(const struct controller *controller)
+static json_t *reasons_to_json(const struct controller *controller)
 {
     static struct controller_verdict list[WHY_MAX]; /* too large for the stack; single-threaded */
     const struct group *group = controller_group(controller);
-    const char *instead = describe_effect_of_etcd_outage(controller);
+    const char *instead = describe_etcd_outage(controller);
     json_t *array = json_array();
-    int i, n = controller_get_failover_verdicts(controller, list, WHY_MAX);
+    int i, n = controller_get_verdicts(controller, list, WHY_MAX);
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         const struct controller_verdict *why = &list[i];
         json_t *object = json_object();
 
-        set_node_name_member(object, "node", group, why->node);
-        set_json_string(object, "from", fsm_state_name(why->from));
-        set_json_string(object, "to", fsm_state_name(why->to));
-        set_json_string(object, "wants", group_yes_no_unsure_name(why->answer));
-        set_json_string(object, "reason", instead != NULL ? instead : why->why);
+        set_node(object, "node", group, why->node);
+        set_string(object, "from", fsm_state_name(why->from));
+        set_string(object, "to", fsm_state_name(why->to));
+        set_string(object, "wants", group_answer_name(why->answer));
+        set_string(object, "reason", instead != NULL ? instead : why->why);
         if (why->again_ms != GROUP_NEVER_MS) {
-            set_json_integer(
+            set_integer(
                 object, "again_in_ms",
                 why->again_ms > group->now_ms ? why->again_ms - group->now_ms : 0);
         }
         if (why->legal[0] != '\0' && instead == NULL) {
-            set_json_string(object, "illegal", why->legal);
+            set_string(object, "illegal", why->legal);
         }
         json_array_append_new(array, object);
     }
     return array;
 }
 
-static json_t *failover_decision_to_json(const struct controller *controller)
+static json_t *decision_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct decision_row *row = group_current_decision(group);
-    const char *instead = describe_effect_of_etcd_outage(controller);
+    const char *instead = describe_etcd_outage(controller);
     bool impaired = row->operation == DECISION_WAIT && (row->needs & DECISION_SERVES) != 0 &&
                     group->owner != GROUP_NOBODY && group->node[group->owner].state == FSM_DEGRADED;
     json_t *object = json_object();
 
-    set_json_integer(object, "row", row->id);
-    set_json_string(object, "operation", decision_operation_name(row->operation));
-    set_json_string(
+    set_integer(object, "row", row->id);
+    set_string(object, "operation", decision_operation_name(row->operation));
+    set_string(
         object, "why",
         instead != NULL ? instead
         : impaired ? "the service is impaired, and no other node is better: Baton tries to repair "
@@ -445,189 +438,185 @@ static json_t *failover_decision_to_json(const struct controller *controller)
     return object;
 }
 
-static json_t *floating_ips_to_json(const struct site *site)
+static json_t *addresses_to_json(const struct site *site)
 {
     json_t *array = json_array();
 
-    for (int i = 0; i < site_count_group_floating_ips(site); i++) {
-        json_array_append_new(
-            array, text_to_json_string(site_get_floating_ip_by_index(site, i).ip));
+    for (int i = 0; i < site_count_floating_ips(site); i++) {
+        json_array_append_new(array, text_to_json(site_get_floating_ip(site, i).ip));
     }
     return array;
 }
 
-json_t *control_group_status_to_json(const struct controller *controller, struct world *world)
+json_t *control_json_status(const struct controller *controller, struct world *world)
 {
-    const struct site *site = policy_get_group_config(controller_policy(controller));
+    const struct site *site = policy_site(controller_policy(controller));
     const struct group *group = controller_group(controller);
     struct moment moment = read_clocks(world);
     json_t *object = json_object(), *nodes = json_array();
     struct controller_service service;
     int i;
 
-    set_json_string(object, "name", group->name);
-    set_json_member(object, "addresses", floating_ips_to_json(site));
-    set_json_string(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
-    set_node_name_member(object, "active_node", group, group->owner);
-    set_json_integer(object, "epoch", group->epoch);
-    node_view_get_group_service_state(controller, &service);
-    set_json_string(
-        object, "serves", group_yes_no_unsure_name(node_view_is_group_serving(controller)));
-    set_node_name_member(
-        object, "served_by", group, service.level == SERVICE_UP ? service.node : GROUP_NOBODY);
-    set_json_string(object, "serves_why", service.why);
+    set_string(object, "name", group->name);
+    set_member(object, "addresses", addresses_to_json(site));
+    set_string(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
+    set_node(object, "active_node", group, group->owner);
+    set_integer(object, "epoch", group->epoch);
+    node_view_service(controller, &service);
+    set_string(object, "serves", group_answer_name(node_view_is_serving(controller)));
+    set_node(object, "served_by", group, service.level == SERVICE_UP ? service.node : GROUP_NOBODY);
+    set_string(object, "serves_why", service.why);
     if (service.level >= SERVICE_UNREACHABLE) {
-        set_json_integer(
+        set_integer(
             object, "down_for_ms", compute_age_ms(&moment, controller_last_served_ms(controller)));
     }
-    set_json_boolean(object, "shadow", group->shadow);
+    set_boolean(object, "shadow", group->shadow);
     if (group->shadow) {
-        set_json_member(object, "would", shadow_mode_move_to_json(&moment, group));
+        set_member(object, "would", shadow_move_to_json(&moment, group));
     }
-    set_json_boolean(object, "paused", group->paused);
+    set_boolean(object, "paused", group->paused);
     if (group->paused) {
-        set_json_string(object, "paused_why", group->paused_why);
+        set_string(object, "paused_why", group->paused_why);
     }
-    set_json_member(object, "blocked", blocked_state_to_json(&moment, group));
-    set_json_member(object, "moves", recent_failover_count_to_json(&moment, group));
-    set_json_member(object, "alerts", control_alert_state_to_json(group));
-    set_json_member(object, "peers", control_peer_mode_status_to_json(controller, world));
+    set_member(object, "blocked", blocked_to_json(&moment, group));
+    set_member(object, "moves", failovers_to_json(&moment, group));
+    set_member(object, "alerts", control_alerts_to_json(group));
+    set_member(object, "peers", control_peers_to_json(controller, world));
     for (i = 0; i < group->n_nodes; i++) {
         json_array_append_new(nodes, node_to_json(&moment, controller, i));
     }
-    set_json_member(object, "nodes", nodes);
-    set_json_member(
+    set_member(object, "nodes", nodes);
+    set_member(
         object, "move",
         group->move.kind != GROUP_MOVE_NONE ? move_to_json(&moment, group, &group->move)
                                             : json_null());
-    set_json_member(object, "waiting", awaited_step_to_json(&moment, controller));
-    set_json_member(object, "policy", lua_resource_usage_to_json(controller_policy(controller)));
-    set_json_member(
+    set_member(object, "waiting", awaited_step_to_json(&moment, controller));
+    set_member(object, "policy", lua_usage_to_json(controller_policy(controller)));
+    set_member(
         object, "readiness",
-        controller_get_readiness_checks(controller) != NULL
-            ? control_readiness_to_json(controller_get_readiness_checks(controller), group, world)
+        controller_readiness(controller) != NULL
+            ? control_json_readiness(controller_readiness(controller), group, world)
             : json_null());
-    set_json_member(object, "drill", control_drill_state_to_json(controller, world));
-    set_json_member(object, "decision", failover_decision_to_json(controller));
-    set_json_member(object, "why", transition_reasons_to_json(controller));
-    set_json_member(object, "headline", verdict_to_json(object));
+    set_member(object, "drill", control_drill_to_json(controller, world));
+    set_member(object, "decision", decision_to_json(controller));
+    set_member(object, "why", reasons_to_json(controller));
+    set_member(object, "headline", verdict_to_json(object));
     return object;
 }
 
 char *control_format_headline(const struct controller *controller, struct world *world)
 {
-    json_t *group = control_group_status_to_json(controller, world);
+    json_t *group = control_json_status(controller, world);
     struct verdict verdict;
     char *headline;
 
-    verdict_evaluate_group_status(group, &verdict);
+    verdict_compute(group, &verdict);
     headline = verdict_format_headline(group, &verdict, true);
     json_decref(group);
     return headline;
 }
 
-static json_t *create_event_json(
+static json_t *create_event(
     const char *event, const struct controller *controller, const struct moment *moment)
 {
     json_t *object = json_object();
 
-    set_json_string(object, "event", event);
-    set_json_string(object, "group", controller_group(controller)->name);
-    set_json_member(object, "time", control_json_time(moment->wall_ms));
+    set_string(object, "event", event);
+    set_string(object, "group", controller_group(controller)->name);
+    set_member(object, "time", control_json_time(moment->wall_ms));
     return object;
 }
 
-json_t *control_move_start_event_to_json(
+json_t *control_json_move_start(
     const struct controller *controller, struct world *world, const struct group_move *move)
 {
     const struct group *group = controller_group(controller);
     struct moment moment = read_clocks(world);
-    json_t *object = create_event_json("move", controller, &moment);
+    json_t *object = create_event("move", controller, &moment);
 
-    set_json_integer(object, "move_id", move->id);
-    set_json_string(object, "kind", group_move_kind_name(move->kind));
-    set_node_name_member(object, "from", group, move->from);
-    set_node_name_member(object, "target", group, move->target);
-    set_json_integer(object, "steps", move->n_steps);
+    set_integer(object, "move_id", move->id);
+    set_string(object, "kind", group_move_kind_name(move->kind));
+    set_node(object, "from", group, move->from);
+    set_node(object, "target", group, move->target);
+    set_integer(object, "steps", move->n_steps);
     return object;
 }
 
-static void add_step_event_json_keys(
+static void add_step_event(
     json_t *object, const struct moment *moment, const struct group *group,
     const struct group_record *record)
 {
     const struct group_move *move = &group->move;
 
-    set_json_integer(object, "move_id", move->id);
+    set_integer(object, "move_id", move->id);
     if (move->kind != GROUP_MOVE_NONE) { /* the last step's end arrives after the move has ended */
-        set_json_string(object, "kind", group_move_kind_name(move->kind));
+        set_string(object, "kind", group_move_kind_name(move->kind));
     }
-    set_json_integer(object, "step", record->step);
-    set_json_integer(object, "steps", move->n_steps);
+    set_integer(object, "step", record->step);
+    set_integer(object, "steps", move->n_steps);
     if (record->step >= 0 && record->step < move->n_steps) {
-        add_move_step_json_keys(object, moment, group, &move->steps[record->step]);
+        add_step_keys(object, moment, group, &move->steps[record->step]);
     }
     if (record->kind == GROUP_REC_STEP_END) {
-        set_json_string(object, "detail", record->text);
+        set_string(object, "detail", record->text);
     }
 }
 
-json_t *control_group_event_to_json(
+json_t *control_json_event(
     const struct controller *controller, struct world *world, const struct group_record *record)
 {
-    const char *name = group_record_is_notice(record)        ? "notice"
-                       : group_record_describes_step(record) ? "step"
-                       : record->kind == GROUP_REC_PROBE     ? "status"
-                                                             : "answer";
+    const char *name = group_record_is_notice(record)    ? "notice"
+                       : group_record_is_step(record)    ? "step"
+                       : record->kind == GROUP_REC_PROBE ? "status"
+                                                         : "answer";
     char text[CONTROLLER_RECORD_TEXT_MAX];
     const struct group *group = controller_group(controller);
     struct moment moment = read_clocks(world);
-    json_t *object = create_event_json(name, controller, &moment);
+    json_t *object = create_event(name, controller, &moment);
 
-    if (group_record_describes_step(record)) {
-        add_step_event_json_keys(object, &moment, group, record);
+    if (group_record_is_step(record)) {
+        add_step_event(object, &moment, group, record);
     } else {
-        set_node_name_member(object, "node", group, record->node);
+        set_node(object, "node", group, record->node);
     }
     if (group_record_is_notice(record)) {
-        set_json_string(object, "notice", group_notice_name(record->notice));
+        set_string(object, "notice", group_notice_name(record->notice));
     }
     if (record->kind == GROUP_REC_ANSWER) {
-        set_json_boolean(object, "refused", record->outcome == GROUP_FAIL);
+        set_boolean(object, "refused", record->outcome == GROUP_FAIL);
     }
-    set_json_string(object, "text", controller_format_journal_record(group, record, text));
+    set_string(object, "text", controller_format_record(group, record, text));
     return object;
 }
 
 /* ---- Readiness ------------------------------------------------------------------------------- */
 
 /* Converts a monotonic time to a wall-clock time in RFC 3339. */
-static json_t *monotonic_time_to_json(struct world *world, int64_t then_ms)
+static json_t *time_to_json(struct world *world, int64_t then_ms)
 {
     return control_json_time(world->ops->wall_ms(world) - (world_now_ms(world) - then_ms));
 }
 
-static json_t *readiness_check_to_json(
+static json_t *check_to_json(
     const struct readiness_item *item, const struct group *group, struct world *world)
 {
     json_t *object = json_object();
 
-    set_json_string(object, "name", item->name);
-    set_json_string(object, "title", item->title);
-    set_node_name_member(object, "node", group, item->node);
-    set_json_string(object, "outcome", group_outcome_name(item->outcome));
-    set_json_string(object, "detail", item->asked ? item->detail : "not asked yet");
-    set_json_member(object, "advice", control_json_optional_text(item->advice));
-    set_json_member(
-        object, "since", item->asked ? monotonic_time_to_json(world, item->since_ms) : json_null());
+    set_string(object, "name", item->name);
+    set_string(object, "title", item->title);
+    set_node(object, "node", group, item->node);
+    set_string(object, "outcome", group_outcome_name(item->outcome));
+    set_string(object, "detail", item->asked ? item->detail : "not asked yet");
+    set_member(object, "advice", control_json_text(item->advice));
+    set_member(object, "since", item->asked ? time_to_json(world, item->since_ms) : json_null());
     if (item->asked) {
-        set_json_integer(object, "for_ms", world_now_ms(world) - item->since_ms);
-        set_json_integer(object, "age_ms", world_now_ms(world) - item->at_ms);
+        set_integer(object, "for_ms", world_now_ms(world) - item->since_ms);
+        set_integer(object, "age_ms", world_now_ms(world) - item->at_ms);
     }
     return object;
 }
 
-json_t *control_readiness_to_json(
+json_t *control_json_readiness(
     const struct readiness *readiness, const struct group *group, struct world *world)
 {
     struct readiness_summary sum = readiness_summary(readiness);
@@ -636,14 +625,13 @@ json_t *control_readiness_to_json(
     int i;
 
     for (i = 0; i < sum.count; i++) {
-        const struct readiness_item *item = readiness_get_check_result(readiness, i);
+        const struct readiness_item *item = readiness_get_item(readiness, i);
 
         at_ms = item->asked && item->at_ms > at_ms ? item->at_ms : at_ms;
-        json_array_append_new(checks, readiness_check_to_json(item, group, world));
+        json_array_append_new(checks, check_to_json(item, group, world));
     }
-    set_json_boolean(object, "ok", sum.ok == sum.count);
-    set_json_member(
-        object, "at", sum.asked > 0 ? monotonic_time_to_json(world, at_ms) : json_null());
-    set_json_member(object, "checks", checks);
+    set_boolean(object, "ok", sum.ok == sum.count);
+    set_member(object, "at", sum.asked > 0 ? time_to_json(world, at_ms) : json_null());
+    set_member(object, "checks", checks);
     return object;
 }

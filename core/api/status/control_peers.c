@@ -30,8 +30,8 @@ static json_t *live_peers_to_json(const struct controller *controller)
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (node_view_is_peer_alive(controller, i)) {
-            json_array_append_new(alive, text_to_json_string(group->node[i].name));
+        if (node_view_is_alive(controller, i)) {
+            json_array_append_new(alive, text_to_json(group->node[i].name));
         }
     }
     return alive;
@@ -44,33 +44,31 @@ static json_t *lease_to_json(
         "{s:o,s:I,s:I,s:o,s:o,s:o,s:o}", "valid_for_ms", time_left_to_json(now_ms, p->stop_at_ms),
         "renewals", (json_int_t)lease->renewals, "failures", (json_int_t)lease->failures,
         "renewed_ago_ms", age_to_json(now_ms, lease->sent_ms), "store",
-        control_json_optional_text(lease->store), "error",
-        control_json_optional_text(lease->store_error), "refusal",
-        control_json_optional_text(lease->refusal));
+        control_json_text(lease->store), "error", control_json_text(lease->store_error), "refusal",
+        control_json_text(lease->refusal));
 }
 
-static json_t *guardian_status_to_json(const struct controller_lease *lease, int64_t now_ms)
+static json_t *guardian_to_json(const struct controller_lease *lease, int64_t now_ms)
 {
     return json_pack(
         "{s:b,s:o,s:o}", "armed", lease->guard_ms > now_ms, "stops_in_ms",
-        time_left_to_json(now_ms, lease->guard_ms), "error",
-        control_json_optional_text(lease->guard_error));
+        time_left_to_json(now_ms, lease->guard_ms), "error", control_json_text(lease->guard_error));
 }
 
-static json_t *etcd_outage_mode_to_json(
+static json_t *failsafe_to_json(
     const struct group *group, const struct controller_lease *lease,
     const struct controller_peer_visibility *peer_view, int64_t now_ms)
 {
     return json_pack(
         "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_is_serving_without_etcd(group), "requesting",
         lease->asks_peers, "consent_age_ms", age_to_json(now_ms, lease->consent_ms), "error",
-        control_json_optional_text(lease->peers_error), "active_node",
-        control_json_node_name(group, peer_view->failsafe_owner), "requested_ago_ms",
+        control_json_text(lease->peers_error), "active_node",
+        control_json_node(group, peer_view->failsafe_owner), "requested_ago_ms",
         peer_view->failsafe_owner != GROUP_NOBODY ? json_integer(peer_view->asked_ago_ms)
                                                   : json_null());
 }
 
-json_t *control_peer_mode_status_to_json(const struct controller *controller, struct world *world)
+json_t *control_peers_to_json(const struct controller *controller, struct world *world)
 {
     const struct group *group = controller_group(controller);
     const struct group_peers *p = group->peers;
@@ -81,33 +79,33 @@ json_t *control_peer_mode_status_to_json(const struct controller *controller, st
     if (p == NULL) {
         return json_null();
     }
-    controller_get_etcd_lease_status(controller, &lease);
-    controller_get_peer_data_staleness(controller, &peer_view);
+    controller_get_lease_status(controller, &lease);
+    controller_get_staleness(controller, &peer_view);
     return json_pack(
         "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self",
-        control_json_node_name(group, p->self), "owner", control_json_node_name(group, p->owner),
+        control_json_node(group, p->self), "owner", control_json_node(group, p->owner),
         "has_snapshot", p->has_snapshot, "is_owner", p->mine, "unknown_owner",
         p->owner == GROUP_UNKNOWN_OWNER, "alive", live_peers_to_json(controller),
         "consent_given_for_ms", time_left_to_json(now_ms, p->consent_given_ms), "lease",
-        lease_to_json(p, &lease, now_ms), "guardian", guardian_status_to_json(&lease, now_ms),
-        "failsafe", etcd_outage_mode_to_json(group, &lease, &peer_view, now_ms), "stale_ms",
+        lease_to_json(p, &lease, now_ms), "guardian", guardian_to_json(&lease, now_ms), "failsafe",
+        failsafe_to_json(group, &lease, &peer_view, now_ms), "stale_ms",
         peer_view.stale_ms > 0 ? json_integer(peer_view.stale_ms) : json_null(), "service_unknown",
         peer_view.service_unknown);
 }
 
 /* ---- Commands forwarded to another peer ---------------------------------------------------- */
 
-static json_t *build_forwarded_response(const struct group *group)
+static json_t *build_response(const struct group *group)
 {
     return json_pack(
-        "{s:b,s:o}", "forwarded", 1, "owner", control_json_node_name(group, group->peers->owner));
+        "{s:b,s:o}", "forwarded", 1, "owner", control_json_node(group, group->peers->owner));
 }
 
 /* Returns the longest time that a move can take, from the policy's step timeouts. */
-static int64_t compute_move_timeout_ms(const struct policy_table *table)
+static int64_t move_timeout_ms(const struct policy_table *table)
 {
-    int64_t sum_ms = FORWARD_MARGIN_MS + 2 * table->rules.status_deadline_ms +
-                     policy_max_move_duration_ms(table);
+    int64_t sum_ms =
+        FORWARD_MARGIN_MS + 2 * table->rules.status_deadline_ms + policy_max_move_ms(table);
 
     for (int i = 0; i < table->rules.n_fences; i++) {
         const struct group_action_rules *level = &table->rules.fence[i];
@@ -131,7 +129,7 @@ static bool has_move_ended(const struct control_wait *wait, bool *completed)
     return true;
 }
 
-static void poll_forwarded_move(struct control_client *client)
+static void poll_move(struct control_client *client)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -144,9 +142,9 @@ static void poll_forwarded_move(struct control_client *client)
             completed ? "%s owns the group and is Active"
                       : "%s owns the group instead of the move's target",
             group_node_name(group, group->owner));
-        control_wait_send_move_result(client, completed, text);
+        control_wait_finish(client, completed, text);
     } else if (world_now_ms(client->control->setup.world) >= wait->until_ms) {
-        control_wait_send_move_result(
+        control_wait_finish(
             client, false,
             wait->accepted ? "the move began, but no node became active before its steps timed "
                              "out; see `baton status`"
@@ -154,36 +152,34 @@ static void poll_forwarded_move(struct control_client *client)
     }
 }
 
-static void on_forwarded_move_poll_timer(evutil_socket_t fd, short what, void *arg)
+static void on_poll_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    poll_forwarded_move(arg);
+    poll_move(arg);
 }
 
 /* Tells the client that its move was forwarded to another peer, and starts polling for its end. */
-static void start_polling_forwarded_move(struct control_client *client)
+static void start_polling(struct control_client *client)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
-    json_t *line = build_forwarded_response(group);
+    json_t *line = build_response(group);
 
     wait->forwarded = true;
-    wait->until_ms =
-        world_now_ms(client->control->setup.world) +
-        compute_move_timeout_ms(policy_get_parsed_definition(controller_policy(wait->controller)));
+    wait->until_ms = world_now_ms(client->control->setup.world) +
+                     move_timeout_ms(policy_definition(controller_policy(wait->controller)));
     if (wait->timer != NULL) {
         event_free(wait->timer);
     }
-    wait->timer = event_new(
-        client->control->setup.base, -1, EV_PERSIST, on_forwarded_move_poll_timer, client);
+    wait->timer = event_new(client->control->setup.base, -1, EV_PERSIST, on_poll_timer, client);
     event_add(wait->timer, &poll_interval);
     json_object_set_new(line, "event", json_string("forwarded"));
-    json_object_set_new(line, "group", text_to_json_string(group->name));
+    json_object_set_new(line, "group", text_to_json(group->name));
     control_send_progress(client, line);
 }
 
-bool control_follow_move_on_other_peer(struct control_client *client)
+bool control_peers_follow_move(struct control_client *client)
 {
     const struct group_peers *peers = controller_group(client->wait.controller)->peers;
 
@@ -191,11 +187,11 @@ bool control_follow_move_on_other_peer(struct control_client *client)
         return false;
     }
     client->wait.accepted = true;
-    start_polling_forwarded_move(client);
+    start_polling(client);
     return true;
 }
 
-bool control_respond_if_move_forwarded(
+bool control_peers_respond(
     struct control_client *client, const struct controller *controller, int64_t previous_move_id,
     const char *to, bool wait)
 {
@@ -205,18 +201,18 @@ bool control_respond_if_move_forwarded(
         return false;
     }
     if (wait) {
-        control_wait_init_for_move(
+        control_wait_init(
             client, controller, to != NULL ? group_find_node(group, to) : GROUP_NOBODY);
-        start_polling_forwarded_move(client);
+        start_polling(client);
     } else {
-        control_send_ok(client, build_forwarded_response(group));
+        control_send_ok(client, build_response(group));
     }
     return true;
 }
 
 /* A pause is a key in etcd that all peers obey, including this one. No peer is paused before the
  * write has succeeded. */
-bool control_wait_for_etcd_write(
+bool control_peers_await_write(
     struct control_client *client, const struct controller *controller, enum group_command what)
 {
     if (!controller_is_command_pending(controller, what)) {
@@ -227,8 +223,7 @@ bool control_wait_for_etcd_write(
     return true;
 }
 
-void control_send_etcd_write_result(
-    struct control_client *client, const struct group_record *record)
+void control_peers_on_write(struct control_client *client, const struct group_record *record)
 {
     const struct controller *controller = client->wait.controller;
     bool pauses = client->wait.awaits_idle, reports_move = client->wait.reports_move;
@@ -240,9 +235,9 @@ void control_send_etcd_write_result(
     if (record->outcome == GROUP_FAIL) {
         control_send_error(client, BATON_REFUSED, record->text);
     } else {
-        json_t *answer = build_forwarded_response(controller_group(controller));
+        json_t *answer = build_response(controller_group(controller));
 
-        json_object_set_new(answer, "text", text_to_json_string(record->text));
+        json_object_set_new(answer, "text", text_to_json(record->text));
         if (pauses) {
             control_wait_for_pause(client, controller, answer, reports_move);
         } else {
@@ -251,18 +246,18 @@ void control_send_etcd_write_result(
     }
 }
 
-void control_on_forwarded_move_event(
+void control_peers_on_event(
     struct control_client *client, const struct group_record *record, json_t *line)
 {
     struct control_wait *wait = &client->wait;
 
     if (record->kind == GROUP_REC_ANSWER && record->outcome == GROUP_FAIL) {
-        control_wait_send_move_result(client, false, record->text);
+        control_wait_finish(client, false, record->text);
         return;
     }
     wait->accepted = wait->accepted || record->kind == GROUP_REC_ANSWER;
     if (record->kind != GROUP_REC_PROBE) {
         control_send_progress(client, json_copy(line));
     }
-    poll_forwarded_move(client);
+    poll_move(client);
 }

@@ -3,7 +3,7 @@
 #include "engine/fsm/fsm.h"
 #include "engine/group/decision/decision.h"
 
-static json_t *state_set_to_json(unsigned set)
+static json_t *states_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned state;
@@ -16,7 +16,7 @@ static json_t *state_set_to_json(unsigned set)
     return array;
 }
 
-static json_t *fsm_condition_names_to_json(unsigned set)
+static json_t *needs_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned bit;
@@ -30,26 +30,25 @@ static json_t *fsm_condition_names_to_json(unsigned set)
     return array;
 }
 
-json_t *fsm_transitions_to_json(void)
+json_t *fsm_json_transitions(void)
 {
     json_t *array = json_array();
     const struct fsm_row *rows;
     size_t i, count;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         json_array_append_new(
             array, json_pack(
                        "{s:i,s:o,s:s,s:o,s:o,s:s,s:s}", "id", rows[i].id, "from",
-                       state_set_to_json(rows[i].from), "event", fsm_event_name(rows[i].on),
-                       "needs", fsm_condition_names_to_json(rows[i].needs), "excludes",
-                       fsm_condition_names_to_json(rows[i].excludes), "to",
-                       fsm_state_name(rows[i].to), "why", rows[i].why));
+                       states_to_json(rows[i].from), "event", fsm_event_name(rows[i].on), "needs",
+                       needs_to_json(rows[i].needs), "excludes", needs_to_json(rows[i].excludes),
+                       "to", fsm_state_name(rows[i].to), "why", rows[i].why));
     }
     return array;
 }
 
-static json_t *decision_conditions_to_json(unsigned set)
+static json_t *conditions_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned fact;
@@ -62,18 +61,16 @@ static json_t *decision_conditions_to_json(unsigned set)
     return array;
 }
 
-static json_t *decision_table_row_to_json(const struct decision_row *row)
+static json_t *row_to_json(const struct decision_row *row)
 {
     return json_pack(
-        "{s:i,s:o,s:o,s:s,s:s*,s:s}", "id", row->id, "needs",
-        decision_conditions_to_json(row->needs), "excludes",
-        decision_conditions_to_json(row->excludes), "operation",
+        "{s:i,s:o,s:o,s:s,s:s*,s:s}", "id", row->id, "needs", conditions_to_json(row->needs),
+        "excludes", conditions_to_json(row->excludes), "operation",
         decision_operation_name(row->operation), "server",
-        row->server != DECISION_NOBODY ? decision_server_role_name(row->server) : NULL, "why",
-        row->why);
+        row->server != DECISION_NOBODY ? decision_server_name(row->server) : NULL, "why", row->why);
 }
 
-json_t *decision_table_to_json(void)
+json_t *fsm_json_decisions(void)
 {
     json_t *facts = json_array(), *array = json_array();
     const struct decision_row *rows;
@@ -86,9 +83,9 @@ json_t *decision_table_to_json(void)
                        "{s:s,s:s}", "name", decision_fact_name((enum decision_fact)fact), "meaning",
                        decision_fact_meaning((enum decision_fact)fact)));
     }
-    rows = decision_table_rows(&count);
+    rows = decision_rows(&count);
     for (i = 0; i < count; i++) {
-        json_array_append_new(array, decision_table_row_to_json(&rows[i]));
+        json_array_append_new(array, row_to_json(&rows[i]));
     }
     return json_pack("{s:o,s:o}", "facts", facts, "rows", array);
 }

@@ -7,11 +7,11 @@
 
 /* Returns the transitions of the node state machine:
  * [{"id","from":[STATE,…],"event","needs":[FACT,…],"excludes":[FACT,…],"to":STATE,"why"}] */
-json_t *fsm_transitions_to_json(void);
+json_t *fsm_json_transitions(void);
 
 /* Returns the decision table: {"facts":[{"name","meaning"}],
  * "rows":[{"id","needs":[FACT,…],"excludes":[FACT,…],"operation","server","why"}]}.
  * "server" is missing if the operation applies to no node. */
-json_t *decision_table_to_json(void);
+json_t *fsm_json_decisions(void);
 
 #endif

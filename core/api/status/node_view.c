@@ -6,16 +6,16 @@
 
 #define REPORT_OLD_MS 10000
 
-static bool is_node_state_stale(
+static bool is_stale(
     const struct controller *controller, int node, struct controller_peer_visibility *peer_view)
 {
-    controller_get_peer_data_staleness(controller, peer_view);
+    controller_get_staleness(controller, peer_view);
     return peer_view->stale_ms > 0 && controller_group(controller)->peers->self != node;
 }
 
 /* Appends to another peer's "unhealthy" message the time at which it was reported, if that is long
  * ago: a peer does not report again if only a number in the message has changed. */
-static const struct group_node *add_report_time_to_health_text(
+static const struct group_node *add_report_time(
     const struct group *group, int node, struct group_node *copy)
 {
     int64_t reported_ms = group->peers != NULL ? group->peers->reported_wall_ms[node] : 0;
@@ -32,7 +32,7 @@ static const struct group_node *add_report_time_to_health_text(
     return copy;
 }
 
-const struct group_node *node_view_get_node_for_display(
+const struct group_node *node_view_get(
     const struct controller *controller, int node, struct group_node *copy)
 {
     static struct group_health unknown[GROUP_PROBES_MAX];
@@ -40,8 +40,8 @@ const struct group_node *node_view_get_node_for_display(
     const struct group_node *last = &controller_group(controller)->node[node];
     struct controller_peer_visibility peer_view;
 
-    if (!is_node_state_stale(controller, node, &peer_view)) {
-        return add_report_time_to_health_text(controller_group(controller), node, copy);
+    if (!is_stale(controller, node, &peer_view)) {
+        return add_report_time(controller_group(controller), node, copy);
     }
     *copy = (struct group_node){
         .priority = last->priority, .health = unknown, .resource = unknown_resources};
@@ -59,30 +59,29 @@ const struct group_node *node_view_get_node_for_display(
     return copy;
 }
 
-const char *node_view_running_status_name(enum group_answer running)
+const char *node_view_running_name(enum group_answer running)
 {
     return running == GROUP_YES ? "running" : running == GROUP_NO ? "stopped" : "unknown";
 }
 
-bool node_view_is_peer_alive(const struct controller *controller, int node)
+bool node_view_is_alive(const struct controller *controller, int node)
 {
     const struct group_peers *peers = controller_group(controller)->peers;
     struct controller_peer_visibility peer_view;
 
     return peers == NULL || peers->self == node ||
            (controller_group(controller)->node[node].alive &&
-            !is_node_state_stale(controller, node, &peer_view));
+            !is_stale(controller, node, &peer_view));
 }
 
-void node_view_get_group_service_state(
-    const struct controller *controller, struct controller_service *out)
+void node_view_service(const struct controller *controller, struct controller_service *out)
 {
     const struct group *group = controller_group(controller);
     const struct group_peers *peers = group->peers;
     struct controller_peer_visibility peer_view;
 
-    controller_get_peer_data_staleness(controller, &peer_view);
-    controller_assess_service_health(controller, out);
+    controller_get_staleness(controller, &peer_view);
+    controller_assess_service(controller, out);
     if (peer_view.failsafe_owner != GROUP_NOBODY ||
         (peer_view.stale_ms > 0 && group->owner != peers->self)) {
         *out = (struct controller_service){SERVICE_IN_DOUBT, GROUP_NOBODY,
@@ -96,21 +95,21 @@ void node_view_get_group_service_state(
     }
 }
 
-enum group_answer node_view_is_group_serving(const struct controller *controller)
+enum group_answer node_view_is_serving(const struct controller *controller)
 {
     struct controller_service service;
 
-    node_view_get_group_service_state(controller, &service);
+    node_view_service(controller, &service);
     return service.level == SERVICE_UP     ? GROUP_YES
            : service.level == SERVICE_DOWN ? GROUP_NO
                                            : GROUP_UNSURE;
 }
 
 /* Returns the index of the first resource on `node` that is starting or stopping, or -1. */
-static int find_resource_in_transition(const struct controller *controller, int node)
+static int find_busy_resource(const struct controller *controller, int node)
 {
     struct group_node copy;
-    const struct group_node *shown = node_view_get_node_for_display(controller, node, &copy);
+    const struct group_node *shown = node_view_get(controller, node, &copy);
 
     for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
         if (shown->resource[i].shown == GROUP_RESOURCE_STARTING ||
@@ -130,18 +129,16 @@ static bool find_running_step(const struct controller *controller, struct node_v
     if (group->operation.row == NULL || step->status != GROUP_STEP_RUNNING) {
         return false;
     }
-    resource = find_resource_in_transition(controller, step->node);
+    resource = find_busy_resource(controller, step->node);
     wait->node = step->node;
     group_format_step(group, step->kind, step->action, wait->what, sizeof wait->what);
-    wait->detail =
-        resource < 0 ? "" : controller_resource_status_text(controller, step->node, resource);
+    wait->detail = resource < 0 ? "" : controller_resource_detail(controller, step->node, resource);
     wait->since_ms = step->began_ms;
     wait->due_ms = step->due_ms;
     return true;
 }
 
-bool node_view_find_step_group_awaits(
-    const struct controller *controller, struct node_view_wait *wait)
+bool node_view_find_wait(const struct controller *controller, struct node_view_wait *wait)
 {
     const struct group *group = controller_group(controller);
 
@@ -149,7 +146,7 @@ bool node_view_find_step_group_awaits(
         return true;
     }
     for (int node = 0; node < group->n_nodes; node++) {
-        int i = find_resource_in_transition(controller, node);
+        int i = find_busy_resource(controller, node);
 
         if (i >= 0 && group_is_node_reachable(group, node)) {
             const struct group_resource *resource = &group->node[node].resource[i];
@@ -159,7 +156,7 @@ bool node_view_find_step_group_awaits(
                 wait->what, sizeof wait->what, "%s %s",
                 resource->shown == GROUP_RESOURCE_STARTING ? "start" : "stop",
                 group->rules.resource[i].name);
-            wait->detail = controller_resource_status_text(controller, node, i);
+            wait->detail = controller_resource_detail(controller, node, i);
             wait->since_ms = resource->since_ms;
             wait->due_ms = GROUP_NEVER_MS;
             return true;

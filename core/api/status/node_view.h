@@ -9,21 +9,20 @@
 
 /* Returns a node's state for display: the engine's own, or an adjusted version written to
  * `copy`. */
-const struct group_node *node_view_get_node_for_display(
+const struct group_node *node_view_get(
     const struct controller *controller, int node, struct group_node *copy);
 
 /* Returns the name of a status check result: "running", "stopped" or "unknown". */
-const char *node_view_running_status_name(enum group_answer running);
+const char *node_view_running_name(enum group_answer running);
 
 /* Returns true if the node's batond is known to be running. Always true outside peer mode. */
-bool node_view_is_peer_alive(const struct controller *controller, int node);
+bool node_view_is_alive(const struct controller *controller, int node);
 
-/* Like controller_assess_service_health, but reports "in doubt" if the peers' state is stale. */
-void node_view_get_group_service_state(
-    const struct controller *controller, struct controller_service *out);
+/* Like controller_assess_service, but reports "in doubt" if the peers' state is stale. */
+void node_view_service(const struct controller *controller, struct controller_service *out);
 
 /* Returns whether the group serves clients: yes, no, or unsure if neither is proven. */
-enum group_answer node_view_is_group_serving(const struct controller *controller);
+enum group_answer node_view_is_serving(const struct controller *controller);
 
 /* The step of a move, or the starting or stopping resource, that a group is waiting for. */
 struct node_view_wait {
@@ -36,7 +35,6 @@ struct node_view_wait {
 
 /* Finds what the group waits for: the running step, or else a resource that is starting or stopping
  * on a reachable node. Returns false if there is neither. */
-bool node_view_find_step_group_awaits(
-    const struct controller *controller, struct node_view_wait *wait);
+bool node_view_find_wait(const struct controller *controller, struct node_view_wait *wait);
 
 #endif

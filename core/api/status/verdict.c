@@ -13,7 +13,7 @@
 #define ETCD         "To see why: etcdctl endpoint health --cluster"
 #define LONG_WAIT_MS 2000 /* the status headline mentions only waits at least this long */
 
-void verdict_append_sentence(char *text, size_t size, const char *format, ...)
+void verdict_append(char *text, size_t size, const char *format, ...)
 {
     size_t used = strlen(text);
     va_list args;
@@ -29,8 +29,7 @@ void verdict_append_sentence(char *text, size_t size, const char *format, ...)
 
 /* Formats the names of the elements whose `key` equals `word` as "a, b and c". Returns their
  * count. */
-static int join_names_of_matching_items(
-    const json_t *list, const char *key, const char *word, char names[256])
+static int join_names(const json_t *list, const char *key, const char *word, char names[256])
 {
     const json_t *item;
     int count = 0, written = 0;
@@ -38,16 +37,15 @@ static int join_names_of_matching_items(
 
     json_array_foreach(list, i, item)
     {
-        count += json_member_equals(item, key, word) && !json_member_is_true(item, "resting");
+        count += member_equals(item, key, word) && !member_is_true(item, "resting");
     }
     names[0] = '\0';
     json_array_foreach(list, i, item)
     {
-        if (json_member_equals(item, key, word) && !json_member_is_true(item, "resting")) {
+        if (member_equals(item, key, word) && !member_is_true(item, "resting")) {
             written++;
             snprintf(
-                names + strlen(names), 256 - strlen(names), "%s%s",
-                get_json_string_or_empty(item, "name"),
+                names + strlen(names), 256 - strlen(names), "%s%s", get_string(item, "name"),
                 written == count       ? ""
                 : written == count - 1 ? " and "
                                        : ", ");
@@ -60,7 +58,7 @@ static int join_names_of_matching_items(
 
 /* Returns true if the same resource runs on two nodes. An address on one node and a service on
  * another do not count as two instances. */
-static bool is_resource_running_on_two_nodes(const json_t *group)
+static bool is_split_brain(const json_t *group)
 {
     int running[GROUP_RESOURCES_MAX] = {0};
     const json_t *node;
@@ -71,7 +69,7 @@ static bool is_resource_running_on_two_nodes(const json_t *group)
         const json_t *resources = json_object_get(node, "resources");
 
         for (size_t r = 0; r < json_array_size(resources) && r < GROUP_RESOURCES_MAX; r++) {
-            if (json_member_equals(json_array_get(resources, r), "state", "running") &&
+            if (member_equals(json_array_get(resources, r), "state", "running") &&
                 ++running[r] > 1) {
                 return true;
             }
@@ -80,23 +78,21 @@ static bool is_resource_running_on_two_nodes(const json_t *group)
     return false;
 }
 
-static void describe_service_state(const json_t *group, struct verdict *verdict)
+static void describe_service(const json_t *group, struct verdict *verdict)
 {
     const json_t *nodes = json_object_get(group, "nodes");
     int64_t down_ms = get_integer(group, "down_for_ms");
     char names[256], span[64];
-    int running = join_names_of_matching_items(nodes, "status", "running", names);
+    int running = join_names(nodes, "status", "running", names);
 
     /* In peer mode, don't report "runs TWICE": delayed reports make a normal move look like
      * that. */
-    if (running > 1 && is_resource_running_on_two_nodes(group) &&
-        !json_is_object(json_object_get(group, "peers"))) {
+    if (running > 1 && is_split_brain(group) && !json_is_object(json_object_get(group, "peers"))) {
         APPEND(verdict->state, "runs TWICE, on %s", names);
-    } else if (json_member_equals(group, "serves", "yes")) {
-        APPEND(verdict->state, "runs on %s", get_json_string_or_empty(group, "served_by"));
+    } else if (member_equals(group, "serves", "yes")) {
+        APPEND(verdict->state, "runs on %s", get_string(group, "served_by"));
     } else {
-        APPEND(
-            verdict->state, "%s DOWN", json_member_equals(group, "serves", "no") ? "is" : "may be");
+        APPEND(verdict->state, "%s DOWN", member_equals(group, "serves", "no") ? "is" : "may be");
         if (down_ms >= 1000) {
             APPEND(
                 verdict->state, "for %s",
@@ -105,7 +101,7 @@ static void describe_service_state(const json_t *group, struct verdict *verdict)
     }
 }
 
-static void set_headline_state_text(struct verdict *verdict, const char *state)
+static void set_state(struct verdict *verdict, const char *state)
 {
     snprintf(verdict->state, sizeof verdict->state, "%s", state);
 }
@@ -118,14 +114,14 @@ bool verdict_add_start_failure(const json_t *node, struct verdict *verdict)
 
     if (json_is_object(failure)) {
         APPEND(
-            verdict->text, "On %s, \"%s\" failed: %s.", get_json_string_or_empty(node, "name"),
-            get_json_string_or_empty(failure, "step"), get_json_string_or_empty(failure, "error"));
+            verdict->text, "On %s, \"%s\" failed: %s.", get_string(node, "name"),
+            get_string(failure, "step"), get_string(failure, "error"));
     }
     return json_is_object(failure);
 }
 
 /* Adds to the status headline the most recent failed start of this outage, on any node. */
-static void add_last_start_failure(const json_t *group, struct verdict *verdict)
+static void add_last_failure(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *last = NULL;
     int64_t age_ms = get_integer(group, "down_for_ms");
@@ -155,45 +151,38 @@ static void describe_awaited_step(const json_t *group, struct verdict *verdict)
     APPEND(
         verdict->text, "It has waited %s for \"%s\" on %s.",
         date_format_duration(get_integer(wait, "for_ms") / 1000 * 1000, span, sizeof span),
-        get_json_string_or_empty(wait, "what"), get_json_string_or_empty(wait, "node"));
+        get_string(wait, "what"), get_string(wait, "node"));
 }
 
 static void describe_node_problem(const json_t *group, const json_t *node, struct verdict *verdict)
 {
-    const char *name = get_json_string_or_empty(node, "name");
+    const char *name = get_string(node, "name");
     char failed[256];
-    int count =
-        join_names_of_matching_items(json_object_get(node, "probes"), "status", "fail", failed);
-    const json_t *probe = find_json_item_by_member(node, "probes", "name", failed);
+    int count = join_names(json_object_get(node, "probes"), "status", "fail", failed);
+    const json_t *probe = find_item(node, "probes", "name", failed);
 
     if (json_is_false(json_object_get(node, "alive"))) {
         APPEND(verdict->text, "batond on %s is not reporting.", name);
+    } else if (member_is_true(node, "owns_group") && get_string(group, "serves_why")[0] != '\0') {
+        APPEND(verdict->text, "%s.", get_string(group, "serves_why"));
     } else if (
-        json_member_is_true(node, "owns_group") &&
-        get_json_string_or_empty(group, "serves_why")[0] != '\0') {
-        APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
-    } else if (
-        json_member_equals(node, "status", "unknown") && count > 0 &&
-        !json_member_is_true(node, "answers")) {
+        member_equals(node, "status", "unknown") && count > 0 && !member_is_true(node, "answers")) {
         APPEND(verdict->text, "%s does not answer.", name);
     } else if (count == 0 && verdict_add_start_failure(node, verdict)) {
         return;
-    } else if (json_member_equals(probe, "last", "ok")) {
+    } else if (member_equals(probe, "last", "ok")) {
         APPEND(
             verdict->text, "On %s, the probe %s had failed, and has just passed again.", name,
             failed);
-    } else if (get_json_string_or_empty(probe, "detail")[0] != '\0') {
+    } else if (get_string(probe, "detail")[0] != '\0') {
         APPEND(
             verdict->text, "On %s, the probe %s fails: %s.", name, failed,
-            get_json_string_or_empty(probe, "detail"));
+            get_string(probe, "detail"));
     } else if (count > 0) {
         APPEND(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
-    } else if (json_member_equals(node, "healthy", "no")) {
-        APPEND(
-            verdict->text, "%s is unhealthy: %s.", name,
-            get_json_string_or_empty(node, "health_why"));
-    } else if (json_member_equals(
-                   node, "state", "Active")) { /* healthy, so an alert is the cause */
+    } else if (member_equals(node, "healthy", "no")) {
+        APPEND(verdict->text, "%s is unhealthy: %s.", name, get_string(node, "health_why"));
+    } else if (member_equals(node, "state", "Active")) { /* healthy, so an alert is the cause */
         APPEND(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
         APPEND(verdict->text, "Baton is still checking %s.", name);
@@ -202,7 +191,7 @@ static void describe_node_problem(const json_t *group, const json_t *node, struc
 
 /* Joins the names of the standbys that are ready, or of those that may be, and returns their count.
  * A healthy standby whose status check fails only may be ready. */
-static int join_ready_standby_names(const json_t *group, bool certainly, char names[256])
+static int join_ready_standbys(const json_t *group, bool certainly, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -210,23 +199,23 @@ static int join_ready_standby_names(const json_t *group, bool certainly, char na
 
     EACH_NODE(group, i, node)
     {
-        bool ready = json_member_equals(node, "healthy", "yes") &&
-                     !json_member_equals(node, "status", "unknown");
+        bool ready =
+            member_equals(node, "healthy", "yes") && !member_equals(node, "status", "unknown");
 
-        if (ready == certainly && !json_member_equals(node, "healthy", "no")) {
+        if (ready == certainly && !member_equals(node, "healthy", "no")) {
             json_array_append(standbys, node);
         }
     }
-    count = join_names_of_matching_items(standbys, "state", "Standby", names);
+    count = join_names(standbys, "state", "Standby", names);
     json_decref(standbys);
     return count;
 }
 
-static void describe_standby_readiness(const json_t *group, struct verdict *verdict)
+static void describe_standbys(const json_t *group, struct verdict *verdict)
 {
     char ready[256], unsure[256];
-    int n_ready = join_ready_standby_names(group, true, ready);
-    int n_unsure = join_ready_standby_names(group, false, unsure);
+    int n_ready = join_ready_standbys(group, true, ready);
+    int n_unsure = join_ready_standbys(group, false, unsure);
 
     if (n_ready > 0) {
         APPEND(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
@@ -242,16 +231,15 @@ static void describe_standby_readiness(const json_t *group, struct verdict *verd
 }
 
 /* Returns the first node that is not the owner, a standby or in maintenance; or NULL. */
-static const json_t *find_impaired_non_active_node(const json_t *group)
+static const json_t *find_impaired_node(const json_t *group)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (!json_member_is_true(node, "owns_group") &&
-            !json_member_equals(node, "state", "Standby") &&
-            get_json_string_or_empty(node, "maintenance")[0] == '\0') {
+        if (!member_is_true(node, "owns_group") && !member_equals(node, "state", "Standby") &&
+            get_string(node, "maintenance")[0] == '\0') {
             return node;
         }
     }
@@ -261,18 +249,16 @@ static const json_t *find_impaired_non_active_node(const json_t *group)
 static void describe_unconfirmed_stop(
     const json_t *group, const char *name, struct verdict *verdict)
 {
-    const json_t *node = find_json_item_by_member(group, "nodes", "name", name);
-    bool stop_failed = get_json_string_or_empty(node, "stop_error")[0] != '\0' &&
-                       json_member_is_true(node, "answers");
-    bool runs_unseen =
-        json_member_equals(node, "status", "unknown") && json_member_is_true(node, "answers") &&
-        json_member_is_true(node, "owns_group") && json_member_equals(group, "serves", "yes");
+    const json_t *node = find_item(group, "nodes", "name", name);
+    bool stop_failed = get_string(node, "stop_error")[0] != '\0' && member_is_true(node, "answers");
+    bool runs_unseen = member_equals(node, "status", "unknown") &&
+                       member_is_true(node, "answers") && member_is_true(node, "owns_group") &&
+                       member_equals(group, "serves", "yes");
 
-    if (get_json_string_or_empty(node, "listener")[0] != '\0' &&
-        !json_member_equals(node, "status", "unknown")) {
+    if (get_string(node, "listener")[0] != '\0' && !member_equals(node, "status", "unknown")) {
         APPEND(
             verdict->text, "On %s, %s and belongs to no resource that Baton manages.", name,
-            get_json_string_or_empty(node, "listener"));
+            get_string(node, "listener"));
         APPEND(
             verdict->advice,
             "Stop that process. If it is another service, set shared-port=\"true\".");
@@ -280,62 +266,60 @@ static void describe_unconfirmed_stop(
     }
     if (stop_failed) {
         APPEND(
-            verdict->text, "Baton can't stop it on %s (%s).", name,
-            get_json_string_or_empty(node, "stop_error"));
-    } else if (json_member_equals(node, "status", "running") || runs_unseen) {
+            verdict->text, "Baton can't stop it on %s (%s).", name, get_string(node, "stop_error"));
+    } else if (member_equals(node, "status", "running") || runs_unseen) {
         APPEND(verdict->text, "Baton can't stop it on %s.", name);
-    } else if (json_member_is_true(node, "answers")) {
+    } else if (member_is_true(node, "answers")) {
         APPEND(verdict->text, "Baton can't see whether the service runs on %s.", name);
     } else {
         APPEND(verdict->text, "%s does not answer.", name);
     }
-    if (!json_member_equals(group, "serves", "yes")) {
-        describe_standby_readiness(group, verdict);
+    if (!member_equals(group, "serves", "yes")) {
+        describe_standbys(group, verdict);
     }
     if (json_is_object(json_object_get(group, "peers")) && get_integer(group, "epoch") == 0) {
         APPEND(
             verdict->advice, "Check batond on %s. If that server is off: baton failover %s", name,
-            get_json_string_or_empty(group, "name"));
+            get_string(group, "name"));
     } else if (json_is_object(json_object_get(group, "peers"))) {
         APPEND(
             verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
     } else if (runs_unseen) {
         APPEND(
             verdict->advice, "Repair Baton's login to that server. To see how: baton preflight %s",
-            get_json_string_or_empty(group, "name"));
+            get_string(group, "name"));
     } else {
         APPEND(
             verdict->advice,
-            stop_failed || json_member_equals(node, "status", "running") ? "Switch %s off."
-            : json_member_is_true(node, "answers")                       ? "Is it stopped on %s?"
-                                                                         : "Is %s off?",
+            stop_failed || member_equals(node, "status", "running") ? "Switch %s off."
+            : member_is_true(node, "answers")                       ? "Is it stopped on %s?"
+                                                                    : "Is %s off?",
             name);
         APPEND(
             verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
-            get_json_string_or_empty(group, "name"), name);
+            get_string(group, "name"), name);
     }
 }
 
 /* Reports that no server answers. The controller itself may then be cut off from the network. */
-static bool set_headline_if_no_node_answers(const json_t *group, struct verdict *verdict)
+static bool report_unreachable(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (!json_member_equals(node, "status", "unknown") ||
-            json_member_is_true(node, "answers")) {
+        if (!member_equals(node, "status", "unknown") || member_is_true(node, "answers")) {
             return false;
         }
     }
-    if (i < 2 || json_member_equals(group, "serves", "yes") ||
-        json_member_equals(group, "phase", "settling") ||
+    if (i < 2 || member_equals(group, "serves", "yes") ||
+        member_equals(group, "phase", "settling") ||
         json_is_object(json_object_get(group, "peers"))) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    set_headline_state_text(verdict, "may be DOWN");
+    set_state(verdict, "may be DOWN");
     APPEND(verdict->text, "No server answers.");
     APPEND(
         verdict->advice,
@@ -343,68 +327,62 @@ static bool set_headline_if_no_node_answers(const json_t *group, struct verdict 
     return true;
 }
 
-static bool set_headline_if_group_blocked(const json_t *group, struct verdict *verdict)
+static bool report_blocked(const json_t *group, struct verdict *verdict)
 {
     const json_t *blocked = json_object_get(group, "blocked");
-    const json_t *cause = find_active_node(group) != NULL ? find_active_node(group)
-                                                          : find_impaired_non_active_node(group);
-    const char *name = get_json_string_or_empty(group, "name"),
-               *node = get_json_string_or_empty(blocked, "node");
+    const json_t *cause =
+        find_active_node(group) != NULL ? find_active_node(group) : find_impaired_node(group);
+    const char *name = get_string(group, "name"), *node = get_string(blocked, "node");
 
     if (!json_is_object(blocked)) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (json_member_equals(blocked, "name", "unconfirmed") && node[0] != '\0') {
+    if (member_equals(blocked, "name", "unconfirmed") && node[0] != '\0') {
         describe_unconfirmed_stop(group, node, verdict);
-    } else if (json_member_equals(blocked, "name", "ask")) {
+    } else if (member_equals(blocked, "name", "ask")) {
         if (cause != NULL) {
             describe_node_problem(group, cause, verdict);
         }
-        describe_standby_readiness(group, verdict);
+        describe_standbys(group, verdict);
         APPEND(
             verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
             node,
-            json_member_equals(
-                find_json_item_by_member(group, "nodes", "name", node), "healthy", "yes")
+            member_equals(find_item(group, "nodes", "name", node), "healthy", "yes")
                 ? ""
                 : " --force --reason TEXT");
-    } else if (json_member_equals(blocked, "name", "split-brain")) {
+    } else if (member_equals(blocked, "name", "split-brain")) {
         APPEND(verdict->text, "Baton has no record of which is the active node.");
         APPEND(
             verdict->advice,
             "Stop the service by hand on all servers but one; Baton adopts that one.");
-    } else if (json_member_equals(blocked, "name", "policy")) {
+    } else if (member_equals(blocked, "name", "policy")) {
         APPEND(
             verdict->text, "The group can't fail over, the policy is broken: %s.",
-            get_json_string_or_empty(blocked, "why"));
+            get_string(blocked, "why"));
         APPEND(
             verdict->advice, "Correct %s. Then: baton reload",
-            get_json_string_or_empty(json_object_get(group, "policy"), "file"));
+            get_string(json_object_get(group, "policy"), "file"));
     } else if (
-        json_member_equals(blocked, "name", "epoch") &&
+        member_equals(blocked, "name", "epoch") &&
         json_is_object(json_object_get(group, "peers"))) {
         APPEND(
             verdict->text, "The group can't fail over: etcd may have been restored from an old "
                            "copy, or be another cluster.");
         APPEND(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
-    } else if (json_member_equals(blocked, "name", "epoch")) {
+    } else if (member_equals(blocked, "name", "epoch")) {
         APPEND(
             verdict->text, "The group can't fail over: a second batond may be running, or the "
                            "state is an old copy.");
         APPEND(
             verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
             name);
-    } else if (json_member_equals(blocked, "name", "journal")) {
-        APPEND(
-            verdict->text, "The group can't fail over: %s.",
-            get_json_string_or_empty(blocked, "why"));
+    } else if (member_equals(blocked, "name", "journal")) {
+        APPEND(verdict->text, "The group can't fail over: %s.", get_string(blocked, "why"));
         APPEND(
             verdict->advice, "Make room on the disk of the state directory; Baton then continues.");
     } else {
-        APPEND(
-            verdict->text, "The group can't fail over: %s.",
-            get_json_string_or_empty(blocked, "why"));
+        APPEND(verdict->text, "The group can't fail over: %s.", get_string(blocked, "why"));
         APPEND(
             verdict->advice,
             "This is a bug: keep the log and the journal, and report it. Then: baton resume %s",
@@ -414,21 +392,20 @@ static bool set_headline_if_group_blocked(const json_t *group, struct verdict *v
 }
 
 /* Reports, in peer mode, that this node or the owner can't reach etcd. */
-static bool set_headline_if_etcd_unreachable(const json_t *group, struct verdict *verdict)
+static bool report_etcd_outage(const json_t *group, struct verdict *verdict)
 {
     const json_t *peers = json_object_get(group, "peers");
     const json_t *failsafe = json_object_get(peers, "failsafe");
-    const char *self = get_json_string_or_empty(peers, "self"),
-               *last = get_json_string_or_empty(peers, "owner");
-    bool is_renewed = get_json_string_or_empty(json_object_get(peers, "lease"), "error")[0] == '\0';
+    const char *self = get_string(peers, "self"), *last = get_string(peers, "owner");
+    bool is_renewed = get_string(json_object_get(peers, "lease"), "error")[0] == '\0';
     char stale[64];
 
     date_format_duration(get_integer(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
-    if (get_json_string_or_empty(failsafe, "active_node")[0] != '\0') {
+    if (get_string(failsafe, "active_node")[0] != '\0') {
         verdict->level = VERDICT_WARNING;
         snprintf(
             verdict->state, sizeof verdict->state, "is owned by %s",
-            get_json_string_or_empty(failsafe, "active_node"));
+            get_string(failsafe, "active_node"));
         APPEND(
             verdict->text,
             "That node can't reach etcd, but keeps the group by its peers' consent (failsafe; last "
@@ -436,23 +413,22 @@ static bool set_headline_if_etcd_unreachable(const json_t *group, struct verdict
             (long long)get_integer(failsafe, "requested_ago_ms") / 1000);
     } else if (get_integer(peers, "stale_ms") == 0) {
         return false;
-    } else if (json_member_is_true(peers, "service_unknown") && is_renewed) {
+    } else if (member_is_true(peers, "service_unknown") && is_renewed) {
         verdict->level = VERDICT_UNKNOWN;
-        set_headline_state_text(verdict, "is in an UNKNOWN state");
+        set_state(verdict, "is in an UNKNOWN state");
         APPEND(
             verdict->text, "etcd is back, but %s has had no updates from the other nodes for %s.",
             self, stale);
         return true;
     } else if (
-        json_member_is_true(peers, "service_unknown") ||
-        !json_member_equals(group, "active_node", self)) {
+        member_is_true(peers, "service_unknown") || !member_equals(group, "active_node", self)) {
         verdict->level =
-            json_member_is_true(peers, "service_unknown") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
-        set_headline_state_text(
-            verdict, json_member_is_true(peers, "service_unknown") ? "is in an UNKNOWN state"
-                                                                   : "may be DOWN");
+            member_is_true(peers, "service_unknown") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
+        set_state(
+            verdict,
+            member_is_true(peers, "service_unknown") ? "is in an UNKNOWN state" : "may be DOWN");
         APPEND(verdict->text, "%s has not reached etcd for %s.", self, stale);
-        if (!json_member_is_true(peers, "service_unknown")) {
+        if (!member_is_true(peers, "service_unknown")) {
             APPEND(
                 verdict->text, "%s",
                 last[0] != '\0' ? "It has lost its lease."
@@ -461,34 +437,33 @@ static bool set_headline_if_etcd_unreachable(const json_t *group, struct verdict
             APPEND(verdict->text, "The last known active node is %s.", last);
         }
     } else {
-        verdict->level = json_member_equals(find_active_node(group), "state", "Active")
+        verdict->level = member_equals(find_active_node(group), "state", "Active")
                              ? VERDICT_WARNING
                              : VERDICT_CRITICAL;
         APPEND(
             verdict->text, "The group can't fail over: %s has not reached etcd for %s%s.", self,
-            stale, json_member_is_true(failsafe, "serves") ? ", and serves by failsafe" : "");
+            stale, member_is_true(failsafe, "serves") ? ", and serves by failsafe" : "");
     }
     APPEND(verdict->advice, ETCD);
     return true;
 }
 
-static bool set_headline_if_daemon_starting(const json_t *group, struct verdict *verdict)
+static bool report_starting(const json_t *group, struct verdict *verdict)
 {
-    if (!json_member_equals(group, "phase", "settling")) {
+    if (!member_equals(group, "phase", "settling")) {
         return false;
     }
     verdict->level = VERDICT_UNKNOWN;
-    set_headline_state_text(verdict, "is being checked");
+    set_state(verdict, "is being checked");
     APPEND(verdict->text, "batond does not know yet which node serves.");
     return true;
 }
 
-static bool set_headline_if_move_running(const json_t *group, struct verdict *verdict)
+static bool report_move(const json_t *group, struct verdict *verdict)
 {
     const json_t *move = json_object_get(group, "move");
-    bool planned =
-        json_member_equals(move, "kind", "failback") || json_member_equals(move, "kind", "move");
-    const char *target = get_json_string_or_empty(move, "target");
+    bool planned = member_equals(move, "kind", "failback") || member_equals(move, "kind", "move");
+    const char *target = get_string(move, "target");
 
     if (!json_is_object(move)) {
         return false;
@@ -498,28 +473,28 @@ static bool set_headline_if_move_running(const json_t *group, struct verdict *ve
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
         APPEND(verdict->text, "This is a planned move.");
     } else if (
-        planned || json_member_equals(move, "kind", "failover") ||
-        json_member_equals(move, "kind", "start")) {
+        planned || member_equals(move, "kind", "failover") ||
+        member_equals(move, "kind", "start")) {
         verdict->level = VERDICT_CRITICAL;
         APPEND(
             verdict->text, "Baton is %s %s.",
-            json_member_equals(move, "kind", "start") ? "starting it on" : "moving it to", target);
-        add_last_start_failure(group, verdict);
-    } else if (json_member_equals(move, "kind", "evict")) {
-        bool stopped = json_member_equals(
-            find_json_item_by_member(group, "nodes", "name", target), "status", "stopped");
+            member_equals(move, "kind", "start") ? "starting it on" : "moving it to", target);
+        add_last_failure(group, verdict);
+    } else if (member_equals(move, "kind", "evict")) {
+        bool stopped =
+            member_equals(find_item(group, "nodes", "name", target), "status", "stopped");
 
-        verdict->level = stopped && json_member_equals(group, "serves", "yes") ? VERDICT_WARNING
-                                                                               : VERDICT_CRITICAL;
+        verdict->level =
+            stopped && member_equals(group, "serves", "yes") ? VERDICT_WARNING : VERDICT_CRITICAL;
         APPEND(
             verdict->text, "Baton is %s on %s%s.",
             stopped ? "making sure that the service has stopped" : "stopping it", target,
-            stopped || json_member_equals(group, "active_node", target)
+            stopped || member_equals(group, "active_node", target)
                 ? ""
                 : ", which is not the active node");
     } else if (
-        json_member_equals(group, "active_node", target) &&
-        !json_member_equals(find_active_node(group), "state", "Active")) {
+        member_equals(group, "active_node", target) &&
+        !member_equals(find_active_node(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
         describe_node_problem(group, find_active_node(group), verdict);
         APPEND(verdict->text, "Baton is repairing it there.");
@@ -531,24 +506,21 @@ static bool set_headline_if_move_running(const json_t *group, struct verdict *ve
     return true;
 }
 
-static bool set_headline_if_group_paused(const json_t *group, struct verdict *verdict)
+static bool report_paused(const json_t *group, struct verdict *verdict)
 {
-    if (!json_member_is_true(group, "paused")) {
+    if (!member_is_true(group, "paused")) {
         return false;
     }
     verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
     verdict->topic = VERDICT_PAUSE;
     APPEND(
-        verdict->text, "Baton is paused and moves nothing (%s).",
-        get_json_string_or_empty(group, "paused_why"));
-    APPEND(
-        verdict->advice, "Is the work done? Then: baton resume %s",
-        get_json_string_or_empty(group, "name"));
+        verdict->text, "Baton is paused and moves nothing (%s).", get_string(group, "paused_why"));
+    APPEND(verdict->advice, "Is the work done? Then: baton resume %s", get_string(group, "name"));
     return true;
 }
 
 /* Reports a node in maintenance, preferring one whose maintenance may have been forgotten. */
-static bool set_headline_if_in_maintenance(const json_t *group, struct verdict *verdict)
+static bool report_maintenance(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *out = NULL;
     char when[96] = "", span[64];
@@ -556,115 +528,112 @@ static bool set_headline_if_in_maintenance(const json_t *group, struct verdict *
 
     EACH_NODE(group, i, node)
     {
-        if (get_json_string_or_empty(node, "maintenance")[0] != '\0' &&
-            (out == NULL || json_member_is_true(node, "maintenance_forgotten"))) {
+        if (get_string(node, "maintenance")[0] != '\0' &&
+            (out == NULL || member_is_true(node, "maintenance_forgotten"))) {
             out = node;
         }
     }
     if (out == NULL) {
         return false;
     }
-    if (get_json_string_or_empty(out, "maintenance_until")[0] != '\0') {
+    if (get_string(out, "maintenance_until")[0] != '\0') {
         snprintf(
             when, sizeof when, " for another %s",
             date_format_duration(
                 get_integer(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
-    } else if (json_member_is_true(out, "maintenance_forgotten")) {
+    } else if (member_is_true(out, "maintenance_forgotten")) {
         snprintf(
             when, sizeof when, " for %lld h: somebody may have forgotten to end the maintenance",
             (long long)(get_integer(out, "maintenance_for_ms") / 3600000));
     }
     verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
     verdict->topic = VERDICT_MAINTENANCE;
-    APPEND(verdict->text, "%s is in maintenance%s.", get_json_string_or_empty(out, "name"), when);
+    APPEND(verdict->text, "%s is in maintenance%s.", get_string(out, "name"), when);
     APPEND(
         verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
-        get_json_string_or_empty(group, "name"), get_json_string_or_empty(out, "name"));
+        get_string(group, "name"), get_string(out, "name"));
     return true;
 }
 
-static bool set_headline_if_service_down(const json_t *group, struct verdict *verdict)
+static bool report_service_down(const json_t *group, struct verdict *verdict)
 {
     const json_t *owner = find_active_node(group);
 
-    if (find_json_item_by_member(group, "nodes", "state", "Active") != NULL &&
-        !json_member_equals(group, "serves", "no")) {
+    if (find_item(group, "nodes", "state", "Active") != NULL &&
+        !member_equals(group, "serves", "no")) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
     if (owner != NULL &&
-        (!json_member_is_true(group, "paused") || !json_member_equals(group, "serves", "yes"))) {
+        (!member_is_true(group, "paused") || !member_equals(group, "serves", "yes"))) {
         describe_node_problem(group, owner, verdict);
-    } else if (owner == NULL && json_member_equals(group, "serves", "unsure")) {
-        APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
+    } else if (owner == NULL && member_equals(group, "serves", "unsure")) {
+        APPEND(verdict->text, "%s.", get_string(group, "serves_why"));
     } else if (owner == NULL) {
-        add_last_start_failure(group, verdict);
+        add_last_failure(group, verdict);
     }
-    if (set_headline_if_group_paused(group, verdict) ||
-        (find_json_item_by_member(group, "nodes", "state", "Standby") == NULL &&
-         set_headline_if_in_maintenance(group, verdict))) {
+    if (report_paused(group, verdict) || (find_item(group, "nodes", "state", "Standby") == NULL &&
+                                          report_maintenance(group, verdict))) {
         return true;
     }
-    describe_standby_readiness(group, verdict);
-    if (find_json_item_by_member(group, "nodes", "blocked", "ask") != NULL) {
+    describe_standbys(group, verdict);
+    if (find_item(group, "nodes", "blocked", "ask") != NULL) {
         APPEND(
             verdict->advice, "Shall another server take over? Then: baton failover %s",
-            get_json_string_or_empty(group, "name"));
+            get_string(group, "name"));
     } else {
         APPEND(
             verdict->advice, "To see what Baton waits for: baton why %s",
-            get_json_string_or_empty(group, "name"));
+            get_string(group, "name"));
     }
     return true;
 }
 
 /* Reports that the owner is still Active, but it is not proven that clients are served. */
-static bool set_headline_if_serving_unproven(const json_t *group, struct verdict *verdict)
+static bool report_unproven(const json_t *group, struct verdict *verdict)
 {
-    if (!json_member_equals(group, "serves", "unsure")) {
+    if (!member_equals(group, "serves", "unsure")) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
-    APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
-    APPEND(
-        verdict->advice, "To see what Baton waits for: baton why %s",
-        get_json_string_or_empty(group, "name"));
+    APPEND(verdict->text, "%s.", get_string(group, "serves_why"));
+    APPEND(verdict->advice, "To see what Baton waits for: baton why %s", get_string(group, "name"));
     return true;
 }
 
-static bool set_headline_if_guardian_error(const json_t *peers, struct verdict *verdict)
+static bool report_guardian_error(const json_t *peers, struct verdict *verdict)
 {
-    const char *error = get_json_string_or_empty(json_object_get(peers, "guardian"), "error");
+    const char *error = get_string(json_object_get(peers, "guardian"), "error");
 
     if (error[0] != '\0') {
         verdict->level = VERDICT_WARNING;
         APPEND(
-            verdict->text, "%s can't serve without baton-guardian: %s.",
-            get_json_string_or_empty(peers, "self"), error);
+            verdict->text, "%s can't serve without baton-guardian: %s.", get_string(peers, "self"),
+            error);
         APPEND(verdict->advice, "To see why: systemctl status baton-guardian");
     }
     return error[0] != '\0';
 }
 
 /* Reports, in peer mode, that etcd rejects writes or that the guardian is unreachable. */
-static bool warn_if_etcd_or_guardian_error(const json_t *group, struct verdict *verdict)
+static bool report_peer_errors(const json_t *group, struct verdict *verdict)
 {
     const json_t *lease = json_object_get(json_object_get(group, "peers"), "lease");
 
-    if (get_json_string_or_empty(lease, "refusal")[0] == '\0') {
-        return set_headline_if_guardian_error(json_object_get(group, "peers"), verdict);
+    if (get_string(lease, "refusal")[0] == '\0') {
+        return report_guardian_error(json_object_get(group, "peers"), verdict);
     }
     verdict->level = VERDICT_CRITICAL;
     APPEND(
         verdict->text, "The group can't fail over, etcd rejects writes: %s.",
-        get_json_string_or_empty(lease, "refusal"));
+        get_string(lease, "refusal"));
     APPEND(verdict->advice, "To see why: etcdctl alarm list");
     return true;
 }
 
-static bool set_headline_if_standby_impaired(const json_t *group, struct verdict *verdict)
+static bool report_impaired_standby(const json_t *group, struct verdict *verdict)
 {
-    const json_t *node = find_impaired_non_active_node(group);
+    const json_t *node = find_impaired_node(group);
 
     if (node == NULL) {
         return false;
@@ -673,41 +642,36 @@ static bool set_headline_if_standby_impaired(const json_t *group, struct verdict
     describe_node_problem(group, node, verdict);
     if (json_is_false(json_object_get(node, "alive"))) {
         APPEND(
-            verdict->advice, "Is %s on? There: systemctl status batond",
-            get_json_string_or_empty(node, "name"));
-    } else if (json_member_equals(node, "healthy", "no")) {
+            verdict->advice, "Is %s on? There: systemctl status batond", get_string(node, "name"));
+    } else if (member_equals(node, "healthy", "no")) {
         APPEND(
-            verdict->advice, "Repair %s: until then it can't take over.",
-            get_json_string_or_empty(node, "name"));
+            verdict->advice, "Repair %s: until then it can't take over.", get_string(node, "name"));
     }
     return true;
 }
 
-void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict)
+void verdict_compute(const json_t *group, struct verdict *verdict)
 {
     /* The checks that produce the status headline, most severe first; the first match is used. */
     static bool (*const checks[])(const json_t *, struct verdict *) = {
-        set_headline_if_no_node_answers,  set_headline_if_group_blocked,
-        set_headline_if_etcd_unreachable, set_headline_if_daemon_starting,
-        set_headline_if_move_running,     set_headline_if_service_down,
-        warn_if_etcd_or_guardian_error,   set_headline_if_group_paused,
-        set_headline_if_serving_unproven, set_headline_if_standby_impaired,
-        set_headline_if_in_maintenance,   verdict_warn_of_failover_risk,
+        report_unreachable, report_blocked,          report_etcd_outage, report_starting,
+        report_move,        report_service_down,     report_peer_errors, report_paused,
+        report_unproven,    report_impaired_standby, report_maintenance, verdict_warn_risk,
     };
     size_t i = 0;
 
     memset(verdict, 0, sizeof *verdict);
-    describe_service_state(group, verdict);
+    describe_service(group, verdict);
     while (i < sizeof checks / sizeof checks[0] && !checks[i](group, verdict)) {
         i++;
     }
-    if (verdict->level == VERDICT_OK && json_member_is_true(group, "shadow")) {
+    if (verdict->level == VERDICT_OK && member_is_true(group, "shadow")) {
         APPEND(verdict->text, "This batond runs in shadow mode, and moves nothing.");
     } else if (verdict->level == VERDICT_OK) {
-        describe_standby_readiness(group, verdict);
+        describe_standbys(group, verdict);
     }
-    verdict_warn_active_on_controller(group, verdict);
-    verdict_warn_certificate_expiry(group, verdict);
+    verdict_warn_colocation(group, verdict);
+    verdict_warn_expiry(group, verdict);
 }
 
 char *verdict_format_headline(const json_t *group, const struct verdict *verdict, bool with_advice)
@@ -715,6 +679,6 @@ char *verdict_format_headline(const json_t *group, const struct verdict *verdict
     bool advises = with_advice && verdict->advice[0] != '\0';
 
     return text_format_alloc(
-        "%s %s. %s%s%s", get_json_string_or_empty(group, "name"), verdict->state, verdict->text,
+        "%s %s. %s%s%s", get_string(group, "name"), verdict->state, verdict->text,
         advises ? " " : "", advises ? verdict->advice : "");
 }

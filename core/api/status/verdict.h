@@ -44,9 +44,9 @@ enum verdict_format {
     VERDICT_JSON,       /* {"level","text","groups":[{"name","level","text",…}]} */
 };
 
-/* Computes a group's status headline and severity from the JSON that control_group_status_to_json
+/* Computes a group's status headline and severity from the JSON that control_json_status
  * returns. */
-void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict);
+void verdict_compute(const json_t *group, struct verdict *verdict);
 
 /* Formats a verdict as one line: "mail is DOWN for 10 s. server01 does not answer. …". The caller
  * frees the result. */
@@ -55,11 +55,11 @@ char *verdict_format_headline(const json_t *group, const struct verdict *verdict
 json_t *verdict_to_json(const json_t *group);
 
 /* Parses a format name: "nagios", "prtg" or "json". Returns false for any other name. */
-bool verdict_parse_output_format(const char *name, enum verdict_format *format);
+bool verdict_parse_format(const char *name, enum verdict_format *format);
 
 /* Formats the check output for the JSON array `groups` (borrowed). The text ends with a newline;
  * the caller frees it. `*level` is set to the worst level: critical, then warning, then unknown. */
-char *verdict_format_monitoring_output(
+char *verdict_format_check(
     const json_t *groups, enum verdict_format format, enum verdict_level *level);
 
 /* Formats the error `why` for a monitoring system, if no group's status is available. */

@@ -7,8 +7,8 @@
 #include <string.h>
 
 /* Appends a sentence to one of the text buffers of a status headline. */
-#define APPEND(field, ...) verdict_append_sentence(field, sizeof(field), __VA_ARGS__)
-void verdict_append_sentence(char *text, size_t size, const char *format, ...)
+#define APPEND(field, ...) verdict_append(field, sizeof(field), __VA_ARGS__)
+void verdict_append(char *text, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Adds the error of the last failed start on `node` to the headline. Returns false if none. */
@@ -16,17 +16,17 @@ bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
 
 /* Describes the first risk to the next failover and returns true. Returns false if there is
  * none. */
-bool verdict_warn_of_failover_risk(const json_t *group, struct verdict *verdict);
+bool verdict_warn_risk(const json_t *group, struct verdict *verdict);
 
 /* Adds a warning if the service runs on the controller's own machine. */
-void verdict_warn_active_on_controller(const json_t *group, struct verdict *verdict);
+void verdict_warn_colocation(const json_t *group, struct verdict *verdict);
 
 /* Adds a warning about a certificate that has expired or expires soon. */
-void verdict_warn_certificate_expiry(const json_t *group, struct verdict *verdict);
+void verdict_warn_expiry(const json_t *group, struct verdict *verdict);
 
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)
 
-static inline const char *get_json_string_or_empty(const json_t *object, const char *key)
+static inline const char *get_string(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
@@ -38,18 +38,18 @@ static inline int64_t get_integer(const json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
-static inline bool json_member_equals(const json_t *object, const char *key, const char *word)
+static inline bool member_equals(const json_t *object, const char *key, const char *word)
 {
-    return strcmp(get_json_string_or_empty(object, key), word) == 0;
+    return strcmp(get_string(object, key), word) == 0;
 }
 
-static inline bool json_member_is_true(const json_t *object, const char *key)
+static inline bool member_is_true(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
 }
 
 /* Returns the first element of the array `list` whose `key` equals `word`, or NULL. */
-static inline const json_t *find_json_item_by_member(
+static inline const json_t *find_item(
     const json_t *object, const char *list, const char *key, const char *word)
 {
     const json_t *item;
@@ -57,7 +57,7 @@ static inline const json_t *find_json_item_by_member(
 
     json_array_foreach(json_object_get(object, list), i, item)
     {
-        if (json_member_equals(item, key, word)) {
+        if (member_equals(item, key, word)) {
             return item;
         }
     }
@@ -66,8 +66,7 @@ static inline const json_t *find_json_item_by_member(
 
 static inline const json_t *find_active_node(const json_t *group)
 {
-    return find_json_item_by_member(
-        group, "nodes", "name", get_json_string_or_empty(group, "active_node"));
+    return find_item(group, "nodes", "name", get_string(group, "active_node"));
 }
 
 #endif

@@ -8,22 +8,20 @@
 
 /* Reports a node whose probes pass but whose status check fails: a move could not confirm that the
  * service is stopped on that node. */
-static bool warn_if_node_status_is_unknown(const json_t *group, struct verdict *verdict)
+static bool warn_unknown_status(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (json_member_equals(node, "status", "unknown") &&
+        if (member_equals(node, "status", "unknown") &&
             get_integer(node, "status_for_ms") > STATUS_UNKNOWN_MS) {
             verdict->level = VERDICT_WARNING;
             APPEND(
                 verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
-                get_json_string_or_empty(node, "name"));
-            APPEND(
-                verdict->advice, "To see why: baton preflight %s",
-                get_json_string_or_empty(group, "name"));
+                get_string(node, "name"));
+            APPEND(verdict->advice, "To see why: baton preflight %s", get_string(group, "name"));
             return true;
         }
     }
@@ -31,38 +29,34 @@ static bool warn_if_node_status_is_unknown(const json_t *group, struct verdict *
 }
 
 /* Reports a problem with self-fencing, from the probes of lua/fences/fence_self.lua. */
-static bool warn_if_self_fencing_broken(const json_t *group, struct verdict *verdict)
+static bool warn_self_fencing(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        const json_t *watcher = find_json_item_by_member(node, "probes", "name", "watcher");
-        const json_t *lease = find_json_item_by_member(node, "probes", "name", "watcher_lease");
+        const json_t *watcher = find_item(node, "probes", "name", "watcher");
+        const json_t *lease = find_item(node, "probes", "name", "watcher_lease");
 
-        if (lease != NULL && json_member_equals(watcher, "status", "fail")) {
+        if (lease != NULL && member_equals(watcher, "status", "fail")) {
             APPEND(
-                verdict->text, "Self-fencing is not armed on %s: %s.",
-                get_json_string_or_empty(node, "name"),
-                get_json_string_or_empty(watcher, "detail"));
-        } else if (json_member_equals(lease, "status", "fail")) {
+                verdict->text, "Self-fencing is not armed on %s: %s.", get_string(node, "name"),
+                get_string(watcher, "detail"));
+        } else if (member_equals(lease, "status", "fail")) {
             APPEND(
-                verdict->text, "On %s, %s.", get_json_string_or_empty(node, "name"),
-                get_json_string_or_empty(lease, "detail"));
+                verdict->text, "On %s, %s.", get_string(node, "name"), get_string(lease, "detail"));
         } else {
             continue;
         }
         verdict->level = VERDICT_WARNING;
-        APPEND(
-            verdict->advice, "To see what to do: baton preflight %s",
-            get_json_string_or_empty(group, "name"));
+        APPEND(verdict->advice, "To see what to do: baton preflight %s", get_string(group, "name"));
         return true;
     }
     return false;
 }
 
-static bool warn_if_readiness_check_failed(const json_t *group, struct verdict *verdict)
+static bool warn_readiness(const json_t *group, struct verdict *verdict)
 {
     const json_t *check;
     char age[64];
@@ -70,20 +64,19 @@ static bool warn_if_readiness_check_failed(const json_t *group, struct verdict *
 
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
     {
-        if (json_member_equals(check, "outcome", "fail") &&
-            !json_member_equals(check, "name", "certificates")) {
+        if (member_equals(check, "outcome", "fail") &&
+            !member_equals(check, "name", "certificates")) {
             verdict->level = VERDICT_WARNING;
             verdict->topic = VERDICT_READINESS;
             APPEND(
                 verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
-                get_json_string_or_empty(check, "title"),
-                get_json_string_or_empty(check, "node")[0] != '\0' ? " on " : "",
-                get_json_string_or_empty(check, "node"),
+                get_string(check, "title"), get_string(check, "node")[0] != '\0' ? " on " : "",
+                get_string(check, "node"),
                 date_format_duration(get_integer(check, "age_ms") / 1000 * 1000, age, sizeof age),
-                get_json_string_or_empty(check, "detail"));
+                get_string(check, "detail"));
             APPEND(
                 verdict->advice, "To see what to do: baton preflight %s",
-                get_json_string_or_empty(group, "name"));
+                get_string(group, "name"));
             return true;
         }
     }
@@ -91,23 +84,19 @@ static bool warn_if_readiness_check_failed(const json_t *group, struct verdict *
 }
 
 /* Reports a standby whose health is unknown, because a failover would skip it. */
-static bool warn_if_standby_health_unknown(const json_t *group, struct verdict *verdict)
+static bool warn_unknown_health(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (json_member_equals(node, "state", "Standby") &&
-            json_member_equals(node, "healthy", "unsure")) {
+        if (member_equals(node, "state", "Standby") && member_equals(node, "healthy", "unsure")) {
             verdict->level = VERDICT_WARNING;
             APPEND(
                 verdict->text, "Baton can't tell whether %s could take over: %s.",
-                get_json_string_or_empty(node, "name"),
-                get_json_string_or_empty(node, "health_why"));
-            APPEND(
-                verdict->advice, "To see why: baton preflight %s",
-                get_json_string_or_empty(group, "name"));
+                get_string(node, "name"), get_string(node, "health_why"));
+            APPEND(verdict->advice, "To see why: baton preflight %s", get_string(group, "name"));
             return true;
         }
     }
@@ -116,7 +105,7 @@ static bool warn_if_standby_health_unknown(const json_t *group, struct verdict *
 
 /* Reports a recent failed start. A standby's probes can pass although the service can't start on
  * it. */
-static bool warn_if_start_failed_recently(const json_t *group, struct verdict *verdict)
+static bool warn_failed_start(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
@@ -130,61 +119,59 @@ static bool warn_if_start_failed_recently(const json_t *group, struct verdict *v
             APPEND(verdict->text, "A failover may fail.");
             verdict_add_start_failure(node, verdict);
             APPEND(
-                verdict->advice, "Repair %s. To test it: baton drill %s",
-                get_json_string_or_empty(node, "name"), get_json_string_or_empty(group, "name"));
+                verdict->advice, "Repair %s. To test it: baton drill %s", get_string(node, "name"),
+                get_string(group, "name"));
             return true;
         }
     }
     return false;
 }
 
-bool verdict_warn_of_failover_risk(const json_t *group, struct verdict *verdict)
+bool verdict_warn_risk(const json_t *group, struct verdict *verdict)
 {
-    return warn_if_node_status_is_unknown(group, verdict) ||
-           warn_if_self_fencing_broken(group, verdict) ||
-           warn_if_readiness_check_failed(group, verdict) ||
-           warn_if_standby_health_unknown(group, verdict) ||
-           warn_if_start_failed_recently(group, verdict);
+    return warn_unknown_status(group, verdict) || warn_self_fencing(group, verdict) ||
+           warn_readiness(group, verdict) || warn_unknown_health(group, verdict) ||
+           warn_failed_start(group, verdict);
 }
 
 /* The warning that the service runs on the controller's machine is appended to other warnings,
  * because its usual cause, a dead primary, is a warning too. */
-void verdict_warn_active_on_controller(const json_t *group, struct verdict *verdict)
+void verdict_warn_colocation(const json_t *group, struct verdict *verdict)
 {
     const json_t *owner = find_active_node(group);
 
-    if (!json_member_is_true(owner, "is_controller") ||
+    if (!member_is_true(owner, "is_controller") ||
         json_array_size(json_object_get(group, "nodes")) < 2 || verdict->busy ||
-        verdict->level == VERDICT_CRITICAL || json_member_is_true(group, "shadow")) {
+        verdict->level == VERDICT_CRITICAL || member_is_true(group, "shadow")) {
         return;
     }
     APPEND(
         verdict->text, "%s is the controller's own machine: if it dies, nothing fails over.",
-        get_json_string_or_empty(owner, "name"));
+        get_string(owner, "name"));
     if (verdict->level == VERDICT_OK) {
         verdict->level = VERDICT_WARNING;
         APPEND(
             verdict->advice, "To move the service away: baton failover %s",
-            get_json_string_or_empty(group, "name"));
+            get_string(group, "name"));
     }
 }
 
 /* The certificate warning is appended to any other headline: a pause may last for weeks and must
  * not hide it, and an expired certificate may be the cause of an outage. */
-void verdict_warn_certificate_expiry(const json_t *group, struct verdict *verdict)
+void verdict_warn_expiry(const json_t *group, struct verdict *verdict)
 {
-    const json_t *check = find_json_item_by_member(
-        json_object_get(group, "readiness"), "checks", "name", "certificates");
+    const json_t *check =
+        find_item(json_object_get(group, "readiness"), "checks", "name", "certificates");
 
-    if (!json_member_equals(check, "outcome", "fail")) {
+    if (!member_equals(check, "outcome", "fail")) {
         return;
     }
     if (verdict->level == VERDICT_OK) {
         verdict->level = VERDICT_WARNING;
         verdict->topic = VERDICT_READINESS;
     }
-    APPEND(verdict->text, "Also, %s.", get_json_string_or_empty(check, "detail"));
-    if (verdict->advice[0] == '\0' && get_json_string_or_empty(check, "advice")[0] != '\0') {
-        APPEND(verdict->advice, "To do: %s", get_json_string_or_empty(check, "advice"));
+    APPEND(verdict->text, "Also, %s.", get_string(check, "detail"));
+    if (verdict->advice[0] == '\0' && get_string(check, "advice")[0] != '\0') {
+        APPEND(verdict->advice, "To do: %s", get_string(check, "advice"));
     }
 }

@@ -15,14 +15,14 @@ json_t *verdict_to_json(const json_t *group)
 {
     struct verdict verdict;
 
-    verdict_evaluate_group_status(group, &verdict);
+    verdict_compute(group, &verdict);
     return json_pack(
         "{s:s,s:b,s:s,s:s,s:s}", "level", level_names[verdict.level], "busy", verdict.busy, "state",
         verdict.state, "text", verdict.text, "advice", verdict.advice);
 }
 
 /* Returns a new JSON array with the names of the nodes that are in maintenance. */
-static json_t *list_nodes_in_maintenance(const json_t *group)
+static json_t *list_in_maintenance(const json_t *group)
 {
     json_t *names = json_array();
     const json_t *node;
@@ -30,16 +30,16 @@ static json_t *list_nodes_in_maintenance(const json_t *group)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (get_json_string_or_empty(node, "maintenance")[0] != '\0') {
+        if (get_string(node, "maintenance")[0] != '\0') {
             json_array_append(names, json_object_get(node, "name"));
         }
     }
     return names;
 }
 
-static int count_nodes_in_maintenance(const json_t *group)
+static int count_in_maintenance(const json_t *group)
 {
-    json_t *names = list_nodes_in_maintenance(group);
+    json_t *names = list_in_maintenance(group);
     int count = (int)json_array_size(names);
 
     json_decref(names);
@@ -49,11 +49,11 @@ static int count_nodes_in_maintenance(const json_t *group)
 /* Returns true if the probe is active on its node and has run at least once. */
 static bool has_probe_latency(const json_t *probe)
 {
-    return !json_member_is_true(probe, "resting") && json_object_get(probe, "age_ms") != NULL;
+    return !member_is_true(probe, "resting") && json_object_get(probe, "age_ms") != NULL;
 }
 
 /* Returns the severity of a level for sorting. Warning and critical rank above unknown. */
-static int get_severity_sort_rank(enum verdict_level level)
+static int rank_severity(enum verdict_level level)
 {
     return level == VERDICT_CRITICAL  ? 3
            : level == VERDICT_WARNING ? 2
@@ -72,16 +72,15 @@ static void write_sanitized_line(FILE *out, const char *text)
 /* ---- Nagios ---------------------------------------------------------------------------------- */
 
 /* Writes Nagios performance data: 'label'=value[unit];[warn];[crit];[min];[max]. */
-static void write_nagios_performance_data(FILE *out, const json_t *group, bool alone)
+static void write_performance_data(FILE *out, const json_t *group, bool alone)
 {
     const json_t *moves = json_object_get(group, "moves"), *probe;
-    const char *name = alone ? "" : get_json_string_or_empty(group, "name"),
-               *gap = alone ? "" : " ";
+    const char *name = alone ? "" : get_string(group, "name"), *gap = alone ? "" : " ";
     size_t i;
 
     fprintf(
         out, " '%s%sactive'=%d;;1:;0;1", name, gap,
-        json_member_equals(find_active_node(group), "state", "Active"));
+        member_equals(find_active_node(group), "state", "Active"));
     fprintf(out, " '%s%smoves'=%d;;;0", name, gap, (int)get_integer(moves, "count"));
     if (!alone) {
         return;
@@ -93,11 +92,11 @@ static void write_nagios_performance_data(FILE *out, const json_t *group, bool a
 
         if (has_probe_latency(probe)) {
             fprintf(
-                out, " '%s'=%lld.%06llds;;;0", get_json_string_or_empty(probe, "name"),
-                (long long)(us / 1000000), (long long)(us % 1000000));
+                out, " '%s'=%lld.%06llds;;;0", get_string(probe, "name"), (long long)(us / 1000000),
+                (long long)(us % 1000000));
         }
     }
-    fprintf(out, " 'maintenance'=%d;;;0", count_nodes_in_maintenance(group));
+    fprintf(out, " 'maintenance'=%d;;;0", count_in_maintenance(group));
 }
 
 static void write_headline(FILE *out, const json_t *group, const struct verdict *verdict)
@@ -109,7 +108,7 @@ static void write_headline(FILE *out, const json_t *group, const struct verdict 
 }
 
 /* Writes the headlines of the groups with problems, worst first, or that all groups are served. */
-static void write_headlines_worst_first(
+static void write_headlines(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
 {
     const char *gap = "";
@@ -118,7 +117,7 @@ static void write_headlines_worst_first(
 
     for (bad = 3; bad > 0; bad--) {
         for (i = 0; i < count; i++) {
-            if (get_severity_sort_rank(verdict[i].level) == bad) {
+            if (rank_severity(verdict[i].level) == bad) {
                 fputs(gap, out);
                 write_headline(out, json_array_get(groups, i), &verdict[i]);
                 gap = " // ";
@@ -135,17 +134,17 @@ static void write_headlines_worst_first(
     }
 }
 
-static void write_nagios_output(
+static void write_nagios(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count,
     enum verdict_level level)
 {
     size_t i;
 
     fprintf(out, "BATON %s - ", level_words[level]);
-    write_headlines_worst_first(out, groups, verdict, count);
+    write_headlines(out, groups, verdict, count);
     fputs(" |", out);
     for (i = 0; i < count; i++) {
-        write_nagios_performance_data(out, json_array_get(groups, i), count == 1);
+        write_performance_data(out, json_array_get(groups, i), count == 1);
     }
     fputc('\n', out);
 }
@@ -165,19 +164,18 @@ static void add_prtg_channel(
     json_array_append_new(result, channel);
 }
 
-static int get_prtg_node_state(const json_t *node)
+static int get_prtg_state(const json_t *node)
 {
     static const char *const states[] = {"Unknown",  "Standby",     "Active",
                                          "Degraded", "FailingOver", "FailingBack"};
     int i;
 
-    for (i = 5; i > 0 && strcmp(states[i], get_json_string_or_empty(node, "state")) != 0; i--) {
+    for (i = 5; i > 0 && strcmp(states[i], get_string(node, "state")) != 0; i--) {
     }
     return i;
 }
 
-static void add_group_prtg_channels(
-    json_t *result, const json_t *group, const struct verdict *verdict)
+static void add_group_channels(json_t *result, const json_t *group, const struct verdict *verdict)
 {
     const json_t *item;
     int failed = 0;
@@ -187,12 +185,12 @@ static void add_group_prtg_channels(
     json_array_foreach(json_object_get(group, "nodes"), i, item)
     {
         add_prtg_channel(
-            result, get_json_string_or_empty(item, "name"), "Custom", NODE_LOOKUP,
-            json_integer(get_prtg_node_state(item)));
+            result, get_string(item, "name"), "Custom", NODE_LOOKUP,
+            json_integer(get_prtg_state(item)));
     }
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, item)
     {
-        failed += json_member_equals(item, "outcome", "fail");
+        failed += member_equals(item, "outcome", "fail");
     }
     add_prtg_channel(result, "Checks that fail", "Count", NULL, json_integer(failed));
     add_prtg_channel(
@@ -204,15 +202,14 @@ static void add_group_prtg_channels(
         if (has_probe_latency(item)) {
             char name[80];
 
-            snprintf(name, sizeof name, "Probe %.64s", get_json_string_or_empty(item, "name"));
+            snprintf(name, sizeof name, "Probe %.64s", get_string(item, "name"));
             add_prtg_channel(
                 result, name, "TimeResponse", NULL,
                 json_real((double)get_integer(item, "latency_us") / 1000));
         }
     }
     add_prtg_channel(
-        result, "Servers in maintenance", "Count", NULL,
-        json_integer(count_nodes_in_maintenance(group)));
+        result, "Servers in maintenance", "Count", NULL, json_integer(count_in_maintenance(group)));
 }
 
 static void write_json_line(FILE *out, json_t *object)
@@ -225,44 +222,42 @@ static void write_json_line(FILE *out, json_t *object)
 }
 
 /* Returns the Nagios summary line as a JSON string, for the PRTG sensor's message. */
-static json_t *headlines_to_json_string(
-    const json_t *groups, const struct verdict *verdict, size_t count)
+static json_t *headlines_to_json(const json_t *groups, const struct verdict *verdict, size_t count)
 {
     char *text;
     size_t len;
     FILE *out = open_memstream(&text, &len);
     json_t *string;
 
-    write_headlines_worst_first(out, groups, verdict, count);
+    write_headlines(out, groups, verdict, count);
     fclose(out);
     string = json_string(text);
     free(text);
     return string;
 }
 
-static void write_prtg_output(
-    FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
+static void write_prtg(FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
 {
     json_t *result = json_array();
     size_t i;
 
     if (count == 1) {
-        add_group_prtg_channels(result, json_array_get(groups, 0), verdict);
+        add_group_channels(result, json_array_get(groups, 0), verdict);
     }
     for (i = 0; i < count && count > 1; i++) {
         add_prtg_channel(
-            result, get_json_string_or_empty(json_array_get(groups, i), "name"), "Custom",
-            STATE_LOOKUP, json_integer((int)verdict[i].level));
+            result, get_string(json_array_get(groups, i), "name"), "Custom", STATE_LOOKUP,
+            json_integer((int)verdict[i].level));
     }
     write_json_line(
         out, json_pack(
                  "{s:{s:o,s:o}}", "prtg", "result", result, "text",
-                 headlines_to_json_string(groups, verdict, count)));
+                 headlines_to_json(groups, verdict, count)));
 }
 
 /* ---- JSON, and public functions -------------------------------------------------------------- */
 
-static void write_json_output(
+static void write_json(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count,
     enum verdict_level level)
 {
@@ -275,18 +270,18 @@ static void write_json_output(
 
         json_array_append_new(
             list, json_pack(
-                      "{s:s,s:s,s:s,s:s,s:o}", "name", get_json_string_or_empty(group, "name"),
-                      "level", level_names[verdict[i].level], "text", text, "advice",
-                      verdict[i].advice, "maintenance", list_nodes_in_maintenance(group)));
+                      "{s:s,s:s,s:s,s:s,s:o}", "name", get_string(group, "name"), "level",
+                      level_names[verdict[i].level], "text", text, "advice", verdict[i].advice,
+                      "maintenance", list_in_maintenance(group)));
         free(text);
     }
     write_json_line(
         out, json_pack(
                  "{s:s,s:o,s:o}", "level", level_names[level], "text",
-                 headlines_to_json_string(groups, verdict, count), "groups", list));
+                 headlines_to_json(groups, verdict, count), "groups", list));
 }
 
-bool verdict_parse_output_format(const char *name, enum verdict_format *format)
+bool verdict_parse_format(const char *name, enum verdict_format *format)
 {
     static const char *const names[] = {"nagios", "prtg", "json"};
     int i;
@@ -300,7 +295,7 @@ bool verdict_parse_output_format(const char *name, enum verdict_format *format)
     return false;
 }
 
-char *verdict_format_monitoring_output(
+char *verdict_format_check(
     const json_t *groups, enum verdict_format format, enum verdict_level *level)
 {
     size_t count = json_array_size(groups), i;
@@ -311,17 +306,17 @@ char *verdict_format_monitoring_output(
 
     *level = count == 0 ? VERDICT_UNKNOWN : VERDICT_OK;
     for (i = 0; i < count; i++) {
-        verdict_evaluate_group_status(json_array_get(groups, i), &verdict[i]);
-        if (get_severity_sort_rank(verdict[i].level) > get_severity_sort_rank(*level)) {
+        verdict_compute(json_array_get(groups, i), &verdict[i]);
+        if (rank_severity(verdict[i].level) > rank_severity(*level)) {
             *level = verdict[i].level;
         }
     }
     if (format == VERDICT_NAGIOS) {
-        write_nagios_output(out, groups, verdict, count, *level);
+        write_nagios(out, groups, verdict, count, *level);
     } else if (format == VERDICT_PRTG) {
-        write_prtg_output(out, groups, verdict, count);
+        write_prtg(out, groups, verdict, count);
     } else {
-        write_json_output(out, groups, verdict, count, *level);
+        write_json(out, groups, verdict, count, *level);
     }
     free(verdict);
     fclose(out);

@@ -22,7 +22,7 @@ void attribute_report_invalid(
 
 char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name)
 {
-    return config_take_string_ownership(r->config, xml_dup_attribute_value(node, name));
+    return config_adopt_text(r->config, xml_copy_attribute(node, name));
 }
 
 char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name)
@@ -46,7 +46,7 @@ char *attribute_get_text(const struct reader *r, const xmlNode *node, const char
     return value;
 }
 
-char *attribute_get_validated_text(
+char *attribute_get_validated(
     const struct reader *r, const xmlNode *node, const char *name, value_validator_fn *rule)
 {
     char *value = attribute_get_text(r, node, name);
@@ -63,12 +63,10 @@ char *attribute_get_path(const struct reader *r, const xmlNode *node, const char
 {
     const char *value = attribute_get_text(r, node, name);
 
-    return value != NULL
-               ? config_take_string_ownership(r->config, files_resolve_path(r->file, value))
-               : NULL;
+    return value != NULL ? config_adopt_text(r->config, files_resolve_path(r->file, value)) : NULL;
 }
 
-void attribute_assign_if_not_null(char **field, char *value)
+void attribute_override(char **field, char *value)
 {
     if (value != NULL) {
         *field = value;
@@ -106,7 +104,7 @@ int64_t attribute_get_number(
     return number;
 }
 
-size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node)
+size_t attribute_get_memory(const struct reader *r, const xmlNode *node)
 {
     char *value = attribute_get_text(r, node, "memory");
     const char *expected;
@@ -124,7 +122,7 @@ size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node)
 
 int attribute_get_choice(const xmlNode *node, const char *name, const char *const *words, int count)
 {
-    char *value = xml_dup_attribute_value(node, name);
+    char *value = xml_copy_attribute(node, name);
     int i, found = -1;
 
     for (i = 0; value != NULL && i < count; i++) {
@@ -134,7 +132,7 @@ int attribute_get_choice(const xmlNode *node, const char *name, const char *cons
     return found;
 }
 
-void *attribute_grow_array_by_one(
+void *attribute_grow_array(
     const struct reader *r, const xmlNode *node, void *array, int count, int max, size_t size)
 {
     char *more;
@@ -145,12 +143,12 @@ void *attribute_grow_array_by_one(
             "there are more than %d <%s> elements: remove some", max, node->name);
         return NULL;
     }
-    more = config_realloc_owned_memory(r->config, array, (size_t)(count + 1) * size);
+    more = config_realloc(r->config, array, (size_t)(count + 1) * size);
     memset(more + (size_t)count * size, 0, size);
     return more;
 }
 
-char *attribute_get_trusted_file_path(
+char *attribute_get_trusted_path(
     const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule)
 {
     char *path = attribute_get_path(r, node, name), what[80];

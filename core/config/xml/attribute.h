@@ -17,10 +17,10 @@ void attribute_report_invalid(
  * it is missing or invalid. Only attribute_get_raw accepts empty text and control characters. */
 char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name);
 char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name);
-char *attribute_get_validated_text(
+char *attribute_get_validated(
     const struct reader *r, const xmlNode *node, const char *name, value_validator_fn *rule);
 char *attribute_get_path(const struct reader *r, const xmlNode *node, const char *name);
-char *attribute_get_trusted_file_path(
+char *attribute_get_trusted_path(
     const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule);
 
 /* Stores a duration attribute in `*ms`, unless the attribute is missing or invalid. */
@@ -30,7 +30,7 @@ int64_t attribute_get_number(
     const struct reader *r, const xmlNode *node, const char *name, int64_t min, int64_t max,
     int64_t fallback);
 /* Returns the attribute memory= (a policy's memory limit) in bytes; 0 if missing or invalid. */
-size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node);
+size_t attribute_get_memory(const struct reader *r, const xmlNode *node);
 
 /* Returns the index of the attribute's value in `words`, or -1 if it is missing or unknown. The
  * schema check reports unknown values. */
@@ -40,11 +40,11 @@ int attribute_get_choice(
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback);
 
 /* Sets `*field` to `value`, unless `value` is NULL. */
-void attribute_assign_if_not_null(char **field, char *value);
+void attribute_override(char **field, char *value);
 
 /* Grows `array` by one zeroed entry and returns it. Reports an error and returns NULL if the array
  * already has `max` entries. */
-void *attribute_grow_array_by_one(
+void *attribute_grow_array(
     const struct reader *r, const xmlNode *node, void *array, int count, int max, size_t size);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int get_file_sort_rank(const struct report *report, const char *file)
+static int rank_file(const struct report *report, const char *file)
 {
     int i;
 
@@ -35,7 +35,7 @@ void report_add_error(
     len = vasprintf(&item->text, format, args);
     va_end(args);
     assert(len >= 0);
-    item->rank = get_file_sort_rank(report, file);
+    item->rank = rank_file(report, file);
     item->file = strdup(file);
     item->line = line;
     item->order = report->count++;
@@ -52,7 +52,7 @@ static int compare_by_location(const void *a, const void *b)
     return x->line != y->line ? (x->line > y->line) - (x->line < y->line) : x->order - y->order;
 }
 
-static int format_config_error(char *line, size_t size, const struct report_item *item)
+static int format_error(char *line, size_t size, const struct report_item *item)
 {
     return item->line > 0 ? snprintf(line, size, "%s:%d: %s", item->file, item->line, item->text)
                           : snprintf(line, size, "%s: %s", item->file, item->text);
@@ -69,7 +69,7 @@ enum baton_err report_join_errors(struct report *report, struct baton_error *err
     }
     qsort(report->item, (size_t)report->count, sizeof report->item[0], compare_by_location);
     for (i = 0; i < report->count; i++) {
-        int len = format_config_error(line, sizeof line, &report->item[i]);
+        int len = format_error(line, sizeof line, &report->item[i]);
 
         if (i > 0 && at + (size_t)len + 1 >= room) {
             break;

@@ -17,7 +17,7 @@
 /* Embeds baton.rng, so that batond validates with the same schema that is installed for editors. */
 EMBED_TEXT(config_schema_text, BATON_SCHEMA);
 
-const char *config_get_schema_text(size_t *len)
+const char *config_get_schema(size_t *len)
 {
     *len = strlen(config_schema_text);
     return config_schema_text;
@@ -41,7 +41,7 @@ struct content {
 #define ANY_NAME "*"
 
 /* Returns the name= of a schema node; ANY_NAME if the node uses <anyName> instead. */
-static const char *get_schema_node_name(const xmlNode *node)
+static const char *get_name(const xmlNode *node)
 {
     const xmlAttr *name = xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)"name");
 
@@ -52,19 +52,18 @@ static const char *get_schema_node_name(const xmlNode *node)
     return (const char *)name->children->content;
 }
 
-static const xmlNode *find_relaxng_define(const xmlNode *ref)
+static const xmlNode *find_define(const xmlNode *ref)
 {
     const xmlNode *root = xmlDocGetRootElement(ref->doc), *node = NULL;
 
     do {
         node = xml_next_child(root, node, "define");
         assert(node != NULL); /* the built-in schema defines every reference */
-    } while (strcmp(get_schema_node_name(node), get_schema_node_name(ref)) != 0);
+    } while (strcmp(get_name(node), get_name(ref)) != 0);
     return node;
 }
 
-static void add_to_allowed_xml_name_list(
-    const xmlNode *node, bool required, bool many, struct content *content)
+static void add_allowed(const xmlNode *node, bool required, bool many, struct content *content)
 {
     for (int i = 0; i < content->count; i++) {
         if (content->item[i].schema_node == node) {
@@ -72,31 +71,31 @@ static void add_to_allowed_xml_name_list(
         }
     }
     assert(content->count < ALLOWED_MAX);
-    content->item[content->count++] = (struct allowed){
-        get_schema_node_name(node), node, xml_is_element(node, "element"), required, many};
+    content->item[content->count++] =
+        (struct allowed){get_name(node), node, xml_is_element(node, "element"), required, many};
 }
 
-static void collect_allowed_children(
+static void collect_allowed(
     const xmlNode *pattern, bool required, bool many, struct content *content)
 {
     for (const xmlNode *node = pattern->children; node != NULL; node = node->next) {
         if (xml_is_element(node, "element") || xml_is_element(node, "attribute")) {
-            add_to_allowed_xml_name_list(node, required, many, content);
+            add_allowed(node, required, many, content);
         } else if (xml_is_element(node, "ref")) {
-            collect_allowed_children(find_relaxng_define(node), required, many, content);
+            collect_allowed(find_define(node), required, many, content);
         } else if (xml_is_element(node, "optional") || xml_is_element(node, "choice")) {
-            collect_allowed_children(node, false, many, content);
+            collect_allowed(node, false, many, content);
         } else if (xml_is_element(node, "zeroOrMore")) {
-            collect_allowed_children(node, false, true, content);
+            collect_allowed(node, false, true, content);
         } else if (xml_is_element(node, "oneOrMore")) {
-            collect_allowed_children(node, required, true, content);
+            collect_allowed(node, required, true, content);
         } else if (xml_is_element(node, "interleave") || xml_is_element(node, "group")) {
-            collect_allowed_children(node, required, many, content);
+            collect_allowed(node, required, many, content);
         }
     }
 }
 
-static const struct allowed *find_schema_element_or_attribute(
+static const struct allowed *find_allowed(
     const struct content *content, bool element, const xmlChar *name)
 {
     int i;
@@ -146,7 +145,7 @@ static int list_allowed_values(
 
     *found = false;
     while (node != NULL && !xml_is_element(node, "choice")) {
-        node = xml_is_element(node, "ref") ? find_relaxng_define(node)->children : node->next;
+        node = xml_is_element(node, "ref") ? find_define(node)->children : node->next;
     }
     for (word = node != NULL ? node->children : NULL; word != NULL; word = word->next) {
         if (xml_is_element(word, "value") && at < size) {
@@ -160,10 +159,10 @@ static int list_allowed_values(
     return count;
 }
 
-static void check_attribute_against_schema(
+static void check_attribute(
     const struct walk *w, const xmlNode *node, const xmlAttr *attr, const struct content *content)
 {
-    const struct allowed *allowed = find_schema_element_or_attribute(content, false, attr->name);
+    const struct allowed *allowed = find_allowed(content, false, attr->name);
     char text[512], *value;
     bool found;
 
@@ -174,7 +173,7 @@ static void check_attribute_against_schema(
             format_allowed_names(content, false, text, sizeof text));
         return;
     }
-    value = xml_dup_attribute_value(node, (const char *)attr->name);
+    value = xml_copy_attribute(node, (const char *)attr->name);
     if (value != NULL &&
         list_allowed_values(allowed->schema_node, value, &found, text, sizeof text) > 0 && !found) {
         report_add_error(
@@ -184,14 +183,14 @@ static void check_attribute_against_schema(
     free(value);
 }
 
-static void check_element_against_schema(
+static void check_element(
     const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth);
 
-static void check_child_against_schema(
+static void check_child(
     const struct walk *w, const xmlNode *node, const xmlNode *child, const struct content *content,
     bool seen[ALLOWED_MAX], int depth)
 {
-    const struct allowed *allowed = find_schema_element_or_attribute(content, true, child->name);
+    const struct allowed *allowed = find_allowed(content, true, child->name);
     char text[512];
 
     if (allowed == NULL || child->ns != NULL) {
@@ -207,10 +206,10 @@ static void check_child_against_schema(
             "<%s> appears twice in <%s>: keep one", child->name, node->name);
     }
     seen[allowed - content->item] = true;
-    check_element_against_schema(w, child, allowed->schema_node, depth + 1);
+    check_element(w, child, allowed->schema_node, depth + 1);
 }
 
-static void report_missing_required_xml(
+static void report_missing(
     const struct walk *w, const xmlNode *node, const struct content *content,
     const bool seen[ALLOWED_MAX])
 {
@@ -235,8 +234,7 @@ static void report_missing_required_xml(
 }
 
 /* Reports text between XML elements. libxml2 gives the text's last line, so this counts back. */
-static void report_text_between_elements(
-    const struct walk *w, const xmlNode *node, const xmlNode *text)
+static void report_stray_text(const struct walk *w, const xmlNode *node, const xmlNode *text)
 {
     const char *content = text->content != NULL ? (const char *)text->content : "", *at;
     int line = xml_line(text);
@@ -251,7 +249,7 @@ static void report_text_between_elements(
         (int)(strcspn(content, "\n") < 40 ? strcspn(content, "\n") : 40), content);
 }
 
-static void check_element_against_schema(
+static void check_element(
     const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth)
 {
     struct content content = {0};
@@ -260,42 +258,40 @@ static void check_element_against_schema(
     const xmlNode *child;
 
     assert(depth < 8); /* the schema limits the nesting depth */
-    collect_allowed_children(schema_node, true, false, &content);
+    collect_allowed(schema_node, true, false, &content);
     for (attr = node->properties; attr != NULL; attr = attr->next) {
-        check_attribute_against_schema(w, node, attr, &content);
+        check_attribute(w, node, attr, &content);
     }
     for (child = node->children; child != NULL; child = child->next) {
         if (child->type == XML_ELEMENT_NODE) {
-            check_child_against_schema(w, node, child, &content, seen, depth);
+            check_child(w, node, child, &content, seen, depth);
         } else if (
             child->type != XML_COMMENT_NODE && child->type != XML_PI_NODE &&
             !xmlIsBlankNode(child)) {
-            report_text_between_elements(w, node, child);
+            report_stray_text(w, node, child);
         }
     }
-    report_missing_required_xml(w, node, &content, seen);
+    report_missing(w, node, &content, seen);
 }
 
-void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struct report *report)
+void schema_check(const xmlDoc *doc, const char *file, struct report *report)
 {
     const struct walk walk = {file, report};
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *start;
     struct content content = {0};
     size_t len;
-    const char *text = config_get_schema_text(&len);
+    const char *text = config_get_schema(&len);
     xmlDoc *schema = xmlReadMemory(text, (int)len, NULL, NULL, XML_PARSE_NONET);
 
     start = xml_next_child(xmlDocGetRootElement(schema), NULL, "start");
-    collect_allowed_children(start, true, false, &content);
-    if (find_schema_element_or_attribute(&content, true, root->name) == NULL || root->ns != NULL) {
+    collect_allowed(start, true, false, &content);
+    if (find_allowed(&content, true, root->name) == NULL || root->ns != NULL) {
         report_add_error(
             report, BATON_INVALID, file, xml_line(root),
             "the outermost element is <%s>%s, not <baton>: is this Baton's configuration?",
             root->name, root->ns != NULL ? " of a namespace" : "");
     } else {
-        check_element_against_schema(
-            &walk, root, find_schema_element_or_attribute(&content, true, root->name)->schema_node,
-            0);
+        check_element(&walk, root, find_allowed(&content, true, root->name)->schema_node, 0);
     }
     xmlFreeDoc(schema);
 }
@@ -312,11 +308,11 @@ static void on_validation_error(void *arg, xmlErrorPtr found)
         (int)len, found->message);
 }
 
-void schema_validate_with_libxml2(xmlDoc *doc, const char *file, struct report *report)
+void schema_validate(xmlDoc *doc, const char *file, struct report *report)
 {
     struct walk walk = {file, report};
     size_t len;
-    const char *text = config_get_schema_text(&len);
+    const char *text = config_get_schema(&len);
     xmlRelaxNGParserCtxt *parser;
     xmlRelaxNG *schema;
     xmlRelaxNGValidCtxt *valid;

@@ -1,6 +1,6 @@
 /* Validates a document against the RELAX NG schema. libxml2's validator is authoritative, but its
  * messages ("Element group failed to validate content") are unhelpful, so
- * schema_check_with_clear_messages first compares the document with the schema and reports clearer
+ * schema_check first compares the document with the schema and reports clearer
  * errors. */
 #ifndef BATON_CONFIG_XML_SCHEMA_H
 #define BATON_CONFIG_XML_SCHEMA_H
@@ -11,9 +11,9 @@
 
 /* Reports unknown, missing and duplicate elements and attributes, and invalid enumeration values,
  * each with the allowed alternatives. */
-void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struct report *report);
+void schema_check(const xmlDoc *doc, const char *file, struct report *report);
 
 /* Runs libxml2's validator, unless `report` already has an error. */
-void schema_validate_with_libxml2(xmlDoc *doc, const char *file, struct report *report);
+void schema_validate(xmlDoc *doc, const char *file, struct report *report);
 
 #endif

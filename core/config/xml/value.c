@@ -20,8 +20,7 @@ struct unit {
     int64_t factor;
 };
 
-static bool parse_number_with_unit(
-    const char *text, const struct unit *unit, int count, int64_t *product)
+static bool parse_quantity(const char *text, const struct unit *unit, int count, int64_t *product)
 {
     char *end;
     long long number;
@@ -46,7 +45,7 @@ bool value_parse_duration(const char *text, int64_t *ms, const char **expected)
         {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
 
     *expected = "a number with ms, s, m, h or d, like 600ms, 10s or 7d";
-    return parse_number_with_unit(text, units, 5, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
+    return parse_quantity(text, units, 5, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
 }
 
 bool value_parse_size(const char *text, int64_t *bytes, const char **expected)
@@ -54,14 +53,14 @@ bool value_parse_size(const char *text, int64_t *bytes, const char **expected)
     static const struct unit units[] = {{"", 1}, {"K", 1 << 10}, {"M", 1 << 20}, {"G", 1 << 30}};
 
     *expected = "a number of bytes, or with K, M or G, like 4M";
-    return parse_number_with_unit(text, units, 4, bytes);
+    return parse_quantity(text, units, 4, bytes);
 }
 
 bool value_parse_number(const char *text, int64_t min, int64_t max, int64_t *number)
 {
     static const struct unit one = {"", 1};
 
-    return parse_number_with_unit(text, &one, 1, number) && *number >= min && *number <= max;
+    return parse_quantity(text, &one, 1, number) && *number >= min && *number <= max;
 }
 
 static bool matches_charset(const char *text, const char *first, const char *rest, size_t max)
@@ -71,7 +70,7 @@ static bool matches_charset(const char *text, const char *first, const char *res
     return len > 0 && len <= max && strchr(first, text[0]) != NULL && strspn(text, rest) == len;
 }
 
-bool value_is_valid_name(const char *text, const char **expected)
+bool value_is_name(const char *text, const char **expected)
 {
     *expected =
         "a name of at most 63 letters, digits, '.', '_' and '-', beginning with a letter or digit";
@@ -90,14 +89,14 @@ bool value_is_user_name(const char *text, const char **expected)
     return matches_charset(text, LETTERS UPPER "_", LETTERS UPPER DIGITS "._-", 32);
 }
 
-bool value_is_host_name_or_ip(const char *text, const char **expected)
+bool value_is_host(const char *text, const char **expected)
 {
     *expected = "a host name or an address";
-    return value_is_unicast_ip_address(text, &(const char *){NULL}) ||
+    return value_is_unicast(text, &(const char *){NULL}) ||
            matches_charset(text, LETTERS UPPER DIGITS, LETTERS UPPER DIGITS "._-", 253);
 }
 
-bool value_is_interface_name(const char *text, const char **expected)
+bool value_is_interface(const char *text, const char **expected)
 {
     size_t len = strlen(text);
 
@@ -107,8 +106,7 @@ bool value_is_interface_name(const char *text, const char **expected)
 }
 
 /* Parses an IP address with an optional prefix length; `*prefix` is -1 if there is none. */
-static bool parse_ip_and_optional_prefix(
-    const char *text, int *family, unsigned char bytes[16], int *prefix)
+static bool parse_cidr(const char *text, int *family, unsigned char bytes[16], int *prefix)
 {
     char host[INET6_ADDRSTRLEN];
     size_t len = strcspn(text, "/");
@@ -134,7 +132,7 @@ static bool parse_ip_and_optional_prefix(
 }
 
 /* Returns true if the address can belong to a host: it is not zero, multicast or reserved. */
-static bool is_usable_unicast_address(int family, const unsigned char bytes[16])
+static bool is_unicast(int family, const unsigned char bytes[16])
 {
     static const unsigned char zero[16];
 
@@ -144,30 +142,29 @@ static bool is_usable_unicast_address(int family, const unsigned char bytes[16])
     return memcmp(bytes, zero, 16) != 0 && bytes[0] != 0xff;
 }
 
-bool value_is_unicast_ip_address(const char *text, const char **expected)
+bool value_is_unicast(const char *text, const char **expected)
 {
     unsigned char bytes[16];
     int family, prefix;
 
     *expected = "an IPv4 or IPv6 address of a host, like 10.9.0.1 or fd00::1";
-    return parse_ip_and_optional_prefix(text, &family, bytes, &prefix) && prefix < 0 &&
-           is_usable_unicast_address(family, bytes);
+    return parse_cidr(text, &family, bytes, &prefix) && prefix < 0 && is_unicast(family, bytes);
 }
 
-bool value_is_unicast_or_wildcard_ip(const char *text, const char **expected)
+bool value_is_listen_address(const char *text, const char **expected)
 {
     static const unsigned char all[16];
     unsigned char bytes[16];
     int family, prefix;
 
     *expected = "an IPv4 or IPv6 address of this host, or 0.0.0.0 or :: for all its addresses";
-    return parse_ip_and_optional_prefix(text, &family, bytes, &prefix) && prefix < 0 &&
-           (is_usable_unicast_address(family, bytes) || memcmp(bytes, all, 16) == 0);
+    return parse_cidr(text, &family, bytes, &prefix) && prefix < 0 &&
+           (is_unicast(family, bytes) || memcmp(bytes, all, 16) == 0);
 }
 
 /* Returns true for a subnet's first address (IPv6: subnet-router anycast, RFC 4291, 2.6.1) and for
  * IPv4's broadcast address. A subnet of two addresses has neither (RFC 3021, RFC 6164). */
-static bool is_network_or_broadcast(int family, const unsigned char bytes[16], int prefix)
+static bool is_subnet_boundary(int family, const unsigned char bytes[16], int prefix)
 {
     int i, size = family == AF_INET ? 32 : 128, ones = 0;
 
@@ -177,18 +174,17 @@ static bool is_network_or_broadcast(int family, const unsigned char bytes[16], i
     return size - prefix > 1 && (ones == 0 || (family == AF_INET && ones == size - prefix));
 }
 
-bool value_is_host_ip_with_prefix(const char *text, const char **expected)
+bool value_is_host_cidr(const char *text, const char **expected)
 {
     unsigned char bytes[16];
     int family, prefix;
 
     *expected = "an address with its prefix length, like 10.9.0.100/24 or fd00::100/64";
-    if (!parse_ip_and_optional_prefix(text, &family, bytes, &prefix) || prefix < 0 ||
-        !is_usable_unicast_address(family, bytes)) {
+    if (!parse_cidr(text, &family, bytes, &prefix) || prefix < 0 || !is_unicast(family, bytes)) {
         return false;
     }
     *expected = "the address of a host: this one is the network or broadcast address";
-    return !is_network_or_broadcast(family, bytes, prefix);
+    return !is_subnet_boundary(family, bytes, prefix);
 }
 
 char *value_canonicalise_cidr(const char *text)
@@ -197,19 +193,19 @@ char *value_canonicalise_cidr(const char *text)
     char host[INET6_ADDRSTRLEN];
     int family, prefix;
 
-    if (!parse_ip_and_optional_prefix(text, &family, bytes, &prefix)) {
+    if (!parse_cidr(text, &family, bytes, &prefix)) {
         return strdup(text);
     }
     return text_format_alloc("%s/%d", inet_ntop(family, bytes, host, sizeof host), prefix);
 }
 
 /* Parses an address, and converts an IPv4-mapped one such as ::ffff:10.9.0.1 to IPv4. */
-static bool parse_address_unmap_ipv4(const char *text, int *family, unsigned char bytes[16])
+static bool parse_address(const char *text, int *family, unsigned char bytes[16])
 {
     static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
     int prefix;
 
-    if (!parse_ip_and_optional_prefix(text, family, bytes, &prefix)) {
+    if (!parse_cidr(text, family, bytes, &prefix)) {
         return false;
     }
     if (*family == AF_INET6 && memcmp(bytes, mapped, sizeof mapped) == 0) {
@@ -225,21 +221,21 @@ bool value_is_same_address(const char *a, const char *b)
     unsigned char x[16], y[16];
     int family_x, family_y;
 
-    return parse_address_unmap_ipv4(a, &family_x, x) && parse_address_unmap_ipv4(b, &family_y, y) &&
+    return parse_address(a, &family_x, x) && parse_address(b, &family_y, y) &&
            family_x == family_y && memcmp(x, y, 16) == 0;
 }
 
-bool value_is_loopback_address(const char *address)
+bool value_is_loopback(const char *address)
 {
     static const unsigned char one[16] = {[15] = 1};
     unsigned char bytes[16];
     int family;
 
-    return parse_address_unmap_ipv4(address, &family, bytes) &&
+    return parse_address(address, &family, bytes) &&
            (family == AF_INET ? bytes[0] == 127 : memcmp(bytes, one, 16) == 0);
 }
 
-bool value_is_endpoint_url(const char *text, const char **expected)
+bool value_is_endpoint(const char *text, const char **expected)
 {
     xmlURI *uri = xmlParseURI(text);
     bool good;
@@ -266,7 +262,7 @@ bool value_is_loopback_url(const char *endpoint)
     return is;
 }
 
-bool value_is_etcd_key_prefix(const char *text, const char **expected)
+bool value_is_key_prefix(const char *text, const char **expected)
 {
     size_t len = strlen(text);
 

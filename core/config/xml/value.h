@@ -10,22 +10,20 @@ bool value_parse_duration(const char *text, int64_t *ms, const char **expected);
 bool value_parse_size(const char *text, int64_t *bytes, const char **expected);
 bool value_parse_number(const char *text, int64_t min, int64_t max, int64_t *number);
 
-bool value_is_valid_name(
-    const char *text, const char **expected); /* name of a group, node or secret */
+bool value_is_name(const char *text, const char **expected); /* name of a group, node or secret */
 bool value_is_identifier(const char *text, const char **expected); /* name of a policy setting */
 bool value_is_user_name(const char *text, const char **expected);  /* UNIX user name */
 /* Returns true for a host name or IP address that does not begin with '-'. */
-bool value_is_host_name_or_ip(const char *text, const char **expected);
-bool value_is_interface_name(const char *text, const char **expected);
-bool value_is_unicast_ip_address(
-    const char *text, const char **expected); /* IPv4 or IPv6 host address */
-bool value_is_unicast_or_wildcard_ip(
+bool value_is_host(const char *text, const char **expected);
+bool value_is_interface(const char *text, const char **expected);
+bool value_is_unicast(const char *text, const char **expected); /* IPv4 or IPv6 host address */
+bool value_is_listen_address(
     const char *text, const char **expected); /* host address, 0.0.0.0 or :: */
-bool value_is_host_ip_with_prefix(
+bool value_is_host_cidr(
     const char *text, const char **expected); /* host address with a prefix length */
-bool value_is_endpoint_url(
+bool value_is_endpoint(
     const char *text, const char **expected); /* URL of the form http(s)://HOST:PORT */
-bool value_is_etcd_key_prefix(
+bool value_is_key_prefix(
     const char *text, const char **expected); /* prefix of etcd keys, such as /baton */
 
 /* Returns true if the host of the URL `endpoint` is "localhost" or a loopback address. */
@@ -38,6 +36,6 @@ char *value_canonicalise_cidr(const char *text);
 bool value_is_same_address(const char *a, const char *b);
 
 /* Returns true for a loopback address, with or without a prefix length. */
-bool value_is_loopback_address(const char *address);
+bool value_is_loopback(const char *address);
 
 #endif

@@ -37,7 +37,7 @@ static void reject_doctype(
     xmlStopParser(parser);
 }
 
-static const char *get_parse_error_advice(int code)
+static const char *get_advice(int code)
 {
     switch (code) {
     case XML_ERR_INVALID_CHAR:
@@ -74,7 +74,7 @@ static void on_parse_error(void *arg, xmlErrorPtr found)
     }
     report_add_error(
         reading->report, BATON_INVALID, reading->file, found->line, "not well-formed XML: %.*s; %s",
-        (int)len, found->message, get_parse_error_advice(found->code));
+        (int)len, found->message, get_advice(found->code));
 }
 
 xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report)
@@ -154,7 +154,7 @@ xmlDoc *xml_parse_file(const char *file, struct report *report)
     return doc;
 }
 
-char *xml_dup_attribute_value(const xmlNode *node, const char *name)
+char *xml_copy_attribute(const xmlNode *node, const char *name)
 {
     xmlChar *value = xmlGetNoNsProp((xmlNode *)(uintptr_t)node, (const xmlChar *)name);
     char *copy = value != NULL ? strdup((char *)value) : NULL;

@@ -15,7 +15,7 @@ xmlDoc *xml_parse_file(const char *file, struct report *report);
 xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report);
 
 /* Returns the malloc'd value of an attribute, or NULL if the element does not have it. */
-char *xml_dup_attribute_value(const xmlNode *node, const char *name);
+char *xml_copy_attribute(const xmlNode *node, const char *name);
 
 int xml_line(const xmlNode *node);
 bool xml_is_element(const xmlNode *node, const char *name);

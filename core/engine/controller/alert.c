@@ -17,10 +17,10 @@ const char *controller_alert_result_name(enum controller_alert_result end)
 }
 
 /* Returns true if an alarm or all-clear applies to `node`. An all-clear needs all alarms closed. */
-static bool alarm_affects_node(
+static bool affects_node(
     const struct controller *c, const struct controller_alert *alert, int about, int node)
 {
-    if (!controller_is_probing_node(c, node)) {
+    if (!controller_probes_node(c, node)) {
         return false; /* that node's own batond runs its probes */
     }
     if (alert->down) {
@@ -31,10 +31,9 @@ static bool alarm_affects_node(
 }
 
 /* Reports an external alarm to the probes that such alarms feed. Returns the number of probes. */
-static int report_alarm_to_probes(
-    struct controller *c, const struct controller_alert *alert, int about)
+static int report_to_probes(struct controller *c, const struct controller_alert *alert, int about)
 {
-    const struct policy_table *table = policy_get_parsed_definition(c->policy);
+    const struct policy_table *table = policy_definition(c->policy);
     struct controller_observation result = {.outcome = alert->down ? GROUP_FAIL : GROUP_OK};
     char detail[GROUP_TEXT_MAX];
     int count = 0;
@@ -50,8 +49,8 @@ static int report_alarm_to_probes(
         }
         count++;
         for (result.node = 0; result.node < c->group->n_nodes; result.node++) {
-            if (alarm_affects_node(c, alert, about, result.node)) {
-                controller_report_probe_result(c, &result);
+            if (affects_node(c, alert, about, result.node)) {
+                controller_report_probe(c, &result);
                 schedule_alert_expiry(c, result.node, result.probe);
             }
         }
@@ -88,7 +87,7 @@ static void explain_pending_move(const struct controller *c, struct controller_a
         "the policy has no transition to %s that could make this move", fsm_state_name(to));
 }
 
-static void build_alarm_reply(
+static void build_reply(
     const struct controller *c, int64_t previous_move_id, int listeners,
     const struct group_alert_answer *result, struct controller_alert_reply *answer)
 {
@@ -124,7 +123,7 @@ static void build_alarm_reply(
     }
 }
 
-void controller_handle_external_alarm(
+void controller_handle_alert(
     struct controller *controller, const struct controller_alert *alert,
     struct controller_alert_reply *answer)
 {
@@ -143,10 +142,10 @@ void controller_handle_external_alarm(
     event.u.alert.since_ms =
         alert->since_ms == 0 ? INT64_MIN
                              : event.now_ms - (c->world->ops->wall_ms(c->world) - alert->since_ms);
-    controller_pass_event_to_group(c, &event, NULL);
-    listeners = report_alarm_to_probes(c, alert, result.about);
-    controller_rerun_policy_after_event(c);
-    build_alarm_reply(c, previous_move_id, listeners, &result, answer);
+    controller_dispatch(c, &event, NULL);
+    listeners = report_to_probes(c, alert, result.about);
+    controller_evaluate(c);
+    build_reply(c, previous_move_id, listeners, &result, answer);
     controller_log(
         c, WORLD_INFO, alert->node, "alert", "%s by %s%s%.*s: %s",
         alert->down ? "down" : "all clear", alert->by, alert->name[0] != '\0' ? ", " : "",

@@ -9,24 +9,23 @@
 #include <stdio.h>
 #include <string.h>
 
-int controller_failed_or_busy_resource(const struct group *group, int node)
+int controller_unsettled_resource(const struct group *group, int node)
 {
-    int i = group_find_resource_in_state(group, node, GROUP_RESOURCE_FAILED);
+    int i = group_find_resource(group, node, GROUP_RESOURCE_FAILED);
 
-    i = i >= 0 ? i : group_find_resource_in_state(group, node, GROUP_RESOURCE_STARTING);
-    return i >= 0 ? i : group_find_resource_in_state(group, node, GROUP_RESOURCE_STOPPING);
+    i = i >= 0 ? i : group_find_resource(group, node, GROUP_RESOURCE_STARTING);
+    return i >= 0 ? i : group_find_resource(group, node, GROUP_RESOURCE_STOPPING);
 }
 
-const char *controller_resource_status_text(
-    const struct controller *controller, int node, int resource)
+const char *controller_resource_detail(const struct controller *controller, int node, int resource)
 {
     const struct group_member *member;
 
-    if (controller_is_probing_node(controller, node)) {
+    if (controller_probes_node(controller, node)) {
         return controller->group->node[node].resource[resource].status.detail;
     }
-    member = lease_keeper_get_state_of_other_node(controller, node);
-    return member != NULL && resource == controller_failed_or_busy_resource(controller->group, node)
+    member = lease_keeper_peer_state(controller, node);
+    return member != NULL && resource == controller_unsettled_resource(controller->group, node)
                ? member->resource_detail
                : "";
 }
@@ -36,8 +35,8 @@ const struct group_start_failure *controller_last_failed_start(
 {
     const struct group_start_failure *failure = &controller->availability.start_failure[node];
 
-    if (!controller_is_probing_node(controller, node)) {
-        const struct group_member *member = lease_keeper_get_state_of_other_node(controller, node);
+    if (!controller_probes_node(controller, node)) {
+        const struct group_member *member = lease_keeper_peer_state(controller, node);
 
         failure = member != NULL ? &member->start_failure : NULL;
     }
@@ -55,11 +54,10 @@ static bool may_be_planned_outage(const struct controller *c)
     enum group_move_kind kind = c->group->move.kind;
 
     return kind == GROUP_MOVE_FAILBACK || kind == GROUP_MOVE_MANUAL || kind == GROUP_MOVE_START ||
-           (!controller_is_probing_all_nodes(c) && !controller_is_probing_node(c, c->group->owner));
+           (!controller_probes_all(c) && !controller_probes_node(c, c->group->owner));
 }
 
-static void send_availability_event(
-    struct controller *c, enum group_notice notice, int node, const char *text)
+static void send_event(struct controller *c, enum group_notice notice, int node, const char *text)
 {
     struct group_record record = {
         .kind = GROUP_REC_NOTICE,
@@ -68,35 +66,34 @@ static void send_availability_event(
         .move_kind = (int)c->group->move.kind};
 
     text_copy(record.text, sizeof record.text, text);
-    controller_log_and_dispatch_record(c, &record);
+    controller_emit(c, &record);
 }
 
 /* Notifies that a service instance on a standby has stopped. hooks/lib/common.sh matches the
  * text. */
-static void notify_extra_instances_stopped(struct controller *c)
+static void notify_standby_stopped(struct controller *c)
 {
     for (int i = 0; i < c->group->n_nodes; i++) {
         const struct group_node *n = &c->group->node[i];
         char text[GROUP_TEXT_MAX];
 
-        if (c->availability.unexpected[i] && group_is_node_confirmed_stopped(n) &&
-            n->running != GROUP_YES) {
+        if (c->availability.unexpected[i] && group_node_is_clear(n) && n->running != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
-            send_availability_event(c, GROUP_NOTICE_UNEXPECTED, i, text);
+            send_event(c, GROUP_NOTICE_UNEXPECTED, i, text);
             c->availability.unexpected[i] = false;
         }
     }
 }
 
-void availability_report_up_or_down(struct controller *c)
+void availability_update(struct controller *c)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
     struct controller_service service;
     char text[GROUP_TEXT_MAX], span[64];
 
-    notify_extra_instances_stopped(c);
-    controller_assess_service_health(c, &service);
+    notify_standby_stopped(c);
+    controller_assess_service(c, &service);
     if (a->level == SERVICE_UP) {
         a->served_ms = g->now_ms;
     }
@@ -110,13 +107,13 @@ void availability_report_up_or_down(struct controller *c)
             text, sizeof text, "clients are served by %s, after an outage of %s",
             group_node_name(g, service.node),
             date_format_duration(g->now_ms - a->served_ms, span, sizeof span));
-        send_availability_event(c, GROUP_NOTICE_UP, service.node, text);
+        send_event(c, GROUP_NOTICE_UP, service.node, text);
     } else if (
         service.level >= SERVICE_UNREACHABLE && !a->down && g->phase == GROUP_RUNNING &&
         !g->shadow &&
         (!may_be_planned_outage(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
         a->down = true;
-        send_availability_event(c, GROUP_NOTICE_DOWN, a->server, service.why);
+        send_event(c, GROUP_NOTICE_DOWN, a->server, service.why);
     }
     if (service.level == SERVICE_UP) {
         a->server = service.node;
@@ -124,7 +121,7 @@ void availability_report_up_or_down(struct controller *c)
     }
 }
 
-void availability_note_move_or_bad_start(struct controller *c, const struct group_record *record)
+void availability_handle_record(struct controller *c, const struct group_record *record)
 {
     struct availability *a = &c->availability;
     enum group_move_kind kind = (enum group_move_kind)record->move_kind;
@@ -136,12 +133,12 @@ void availability_note_move_or_bad_start(struct controller *c, const struct grou
     } else if (
         (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_TRANSITION) &&
         record->node >= 0 && !c->group->shadow) {
-        group_memory_update_last_failed_start(
+        group_memory_track_start(
             &a->start_failure[record->node], record, c->world->ops->wall_ms(c->world));
     }
 }
 
-void availability_get_old_and_new_node(
+void availability_get_nodes(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node)
 {
     enum group_notice notice = record->notice;
@@ -158,8 +155,7 @@ void availability_get_old_and_new_node(
     }
 }
 
-void availability_start_tracking(
-    struct controller *c, const struct group_memory *memory, int n_nodes)
+void availability_init(struct controller *c, const struct group_memory *memory, int n_nodes)
 {
     size_t size = (size_t)n_nodes * sizeof memory->start_failure[0];
 

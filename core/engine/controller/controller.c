@@ -25,13 +25,13 @@ uint64_t controller_start_timer(
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
 
-    return world_start_io_request(c->world, &wait, done, arg);
+    return world_start(c->world, &wait, done, arg);
 }
 
 void controller_cancel_request(struct controller *c, uint64_t *request)
 {
     if (*request != 0) {
-        world_cancel_io_request(c->world, *request);
+        world_cancel(c->world, *request);
         *request = 0;
     }
 }
@@ -44,24 +44,24 @@ void controller_restart_timer(
 }
 
 /* Returns the event name under which a journal record is logged, or NULL if it is not logged. */
-static const char *get_log_event_name_of_record(const struct group_record *record)
+static const char *log_event_name(const struct group_record *record)
 {
-    return group_record_is_notice(record)        ? group_notice_name(record->notice)
-           : group_record_describes_step(record) ? "step"
-           : record->kind == GROUP_REC_GRANT     ? "grant"
-           : record->kind == GROUP_REC_PROBE     ? "probe"
-                                                 : NULL;
+    return group_record_is_notice(record)    ? group_notice_name(record->notice)
+           : group_record_is_step(record)    ? "step"
+           : record->kind == GROUP_REC_GRANT ? "grant"
+           : record->kind == GROUP_REC_PROBE ? "probe"
+                                             : NULL;
 }
 
-void controller_log_and_dispatch_record(struct controller *c, const struct group_record *record)
+void controller_emit(struct controller *c, const struct group_record *record)
 {
-    const char *name = get_log_event_name_of_record(record);
+    const char *name = log_event_name(record);
     char text[CONTROLLER_RECORD_TEXT_MAX];
 
     if (name != NULL) {
         controller_log(
-            c, controller_record_log_level(record), record->node, name, "%s",
-            controller_format_journal_record(c->group, record, text));
+            c, controller_record_level(record), record->node, name, "%s",
+            controller_format_record(c->group, record, text));
     }
     if (c->on_record != NULL) {
         c->on_record(c->record_arg, c, record);
@@ -70,7 +70,7 @@ void controller_log_and_dispatch_record(struct controller *c, const struct group
         if (record->notice == GROUP_NOTICE_UNEXPECTED) {
             c->availability.unexpected[record->node] = true;
         }
-        drill_remember_move_error(c, record->notice, record->text);
+        drill_save_error(c, record->notice, record->text);
         hook_queue_add(c, record);
     }
 }
@@ -91,7 +91,7 @@ void controller_log(
     c->world->ops->log(c->world, &line);
 }
 
-static enum baton_err run_group_state_machine(
+static enum baton_err process_event(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct group_effects effects;
@@ -102,15 +102,15 @@ static enum baton_err run_group_state_machine(
     c->stepping = true;
     effects.count = 0;
     for (node = 0; node < c->group->n_nodes; node++) {
-        group_record_node_response(c->group, node, policy_last_node_reply_ms(c->policy, node));
+        group_record_response(c->group, node, policy_last_reply_ms(c->policy, node));
     }
     err = group_process_event(c->group, event, &effects, error);
-    executor_run_group_actions(c, &effects);
+    executor_run_effects(c, &effects);
     c->stepping = false;
     return err;
 }
 
-static void journal_changed_start_commands(struct controller *c, int64_t now_ms)
+static void journal_start_record(struct controller *c, int64_t now_ms)
 {
     if (c->start_record.changed) {
         struct group_event event = controller_make_event(c, GROUP_EV_START_RECORD);
@@ -119,23 +119,23 @@ static void journal_changed_start_commands(struct controller *c, int64_t now_ms)
         c->start_record.changed = false;
         /* placeholder until record_queue_add assigns the real journal sequence number */
         c->start_record.seq = INT64_MAX;
-        run_group_state_machine(c, &event, NULL);
+        process_event(c, &event, NULL);
     }
 }
 
 /* Passes an event to the group's state machine and executes the resulting actions. If the saved
  * start commands of the resources have changed, they are queued for the journal first, because
  * adopting a running service relies on them. */
-enum baton_err controller_pass_event_to_group(
+enum baton_err controller_dispatch(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    journal_changed_start_commands(c, event->now_ms);
-    return run_group_state_machine(c, event, error);
+    journal_start_record(c, event->now_ms);
+    return process_event(c, event, error);
 }
 
 /* Runs the follow-up work after events: reports steps that could not start, evaluates the policy,
  * and sets the wake-up timer. Nested calls do nothing. */
-void controller_rerun_policy_after_event(struct controller *c)
+void controller_evaluate(struct controller *c)
 {
     if (c->settling) {
         return;
@@ -145,15 +145,15 @@ void controller_rerun_policy_after_event(struct controller *c)
         while (c->n_pending > 0) {
             struct group_event next = c->pending[--c->n_pending];
 
-            controller_pass_event_to_group(c, &next, NULL);
+            controller_dispatch(c, &next, NULL);
         }
         drill_advance(c);
-        evaluate_health_repairs_and_moves(c);
-        lease_keeper_sync_peers_and_guardian(c);
-        fencing_token_schedule_due_checks(c);
-        journal_changed_start_commands(c, world_now_ms(c->world));
+        evaluate_policy(c);
+        lease_keeper_sync(c);
+        fencing_token_schedule_checks(c);
+        journal_start_record(c, world_now_ms(c->world));
     } while (c->n_pending > 0);
-    availability_report_up_or_down(c);
+    availability_update(c);
     c->settling = false;
     arm_wakeup_timer(c);
 }
@@ -161,9 +161,9 @@ void controller_rerun_policy_after_event(struct controller *c)
 enum baton_err controller_handle_event(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    enum baton_err err = controller_pass_event_to_group(c, event, error);
+    enum baton_err err = controller_dispatch(c, event, error);
 
-    controller_rerun_policy_after_event(c);
+    controller_evaluate(c);
     return err;
 }
 
@@ -195,7 +195,7 @@ static void arm_wakeup_timer(struct controller *c)
     }
 }
 
-static void schedule_immediate_wakeup(void *arg)
+static void schedule_wakeup(void *arg)
 {
     struct controller *c = arg;
 
@@ -205,19 +205,19 @@ static void schedule_immediate_wakeup(void *arg)
 
 /* Attaches the policy to the group. Shadow mode (observe only) starts nothing, so it gets no saved
  * start commands and uses the configured resources. */
-static void attach_policy_to_group(struct controller *c, struct policy *policy)
+static void attach_policy(struct controller *c, struct policy *policy)
 {
     c->policy = policy;
-    c->start_record.on_awaited = schedule_immediate_wakeup;
+    c->start_record.on_awaited = schedule_wakeup;
     c->start_record.arg = c;
     policy_bind_group(policy, c->group);
-    policy_bind_saved_start_commands(policy, c->group->shadow ? NULL : &c->start_record);
+    policy_bind_start_record(policy, c->group->shadow ? NULL : &c->start_record);
 }
 
 struct controller *controller_new(const struct controller_setup *setup)
 {
     struct controller *c = memory_calloc(1, sizeof *c);
-    struct group_setup group = {.site = policy_get_group_config(setup->policy)};
+    struct group_setup group = {.site = policy_site(setup->policy)};
 
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
@@ -225,26 +225,26 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->on_record = setup->on_record;
     c->record_arg = setup->record_arg;
     c->headline = setup->headline;
-    availability_start_tracking(c, &setup->memory, group.site->n_nodes);
+    availability_init(c, &setup->memory, group.site->n_nodes);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     c->step.controller = c;
-    group.rules = &policy_get_parsed_definition(setup->policy)->rules;
+    group.rules = &policy_definition(setup->policy)->rules;
     group.memory = setup->memory;
     group.shadow = setup->shadow;
     group.fencing_tokens = setup->fencing_tokens;
     group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
-    lease_keeper_copy_settings_to_group(setup, &group);
+    lease_keeper_configure_group(setup, &group);
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
     c->group = group_new(&group);
     record_queue_init(c);
     memory_replace_string(&c->start_record.data, setup->memory.start_record);
-    attach_policy_to_group(c, setup->policy);
+    attach_policy(c, setup->policy);
     c->end_node = c->group->n_nodes;
     lease_keeper_start(c, setup);
-    evaluator_allocate_guard_results(c);
+    evaluate_init(c);
     schedule_start_probes(c);
-    readiness_loop_copy_settings(c, setup);
+    readiness_loop_init(c, setup);
     readiness_loop_start(c);
     drill_init(c, &setup->memory.drills);
     fencing_token_start_checks(c);
@@ -262,10 +262,10 @@ void controller_free(struct controller *controller)
     lease_keeper_stop(controller);
     schedule_stop_probes(controller);
     readiness_loop_stop(controller);
-    drill_stop_timer_and_probe(controller);
+    drill_stop(controller);
     hook_queue_stop(controller);
     memory_free(controller->availability.start_failure);
-    record_queue_flush_and_free(controller);
+    record_queue_fini(controller);
     controller_cancel_request(controller, &controller->wake);
     lease_client_free(controller->lease_client);
     policy_free(controller->policy);
@@ -275,24 +275,24 @@ void controller_free(struct controller *controller)
     memory_free(controller);
 }
 
-static enum baton_err submit_operator_command(
+static enum baton_err submit_command(
     struct controller *c, struct group_event *event, int node, const char *by, const char *reason,
     struct baton_error *error)
 {
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
-    return forward_or_execute_command(c, event, error);
+    return forward_command(c, event, error);
 }
 
-enum baton_err controller_run_operator_command(
+enum baton_err controller_run_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error)
 {
     struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
 
     if (command == GROUP_CMD_FENCE_DRILL &&
-        drill_fence_check_preconditions(controller, node, error) != BATON_OK) {
+        drill_fence_check(controller, node, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (command == GROUP_CMD_DRILL || command == GROUP_CMD_FENCE_DRILL) {
@@ -300,7 +300,7 @@ enum baton_err controller_run_operator_command(
     }
     event.u.operator.command = command;
     event.u.operator.force = force;
-    return submit_operator_command(controller, &event, node, by, reason, error);
+    return submit_command(controller, &event, node, by, reason, error);
 }
 
 enum baton_err controller_start_maintenance(
@@ -311,7 +311,7 @@ enum baton_err controller_start_maintenance(
 
     event.u.operator.command = GROUP_CMD_MAINTENANCE;
     event.u.operator.until_wall_ms = until_wall_ms;
-    return submit_operator_command(controller, &event, node, by, reason, error);
+    return submit_command(controller, &event, node, by, reason, error);
 }
 
 enum baton_err controller_reload_policy(
@@ -319,8 +319,7 @@ enum baton_err controller_reload_policy(
 {
     struct controller *c = controller;
     struct group_event event;
-    enum baton_err err =
-        group_set_rules(c->group, &policy_get_parsed_definition(policy)->rules, error);
+    enum baton_err err = group_set_rules(c->group, &policy_definition(policy)->rules, error);
 
     if (err != BATON_OK) {
         return err;
@@ -328,9 +327,9 @@ enum baton_err controller_reload_policy(
     schedule_stop_probes(c);
     readiness_loop_stop(c);
     policy_free(c->policy);
-    attach_policy_to_group(c, policy);
-    lease_keeper_load_group_config(c);
-    evaluator_allocate_guard_results(c);
+    attach_policy(c, policy);
+    lease_keeper_load_config(c);
+    evaluate_init(c);
     schedule_start_probes(c);
     readiness_loop_start(c);
     event = controller_make_event(c, GROUP_EV_TICK);
@@ -348,7 +347,7 @@ const struct policy *controller_policy(const struct controller *controller)
     return controller->policy;
 }
 
-int controller_get_failover_verdicts(
+int controller_get_verdicts(
     const struct controller *controller, struct controller_verdict *why, int max)
 {
     int i;
@@ -362,5 +361,5 @@ int controller_get_failover_verdicts(
 bool controller_is_busy(const struct controller *controller)
 {
     return group_is_busy(controller->group) ||
-           controller_get_drill_state(controller)->phase != CONTROLLER_DRILL_NONE;
+           controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE;
 }

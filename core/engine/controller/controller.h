@@ -31,10 +31,10 @@ typedef void controller_record_fn(
 
 /* Return a journal record's message (in `text` or in the record itself), and its log level. */
 #define CONTROLLER_RECORD_TEXT_MAX (2 * GROUP_TEXT_MAX)
-const char *controller_format_journal_record(
+const char *controller_format_record(
     const struct group *group, const struct group_record *record,
     char text[CONTROLLER_RECORD_TEXT_MAX]);
-enum world_level controller_record_log_level(const struct group_record *record);
+enum world_level controller_record_level(const struct group_record *record);
 
 struct controller_setup {
     struct group_memory memory; /* state recovered from the journal */
@@ -77,8 +77,7 @@ enum baton_err controller_announce_address(
     struct controller *controller, struct baton_error *error);
 
 /* Updates the connection endpoint and fencing token directory of `node` from the configuration. */
-void controller_store_node_address_hash(
-    struct controller *controller, int node, const struct site *site);
+void controller_set_endpoint(struct controller *controller, int node, const struct site *site);
 
 /* Executes an operator's command. `node` may be GROUP_NOBODY. `by` names the requester ("root via
  * socket"); `reason` may be NULL if the command needs none. May return BATON_REFUSED.
@@ -86,7 +85,7 @@ void controller_store_node_address_hash(
  * In peer mode, pause and resume go through etcd, as do moves and maintenance that another node
  * must execute. BATON_OK then means only that the command was submitted; the result arrives as a
  * GROUP_REC_ANSWER record. */
-enum baton_err controller_run_operator_command(
+enum baton_err controller_run_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error);
 /* Starts a maintenance of `node` that ends at `until_wall_ms` (0: only by a command). If the node
@@ -97,7 +96,7 @@ enum baton_err controller_start_maintenance(
 /* Peer mode only: records in etcd that `server` is permanently removed, so that a new configuration
  * can be agreed without it. The server need not be in this node's configuration. Returns
  * BATON_REFUSED if another command is pending. */
-enum baton_err controller_mark_server_removed(
+enum baton_err controller_remove_server(
     struct controller *controller, const char *server, const char *by, const char *reason,
     struct baton_error *error);
 /* Returns true if the operator's `command` was written to etcd and has no result yet. */
@@ -110,7 +109,7 @@ bool controller_is_command_pending(const struct controller *controller, enum gro
 enum baton_err controller_schedule_drill(
     struct controller *controller, int64_t at_ms, const char *by, const char *reason,
     struct baton_error *error);
-enum baton_err controller_cancel_scheduled_drill(
+enum baton_err controller_cancel_drill(
     struct controller *controller, const char *by, const char *reason, struct baton_error *error);
 
 /* Returns the reason why a fence drill (a test failover that fences the active node) would be
@@ -135,7 +134,7 @@ struct controller_drill {
     int64_t took_ms[2], outage_ms[2]; /* duration and outage of both drill moves; -1: unknown */
     struct group_drills kept;         /* the scheduled drill, and the last result */
 };
-const struct controller_drill *controller_get_drill_state(const struct controller *controller);
+const struct controller_drill *controller_drill_state(const struct controller *controller);
 /* Returns true if a move or a drill is in progress. */
 bool controller_is_busy(const struct controller *controller);
 
@@ -166,7 +165,7 @@ struct controller_alert_reply {
     char text[3 * GROUP_TEXT_MAX];
 };
 
-void controller_handle_external_alarm(
+void controller_handle_alert(
     struct controller *controller, const struct controller_alert *alert,
     struct controller_alert_reply *answer);
 
@@ -184,7 +183,7 @@ struct controller_observation {
     double value;
     const char *detail;
 };
-void controller_report_probe_result(
+void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation);
 
 const struct group *controller_group(const struct controller *controller);
@@ -205,8 +204,7 @@ struct controller_lease {
     int64_t guard_ms;      /* when baton-guardian will stop the service; 0: not armed */
     char guard_error[256]; /* the last error from the guardian; "" if it responds */
 };
-void controller_get_etcd_lease_status(
-    const struct controller *controller, struct controller_lease *out);
+void controller_get_lease_status(const struct controller *controller, struct controller_lease *out);
 
 /* Peer mode: how current this node's knowledge of its peers is. Used only for display. */
 struct controller_peer_visibility {
@@ -217,7 +215,7 @@ struct controller_peer_visibility {
     bool
         service_unknown; /* another node may be active, and this node can't see whether it serves */
 };
-void controller_get_peer_data_staleness(
+void controller_get_staleness(
     const struct controller *controller, struct controller_peer_visibility *out);
 
 /* An interruption that Baton has planned is reported as "down" only if it lasts this long. */
@@ -238,16 +236,14 @@ struct controller_service {
 };
 
 /* Determines whether clients are being served; see service.c for the rule. */
-void controller_assess_service_health(
-    const struct controller *controller, struct controller_service *out);
+void controller_assess_service(const struct controller *controller, struct controller_service *out);
 /* Returns the time at which clients were last served, or else the controller's start time. */
 int64_t controller_last_served_ms(const struct controller *controller);
 /* Returns the first resource on `node` that has failed, else is starting, else stopping; or -1. */
-int controller_failed_or_busy_resource(const struct group *group, int node);
+int controller_unsettled_resource(const struct group *group, int node);
 /* Returns a resource's message from the last status check. A peer publishes the message of only one
- * resource (see controller_failed_or_busy_resource); the others are "". */
-const char *controller_resource_status_text(
-    const struct controller *controller, int node, int resource);
+ * resource (see controller_unsettled_resource); the others are "". */
+const char *controller_resource_detail(const struct controller *controller, int node, int resource);
 /* Returns the last failed start on `node`; NULL if there was none, or a start has since succeeded
  * on that node. The result is valid until the next event. */
 const struct group_start_failure *controller_last_failed_start(
@@ -257,12 +253,12 @@ const struct lease_client *controller_lease_client(
     const struct controller *controller); /* NULL except in peer mode */
 
 /* Returns the readiness checks, which run in rotation except during a move; NULL if disabled. */
-const struct readiness *controller_get_readiness_checks(const struct controller *controller);
+const struct readiness *controller_readiness(const struct controller *controller);
 /* Sets the period of one round of readiness checks, and restarts the checks if it has changed. */
 void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms);
 
 /* The last result of the policy's guard for one transition and node; it explains why no move
- * begins. controller_get_failover_verdicts copies at most `max`, and returns the total number. */
+ * begins. controller_get_verdicts copies at most `max`, and returns the total number. */
 struct controller_verdict {
     int node;
     enum fsm_state from, to;
@@ -271,7 +267,7 @@ struct controller_verdict {
     char why[GROUP_TEXT_MAX];   /* the reason that the transition's guard gave */
     char legal[GROUP_TEXT_MAX]; /* why the engine refused the move, or "" */
 };
-int controller_get_failover_verdicts(
+int controller_get_verdicts(
     const struct controller *controller, struct controller_verdict *why, int max);
 
 #endif

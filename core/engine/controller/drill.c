@@ -14,12 +14,12 @@
 
 static void on_drill_timer(void *arg, uint64_t request, const struct world_result *result);
 
-void drill_set_timer_for_next_step(struct controller *c, int64_t delay_ms)
+void drill_set_timer(struct controller *c, int64_t delay_ms)
 {
     controller_restart_timer(c, &c->drill.timer, delay_ms, on_drill_timer);
 }
 
-void drill_report_event(
+void drill_report(
     struct controller *c, enum group_drill what, int node, const int64_t *value, const char *text)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_DRILL);
@@ -38,25 +38,24 @@ void drill_report_event(
     controller_handle_event(c, &event, NULL);
 }
 
-static void drill_end(struct controller *c, enum group_drill what, const char *text)
+static void end_drill(struct controller *c, enum group_drill what, const char *text)
 {
     int node = c->drill.state.away;
 
-    drill_stop_timer_and_probe(c);
+    drill_stop(c);
     c->drill.state.phase = CONTROLLER_DRILL_NONE;
-    drill_report_event(
-        c, what, node, what == GROUP_DRILL_DONE ? c->drill.state.outage_ms : NULL, text);
+    drill_report(c, what, node, what == GROUP_DRILL_DONE ? c->drill.state.outage_ms : NULL, text);
 }
 
-void drill_fail_before_first_move(struct controller *c, const char *why)
+void drill_abort(struct controller *c, const char *why)
 {
     char text[GROUP_TEXT_MAX];
 
     snprintf(text, sizeof text, "drill not started: %.*s", GROUP_TEXT_MAX - 20, why);
-    drill_end(c, GROUP_DRILL_FAILED, text);
+    end_drill(c, GROUP_DRILL_FAILED, text);
 }
 
-static void finish_successful_drill(struct controller *c)
+static void finish_drill(struct controller *c)
 {
     const struct controller_drill *state = &c->drill.state;
     bool measured = state->outage_ms[0] >= 0 && state->outage_ms[1] >= 0;
@@ -65,7 +64,7 @@ static void finish_successful_drill(struct controller *c)
     if (c->drill.fences) {
         snprintf(
             proof, sizeof proof, "%.40s %s; ", group_node_name(c->group, state->home),
-            drill_fence_describe_reset_result(c));
+            drill_fence_describe(c));
     }
     if (measured) {
         snprintf(
@@ -81,11 +80,11 @@ static void finish_successful_drill(struct controller *c)
         : policy_client_endpoint(c->policy) == NULL
             ? "; the outage is unknown: no probe of the policy connects to the floating address"
             : "; the outage is unknown: the controller can't reach the floating address");
-    drill_end(c, GROUP_DRILL_DONE, text);
+    end_drill(c, GROUP_DRILL_DONE, text);
 }
 
 /* Fails a drill that could not move the service back to the original node. */
-static void fail_drill_move_back(struct controller *c, const char *why)
+static void fail_move_back(struct controller *c, const char *why)
 {
     const struct group *g = c->group;
     const struct controller_drill *state = &c->drill.state;
@@ -94,10 +93,10 @@ static void fail_drill_move_back(struct controller *c, const char *why)
     snprintf(
         text, sizeof text, "the service is on %.40s, and was not moved back to %.40s: %.150s",
         group_node_name(g, g->owner), group_node_name(g, state->home), why);
-    drill_end(c, GROUP_DRILL_FAILED, text);
+    end_drill(c, GROUP_DRILL_FAILED, text);
 }
 
-static void fail_drill_move_to_standby(struct controller *c)
+static void fail_move_away(struct controller *c)
 {
     const struct group *g = c->group;
     char text[GROUP_TEXT_MAX];
@@ -105,19 +104,19 @@ static void fail_drill_move_to_standby(struct controller *c)
     snprintf(
         text, sizeof text, "the move to %.40s did not succeed",
         group_node_name(g, c->drill.state.away));
-    drill_end(c, GROUP_DRILL_FAILED, c->drill.move_error[0] != '\0' ? c->drill.move_error : text);
+    end_drill(c, GROUP_DRILL_FAILED, c->drill.move_error[0] != '\0' ? c->drill.move_error : text);
 }
 
 /* Starts a status check of the target, which must respond before anything is stopped. A node that
  * has just died still counts as healthy until its probes have failed often enough. */
-static void start_target_node_status_check(struct controller *c, int target)
+static void start_target_check(struct controller *c, int target)
 {
     c->drill.target_check_ms = world_now_ms(c->world);
-    schedule_status_check_now(c, target);
+    schedule_status_check(c, target);
 }
 
 /* Returns GROUP_YES if the drill's target node has responded, GROUP_NO if not, or GROUP_UNSURE. */
-static enum group_answer poll_target_node_status_check(struct controller *c, int target)
+static enum group_answer poll_target_check(struct controller *c, int target)
 {
     const struct group_node *n = &c->group->node[target];
     int64_t now = world_now_ms(c->world);
@@ -129,11 +128,11 @@ static enum group_answer poll_target_node_status_check(struct controller *c, int
     if (n->running_seen_ms > c->drill.target_check_ms || now >= until) {
         return GROUP_NO;
     }
-    drill_set_timer_for_next_step(c, until - now);
+    drill_set_timer(c, until - now);
     return GROUP_UNSURE;
 }
 
-static enum baton_err start_drill_move(struct controller *c, int node, struct baton_error *error)
+static enum baton_err start_move(struct controller *c, int node, struct baton_error *error)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_OPERATOR);
     struct drill *d = &c->drill;
@@ -146,10 +145,10 @@ static enum baton_err start_drill_move(struct controller *c, int node, struct ba
     event.u.operator.reason = d->reason;
     d->move_error[0] = '\0';
     d->target_check_ms = 0;
-    outage_probe_begin(c); /* start measuring before anything is stopped */
+    outage_probe_start(c); /* start measuring before anything is stopped */
     err = controller_handle_event(c, &event, error);
     if (err != BATON_OK) {
-        outage_probe_stop_measuring(c);
+        outage_probe_stop(c);
         return err;
     }
     d->move_id = c->group->move_id;
@@ -159,7 +158,7 @@ static enum baton_err start_drill_move(struct controller *c, int node, struct ba
 }
 
 /* Returns true once the current move has ended, and clients get replies or that wait timed out. */
-static bool is_drill_move_finished(struct controller *c)
+static bool is_move_finished(struct controller *c)
 {
     const struct group_move *move = &c->group->move;
     struct drill *d = &c->drill;
@@ -175,10 +174,10 @@ static bool is_drill_move_finished(struct controller *c)
     }
     if (d->outage_probe.on && d->outage_probe.good_began_ms < d->ended_ms &&
         now < d->ended_ms + DRILL_ANSWER_MS) {
-        drill_set_timer_for_next_step(c, d->ended_ms + DRILL_ANSWER_MS - now);
+        drill_set_timer(c, d->ended_ms + DRILL_ANSWER_MS - now);
         return false;
     }
-    outage_probe_stop_measuring(c);
+    outage_probe_stop(c);
     d->state.outage_ms[half] = d->outage_probe.answered ? d->outage_probe.longest_ms : -1;
     return true;
 }
@@ -189,7 +188,7 @@ static bool is_active_node(const struct group *g, int node)
 }
 
 /* Writes the reason why a drill can't move the service back to its original node, or "". */
-static void explain_why_cannot_move_back(const struct group *g, int home, char *why, size_t size)
+static void describe_obstacle(const struct group *g, int home, char *why, size_t size)
 {
     const struct group_node *n = &g->node[home];
 
@@ -210,9 +209,9 @@ static bool try_move_back(struct controller *c, char *why, size_t size)
     struct baton_error error = {0};
 
     if (d->target_check_ms == 0) {
-        start_target_node_status_check(c, d->state.home);
+        start_target_check(c, d->state.home);
     }
-    switch (poll_target_node_status_check(c, d->state.home)) {
+    switch (poll_target_check(c, d->state.home)) {
     case GROUP_UNSURE:
         return false;
     case GROUP_NO:
@@ -224,7 +223,7 @@ static bool try_move_back(struct controller *c, char *why, size_t size)
         break;
     }
     d->state.phase = CONTROLLER_DRILL_BACK;
-    if (start_drill_move(c, d->state.home, &error) == BATON_OK) {
+    if (start_move(c, d->state.home, &error) == BATON_OK) {
         return true;
     }
     d->state.phase = CONTROLLER_DRILL_WAITING;
@@ -233,30 +232,30 @@ static bool try_move_back(struct controller *c, char *why, size_t size)
 }
 
 /* Waits on the standby until the service can move back, or fails the drill. */
-static void wait_until_drill_can_move_back(struct controller *c)
+static void await_move_back(struct controller *c)
 {
     const struct group *g = c->group;
     struct drill *d = &c->drill;
     int64_t stayed_ms = world_now_ms(c->world) - d->ended_ms;
-    enum group_answer proven = d->fences ? drill_fence_has_reset_node(c) : GROUP_YES;
+    enum group_answer proven = d->fences ? drill_fence_result(c) : GROUP_YES;
     char why[GROUP_TEXT_MAX * 2];
 
     if (g->move.from == d->state.away && g->move.kind != GROUP_MOVE_NONE) {
-        fail_drill_move_back(c, "another move is in progress");
+        fail_move_back(c, "another move is in progress");
         return;
     }
     if (g->owner != d->state.away || g->paused || g->blocked != GROUP_BLOCKED_NONE) {
-        fail_drill_move_back(
+        fail_move_back(
             c, g->owner != d->state.away ? "another move has changed the active node"
                : g->paused               ? "the group was paused"
                                          : g->blocked_why);
         return;
     }
     if (proven == GROUP_NO) {
-        fail_drill_move_back(c, "the fence did not reset that node: its boot ID is unchanged");
+        fail_move_back(c, "the fence did not reset that node: its boot ID is unchanged");
         return;
     }
-    explain_why_cannot_move_back(g, d->state.home, why, sizeof why);
+    describe_obstacle(g, d->state.home, why, sizeof why);
     if (proven == GROUP_UNSURE) {
         snprintf(why, sizeof why, "that node has not reported a new boot ID; is it switched on?");
     }
@@ -265,21 +264,20 @@ static void wait_until_drill_can_move_back(struct controller *c)
         return;
     }
     if (stayed_ms >= (d->fences ? DRILL_BOOT_MS : DRILL_BACK_MS)) {
-        fail_drill_move_back(
-            c, why[0] != '\0' ? why : "an operation is still running on that node");
+        fail_move_back(c, why[0] != '\0' ? why : "an operation is still running on that node");
         return;
     }
     if (d->timer == 0) {
-        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
+        drill_set_timer(c, DRILL_POLL_MS);
     }
 }
 
 /* Starts the first move once the standby has responded. */
-static void start_drill_move_to_standby(struct controller *c)
+static void start_move_away(struct controller *c)
 {
     struct drill *d = &c->drill;
     struct baton_error error = {0};
-    enum group_answer answer = poll_target_node_status_check(c, d->state.away);
+    enum group_answer answer = poll_target_check(c, d->state.away);
 
     if (answer == GROUP_UNSURE) {
         return;
@@ -289,13 +287,13 @@ static void start_drill_move_to_standby(struct controller *c)
             error.text, sizeof error.text, "%s does not answer: %s",
             group_node_name(c->group, d->state.away), c->group->node[d->state.away].status_why);
     } else if (
-        (!d->fences || drill_fence_check_preconditions(c, d->state.home, &error) == BATON_OK) &&
-        start_drill_move(c, d->state.away, &error) == BATON_OK) {
+        (!d->fences || drill_fence_check(c, d->state.home, &error) == BATON_OK) &&
+        start_move(c, d->state.away, &error) == BATON_OK) {
         controller_cancel_request(c, &c->drill.timer);
         d->state.phase = CONTROLLER_DRILL_OUTBOUND;
         return;
     }
-    drill_fail_before_first_move(c, error.text);
+    drill_abort(c, error.text);
 }
 
 void drill_advance(struct controller *c)
@@ -304,29 +302,29 @@ void drill_advance(struct controller *c)
     struct drill *d = &c->drill;
 
     if (d->state.phase == CONTROLLER_DRILL_CHECKING) {
-        start_drill_move_to_standby(c);
+        start_move_away(c);
     }
-    if (d->state.phase == CONTROLLER_DRILL_OUTBOUND && is_drill_move_finished(c)) {
+    if (d->state.phase == CONTROLLER_DRILL_OUTBOUND && is_move_finished(c)) {
         if (!is_active_node(g, d->state.away)) {
-            fail_drill_move_to_standby(c);
+            fail_move_away(c);
             return;
         }
         d->state.phase = CONTROLLER_DRILL_WAITING;
         controller_cancel_request(c, &c->drill.timer);
     }
-    if (d->state.phase == CONTROLLER_DRILL_BACK && is_drill_move_finished(c)) {
+    if (d->state.phase == CONTROLLER_DRILL_BACK && is_move_finished(c)) {
         if (is_active_node(g, d->state.home)) {
-            finish_successful_drill(c);
+            finish_drill(c);
         } else {
-            fail_drill_move_back(c, d->move_error);
+            fail_move_back(c, d->move_error);
         }
     }
     if (d->state.phase == CONTROLLER_DRILL_WAITING) {
-        wait_until_drill_can_move_back(c);
+        await_move_back(c);
     }
 }
 
-void drill_remember_move_error(struct controller *c, enum group_notice notice, const char *text)
+void drill_save_error(struct controller *c, enum group_notice notice, const char *text)
 {
     if (notice == GROUP_NOTICE_CANCELLED || notice == GROUP_NOTICE_FAILED) {
         snprintf(c->drill.move_error, sizeof c->drill.move_error, "%.*s", GROUP_TEXT_MAX - 1, text);
@@ -338,7 +336,7 @@ enum baton_err drill_check_supported(const struct controller *c, struct baton_er
 {
     const struct group *g = c->group;
 
-    if (!controller_is_probing_all_nodes(c)) {
+    if (!controller_probes_all(c)) {
         return baton_fail(
             error, BATON_REFUSED,
             "drills are not available in peer mode: make both moves yourself, `baton failover %s "
@@ -360,15 +358,15 @@ enum baton_err drill_check_supported(const struct controller *c, struct baton_er
 
 /* Refuses a drill if a readiness check has failed. The built-in checks (fence configured, policy
  * simulated, recent drill) are ignored: they don't affect a move between two healthy nodes. */
-static enum baton_err check_drill_readiness(const struct controller *c, struct baton_error *error)
+static enum baton_err check_readiness(const struct controller *c, struct baton_error *error)
 {
     const struct readiness *checks = c->ready.checks;
     int i;
 
-    for (i = 0; checks != NULL && i < readiness_get_total_check_count(checks); i++) {
-        const struct readiness_item *item = readiness_get_check_result(checks, i);
+    for (i = 0; checks != NULL && i < readiness_count(checks); i++) {
+        const struct readiness_item *item = readiness_get_item(checks, i);
 
-        if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin_group_check(item)) {
+        if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin(item)) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "not ready for a move: %s%s%s: %s. See `baton preflight %s`; `baton failover` "
@@ -411,7 +409,7 @@ enum baton_err drill_check_preconditions(
     if (c->drill.state.phase != CONTROLLER_DRILL_NONE) {
         return baton_fail(error, BATON_REFUSED, "a drill of %s is under way already", g->name);
     }
-    err = group_check_move_allowed(g, false, error);
+    err = group_check_move(g, false, error);
     if (err != BATON_OK) {
         return err;
     }
@@ -423,7 +421,7 @@ enum baton_err drill_check_preconditions(
             group_node_name(g, g->owner), g->owner == GROUP_NOBODY ? "owns the group" : "is not");
     }
     err = find_standby(g, standby, error);
-    return err == BATON_OK ? check_drill_readiness(c, error) : err;
+    return err == BATON_OK ? check_readiness(c, error) : err;
 }
 
 enum baton_err drill_begin(
@@ -449,13 +447,13 @@ enum baton_err drill_begin(
     d->state.outage_ms[0] = d->state.outage_ms[1] = d->state.took_ms[0] = d->state.took_ms[1] = -1;
     controller_cancel_request(c, &c->drill.timer);
     d->state.phase = CONTROLLER_DRILL_CHECKING;
-    start_target_node_status_check(c, standby);
+    start_target_check(c, standby);
     snprintf(
         text, sizeof text, "from %.40s%s to %.40s and back, by %.60s%s%.60s",
         group_node_name(c->group, home), fences ? ", which is fenced," : "",
         group_node_name(c->group, standby), by, reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
-    drill_report_event(c, GROUP_DRILL_BEGAN, standby, NULL, text);
+    drill_report(c, GROUP_DRILL_BEGAN, standby, NULL, text);
     return BATON_OK;
 }
 
@@ -465,13 +463,13 @@ static void fail_interrupted_drill(struct controller *c)
     char text[GROUP_TEXT_MAX];
 
     if (c->group->phase == GROUP_SETTLING || c->group->move.kind != GROUP_MOVE_NONE) {
-        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
+        drill_set_timer(c, DRILL_POLL_MS);
         return;
     }
     snprintf(
         text, sizeof text, "batond ended during the drill; the active node is %s",
         group_node_name(c->group, c->group->owner));
-    drill_report_event(c, GROUP_DRILL_FAILED, c->group->owner, NULL, text);
+    drill_report(c, GROUP_DRILL_FAILED, c->group->owner, NULL, text);
 }
 
 static void on_drill_timer(void *arg, uint64_t request, const struct world_result *result)
@@ -482,15 +480,15 @@ static void on_drill_timer(void *arg, uint64_t request, const struct world_resul
     (void)result;
     c->drill.timer = 0;
     if (c->drill.state.phase != CONTROLLER_DRILL_NONE) {
-        controller_rerun_policy_after_event(c);
+        controller_evaluate(c);
     } else if (c->drill.state.kept.open) {
         fail_interrupted_drill(c);
     } else if (c->drill.state.kept.at_ms != 0) {
-        drill_schedule_run_if_due(c);
+        drill_schedule_poll(c);
     }
 }
 
-const struct controller_drill *controller_get_drill_state(const struct controller *controller)
+const struct controller_drill *controller_drill_state(const struct controller *controller)
 {
     return &controller->drill.state;
 }
@@ -500,12 +498,12 @@ void drill_init(struct controller *c, const struct group_drills *kept)
     c->drill.state.kept = *kept;
     c->drill.state.home = c->drill.state.away = GROUP_NOBODY;
     if (drill_check_supported(c, NULL) == BATON_OK && (kept->at_ms != 0 || kept->open)) {
-        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
+        drill_set_timer(c, DRILL_POLL_MS);
     }
 }
 
-void drill_stop_timer_and_probe(struct controller *c)
+void drill_stop(struct controller *c)
 {
     controller_cancel_request(c, &c->drill.timer);
-    outage_probe_stop_measuring(c);
+    outage_probe_stop(c);
 }

@@ -5,22 +5,22 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool drill_uses_self_fence(const struct group *g)
+static bool uses_self_fence(const struct group *g)
 {
     return g->rules.drill_fence == g->rules.self_fence;
 }
 
 /* Returns true if fencing is done by a Windows node itself, which kills services but stays up. */
-static bool fence_only_kills_services(const struct controller *c, int node)
+static bool only_kills_services(const struct controller *c, int node)
 {
-    const char *transport = policy_get_group_config(c->policy)->node[node].transport;
+    const char *transport = policy_site(c->policy)->node[node].transport;
 
-    return drill_uses_self_fence(c->group) && strcmp(transport, "ssh") != 0;
+    return uses_self_fence(c->group) && strcmp(transport, "ssh") != 0;
 }
 
 /* Checks that the active node is set to fence itself when its lease expires. The value of the probe
  * "watcher" (lua/fences/fence_self.lua) is the length of that lease. */
-static enum baton_err require_armed_self_fence(const struct group *g, struct baton_error *error)
+static enum baton_err check_self_fence(const struct group *g, struct baton_error *error)
 {
     const char *detail = "";
     double lease_s = 0;
@@ -39,8 +39,7 @@ static enum baton_err require_armed_self_fence(const struct group *g, struct bat
         g->node[g->owner].name, detail, g->name);
 }
 
-enum baton_err drill_fence_check_preconditions(
-    const struct controller *c, int node, struct baton_error *error)
+enum baton_err drill_fence_check(const struct controller *c, int node, struct baton_error *error)
 {
     const struct group *g = c->group;
 
@@ -52,7 +51,7 @@ enum baton_err drill_fence_check_preconditions(
             error, BATON_REFUSED, "%s has no fence%s: add a <fence>; see baton-fencing(7)", g->name,
             g->rules.n_fences > 0 ? " that resets a node or switches it off" : "");
     }
-    if (group_check_move_allowed(g, false, error) != BATON_OK) {
+    if (group_check_move(g, false, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->owner == GROUP_NOBODY || (node != GROUP_NOBODY && node != g->owner)) {
@@ -60,17 +59,17 @@ enum baton_err drill_fence_check_preconditions(
             error, BATON_REFUSED, "a drill fences only the active node, and that is %s now",
             group_node_name(g, g->owner));
     }
-    if (policy_get_group_config(c->policy)->is_controller[g->owner]) {
+    if (policy_site(c->policy)->is_controller[g->owner]) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s is the controller's own machine, and nobody would take over after its reset: first "
             "run `baton failover %s`",
             g->node[g->owner].name, g->name);
     }
-    if (drill_uses_self_fence(g) && require_armed_self_fence(g, error) != BATON_OK) {
+    if (uses_self_fence(g) && check_self_fence(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (g->node[g->owner].known_boot == 0 && !fence_only_kills_services(c, g->owner)) {
+    if (g->node[g->owner].known_boot == 0 && !only_kills_services(c, g->owner)) {
         return baton_fail(
             error, BATON_REFUSED, "%s has not reported its boot ID, so a reset could not be proven",
             g->node[g->owner].name);
@@ -86,13 +85,13 @@ enum baton_err controller_preview_fence_drill(
     int standby = GROUP_NOBODY;
     const char *effect;
 
-    if (drill_fence_check_preconditions(controller, GROUP_NOBODY, error) != BATON_OK ||
+    if (drill_fence_check(controller, GROUP_NOBODY, error) != BATON_OK ||
         drill_check_preconditions(controller, &standby, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    effect = fence_only_kills_services(controller, g->owner)
+    effect = only_kills_services(controller, g->owner)
                  ? "will have its services KILLED, and what they have not written is lost"
-             : drill_uses_self_fence(g)
+             : uses_self_fence(g)
                  ? "will be RESET without a shutdown. Everything on it ends, and "
                    "data that is not on disk is lost"
                  : "will be SWITCHED OFF or RESET without a shutdown. Everything on "
@@ -105,12 +104,12 @@ enum baton_err controller_preview_fence_drill(
     return BATON_OK;
 }
 
-enum group_answer drill_fence_has_reset_node(const struct controller *c)
+enum group_answer drill_fence_result(const struct controller *c)
 {
     const struct drill *d = &c->drill;
     const struct group_node *n = &c->group->node[d->state.home];
 
-    if (fence_only_kills_services(c, d->state.home) || n->known_boot != d->boot) {
+    if (only_kills_services(c, d->state.home) || n->known_boot != d->boot) {
         return GROUP_YES;
     }
     return n->boot != 0 && n->running != GROUP_UNSURE && n->running_seen_ms > d->ended_ms
@@ -118,8 +117,8 @@ enum group_answer drill_fence_has_reset_node(const struct controller *c)
                : GROUP_UNSURE;
 }
 
-const char *drill_fence_describe_reset_result(const struct controller *c)
+const char *drill_fence_describe(const struct controller *c)
 {
-    return fence_only_kills_services(c, c->drill.state.home) ? "has fenced itself"
-                                                             : "was fenced, and has booted again";
+    return only_kills_services(c, c->drill.state.home) ? "has fenced itself"
+                                                       : "was fenced, and has booted again";
 }

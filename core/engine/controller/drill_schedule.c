@@ -16,11 +16,11 @@ static int64_t current_wall_ms(const struct controller *c)
 static void fail_scheduled_drill(struct controller *c, const char *why)
 {
     c->drill.state.away = GROUP_NOBODY;
-    drill_fail_before_first_move(c, why);
+    drill_abort(c, why);
 }
 
 /* Starts the scheduled drill if it is due, fails it if it was missed, or keeps waiting. */
-void drill_schedule_run_if_due(struct controller *c)
+void drill_schedule_poll(struct controller *c)
 {
     struct group_drills *kept = &c->drill.state.kept;
     int64_t late_ms = current_wall_ms(c) - kept->at_ms;
@@ -28,7 +28,7 @@ void drill_schedule_run_if_due(struct controller *c)
     char why[GROUP_TEXT_MAX], at[DATE_SIZE];
 
     if (late_ms < 0) {
-        drill_set_timer_for_next_step(c, -late_ms < SCHEDULE_POLL_MS ? -late_ms : SCHEDULE_POLL_MS);
+        drill_set_timer(c, -late_ms < SCHEDULE_POLL_MS ? -late_ms : SCHEDULE_POLL_MS);
         return;
     }
     if (late_ms > SCHEDULE_LATE_MS) {
@@ -38,7 +38,7 @@ void drill_schedule_run_if_due(struct controller *c)
         return;
     }
     if (c->group->phase == GROUP_SETTLING) {
-        drill_set_timer_for_next_step(c, DRILL_POLL_MS);
+        drill_set_timer(c, DRILL_POLL_MS);
         return;
     }
     snprintf(why, sizeof why, "planned %.*s", GROUP_TEXT_MAX - 16, kept->why);
@@ -78,12 +78,12 @@ enum baton_err controller_schedule_drill(
     snprintf(
         text, sizeof text, "%s by %.100s%s%.100s", at, by, reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
-    drill_report_event(c, GROUP_DRILL_PLANNED, GROUP_NOBODY, (int64_t[2]){at_ms, -1}, text);
-    drill_set_timer_for_next_step(c, ahead_ms < SCHEDULE_POLL_MS ? ahead_ms : SCHEDULE_POLL_MS);
+    drill_report(c, GROUP_DRILL_PLANNED, GROUP_NOBODY, (int64_t[2]){at_ms, -1}, text);
+    drill_set_timer(c, ahead_ms < SCHEDULE_POLL_MS ? ahead_ms : SCHEDULE_POLL_MS);
     return BATON_OK;
 }
 
-enum baton_err controller_cancel_scheduled_drill(
+enum baton_err controller_cancel_drill(
     struct controller *controller, const char *by, const char *reason, struct baton_error *error)
 {
     struct controller *c = controller;
@@ -103,6 +103,6 @@ enum baton_err controller_cancel_scheduled_drill(
     snprintf(
         text, sizeof text, "by %.100s%s%.140s", by, reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
-    drill_report_event(c, GROUP_DRILL_CANCELLED, GROUP_NOBODY, NULL, text);
+    drill_report(c, GROUP_DRILL_CANCELLED, GROUP_NOBODY, NULL, text);
     return BATON_OK;
 }

@@ -11,16 +11,16 @@
 #define BROKEN_MS      1000  /* minimum interval between logged policy errors */
 #define BROKEN_SAME_MS 60000 /* minimum interval for logging the same policy error again */
 
-void evaluator_allocate_guard_results(struct controller *c)
+void evaluate_init(struct controller *c)
 {
-    int count = c->group->n_nodes * policy_get_parsed_definition(c->policy)->n_transitions;
+    int count = c->group->n_nodes * policy_definition(c->policy)->n_transitions;
 
     c->n_why = 0;
     memory_free(c->why);
     c->why = memory_calloc((size_t)count + 1, sizeof c->why[0]);
 }
 
-void evaluator_report_policy_error(struct controller *c, int node, const char *why)
+void evaluate_report_error(struct controller *c, int node, const char *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_POLICY_BROKEN);
     bool same = strncmp(c->broken_why, why, sizeof c->broken_why - 1) == 0;
@@ -39,7 +39,7 @@ static void schedule_reevaluation(struct controller *c, const struct policy_verd
     c->again_ms = verdict->again_ms < c->again_ms ? verdict->again_ms : c->again_ms;
 }
 
-static bool evaluate_node_health(struct controller *c)
+static bool evaluate_health(struct controller *c)
 {
     struct baton_error error;
     int node;
@@ -49,7 +49,7 @@ static bool evaluate_node_health(struct controller *c)
         struct policy_verdict verdict;
 
         if (policy_evaluate_health(c->policy, node, &verdict, &error) != BATON_OK) {
-            evaluator_report_policy_error(c, node, error.text);
+            evaluate_report_error(c, node, error.text);
             return false;
         }
         schedule_reevaluation(c, &verdict);
@@ -66,7 +66,7 @@ static bool evaluate_node_health(struct controller *c)
 }
 
 /* Returns true if a remediation has begun or the policy has failed, which ends the evaluation. */
-static bool start_remediation_if_due(struct controller *c)
+static bool evaluate_remediations(struct controller *c)
 {
     struct baton_error error;
     int node, remediation;
@@ -76,12 +76,12 @@ static bool start_remediation_if_due(struct controller *c)
             struct policy_verdict verdict;
             struct group_event event;
 
-            if (group_check_remediation_allowed(c->group, node, remediation, NULL) != BATON_OK) {
+            if (group_check_remediation(c->group, node, remediation, NULL) != BATON_OK) {
                 continue;
             }
-            if (policy_evaluate_repair_condition(c->policy, remediation, node, &verdict, &error) !=
+            if (policy_evaluate_remediation(c->policy, remediation, node, &verdict, &error) !=
                 BATON_OK) {
-                evaluator_report_policy_error(c, node, error.text);
+                evaluate_report_error(c, node, error.text);
                 return true;
             }
             schedule_reevaluation(c, &verdict);
@@ -117,9 +117,9 @@ static bool propose_move(
     return false;
 }
 
-static void evaluate_and_propose_moves(struct controller *c)
+static void evaluate_guards(struct controller *c)
 {
-    const struct policy_table *table = policy_get_parsed_definition(c->policy);
+    const struct policy_table *table = policy_definition(c->policy);
     struct baton_error error;
     int node, t;
 
@@ -133,7 +133,7 @@ static void evaluate_and_propose_moves(struct controller *c)
                 continue;
             }
             if (policy_evaluate_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
-                evaluator_report_policy_error(c, node, error.text);
+                evaluate_report_error(c, node, error.text);
                 return;
             }
             schedule_reevaluation(c, &verdict);
@@ -153,15 +153,15 @@ static void evaluate_and_propose_moves(struct controller *c)
     }
 }
 
-void evaluate_health_repairs_and_moves(struct controller *c)
+void evaluate_policy(struct controller *c)
 {
     c->again_ms = GROUP_NEVER_MS;
     if (c->group->blocked == GROUP_BLOCKED_POLICY || c->group->blocked == GROUP_BLOCKED_FROZEN) {
         return;
     }
-    policy_set_shared_cpu_budget(c->policy, true);
-    if (evaluate_node_health(c) && !start_remediation_if_due(c)) {
-        evaluate_and_propose_moves(c);
+    policy_share_budget(c->policy, true);
+    if (evaluate_health(c) && !evaluate_remediations(c)) {
+        evaluate_guards(c);
     }
-    policy_set_shared_cpu_budget(c->policy, false);
+    policy_share_budget(c->policy, false);
 }

@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void report_step_result_to_group(
-    struct running_step *step, const struct policy_result *result)
+static void report_result(struct running_step *step, const struct policy_result *result)
 {
     struct controller *c = step->controller;
     struct group_event event = controller_make_event(c, GROUP_EV_STEP_ENDED);
@@ -23,14 +22,14 @@ static void report_step_result_to_group(
     controller_handle_event(c, &event, NULL);
 }
 
-void executor_end_operation_step(
+void executor_end_step(
     struct running_step *step, enum group_outcome outcome, bool shadowed, const char *detail)
 {
-    report_step_result_to_group(
+    report_result(
         step, &(struct policy_result){.outcome = outcome, .shadowed = shadowed, .detail = detail});
 }
 
-static void on_step_lua_function_done(void *arg, const struct policy_result *result)
+static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct running_step *step = arg;
     struct controller *c = step->controller;
@@ -38,17 +37,16 @@ static void on_step_lua_function_done(void *arg, const struct policy_result *res
     if (result->broken) {
         controller_log(c, WORLD_ALERT, GROUP_NOBODY, "policy", "%s", result->detail);
     }
-    report_step_result_to_group(step, result);
+    report_result(step, result);
 }
 
-static void on_step_io_request_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    executor_end_operation_step(
-        arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
+    executor_end_step(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
 }
 
-static enum policy_entry policy_function_for_step(enum group_step_kind kind)
+static enum policy_entry step_entry(enum group_step_kind kind)
 {
     static const enum policy_entry entries[] = {
         [GROUP_STEP_STOP] = POLICY_RESOURCE_STOP,
@@ -67,7 +65,7 @@ static enum policy_entry policy_function_for_step(enum group_step_kind kind)
     return entries[kind];
 }
 
-static void report_operation_step_start(struct controller *c, const struct group_effect *effect)
+static void report_start(struct controller *c, const struct group_effect *effect)
 {
     const struct group_step_ref *ref = &effect->u.run.ref;
     struct group_record runs = {
@@ -81,10 +79,10 @@ static void report_operation_step_start(struct controller *c, const struct group
         .step_kind = effect->u.run.kind};
 
     group_format_step(c->group, runs.step_kind, effect->u.run.action, runs.text, sizeof runs.text);
-    controller_log_and_dispatch_record(c, &runs);
+    controller_emit(c, &runs);
 }
 
-void executor_queue_step_failure(struct controller *c, const char *detail)
+void executor_fail_step(struct controller *c, const char *detail)
 {
     struct group_event *event = &c->pending[c->n_pending];
 
@@ -98,7 +96,7 @@ void executor_queue_step_failure(struct controller *c, const char *detail)
     c->n_pending++;
 }
 
-static void begin_operation_step(struct controller *c, const struct group_effect *effect)
+static void begin_step(struct controller *c, const struct group_effect *effect)
 {
     struct running_step *step = &c->step;
 
@@ -106,45 +104,45 @@ static void begin_operation_step(struct controller *c, const struct group_effect
     step->ref = effect->u.run.ref;
     step->kind = effect->u.run.kind;
     step->busy = true;
-    report_operation_step_start(c, effect);
+    report_start(c, effect);
     if (step->kind == GROUP_STEP_STOP) {
-        schedule_end_service_exit_watches(c, effect->u.run.node);
+        schedule_close_tripwires(c, effect->u.run.node);
     }
-    if (!fencing_token_check_before_step(c, effect)) {
-        executor_run_operation_step(c, effect);
+    if (!fencing_token_check_step(c, effect)) {
+        executor_run_step(c, effect);
     }
 }
 
-void executor_run_operation_step(struct controller *c, const struct group_effect *effect)
+void executor_run_step(struct controller *c, const struct group_effect *effect)
 {
     struct running_step *step = &c->step;
     bool is_status_check = effect->u.run.kind == GROUP_STEP_STATUS;
     struct baton_error error;
 
     if (step->kind == GROUP_STEP_ASK) {
-        step->request = hook_run_before_move(
-            c, &c->group->move, effect->u.run.deadline_ms - world_now_ms(c->world),
-            on_step_io_request_done, step);
+        step->request = hook_queue_run_veto(
+            c, &c->group->move, effect->u.run.deadline_ms - world_now_ms(c->world), on_request_done,
+            step);
         return;
     }
     if (step->kind == GROUP_STEP_PREPARE) {
-        prepare_step_ask_peer_to_take_over(c, step, effect->u.run.node);
+        prepare_start(c, step, effect->u.run.node);
         return;
     }
     if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
-        grant_start_ownership_change(c, step);
+        grant_start(c, step);
         return;
     }
     if (step->kind == GROUP_STEP_START && !guardian_control_is_armed(c)) {
-        executor_queue_step_failure(
+        executor_fail_step(
             c, "the start was refused because baton-guardian is not armed: is it running?");
         return;
     }
     step->task = policy_start_task(
-        c->policy, policy_function_for_step(step->kind), is_status_check ? 0 : effect->u.run.action,
-        effect->u.run.node, effect->u.run.deadline_ms, on_step_lua_function_done, step, &error);
+        c->policy, step_entry(step->kind), is_status_check ? 0 : effect->u.run.action,
+        effect->u.run.node, effect->u.run.deadline_ms, on_task_done, step, &error);
     if (step->task == NULL) {
-        executor_queue_step_failure(c, error.text);
+        executor_fail_step(c, error.text);
     }
 }
 
@@ -154,8 +152,8 @@ void executor_cancel_step(struct controller *c)
         policy_cancel_task(c->step.task);
     }
     controller_cancel_request(c, &c->step.request);
-    prepare_step_cancel_takeover(c);
-    grant_cancel_ownership_change(c);
+    prepare_cancel(c);
+    grant_cancel(c);
     c->fencing_tokens.step.waits = false;
     c->step.busy = false;
     c->step.task = NULL;
@@ -163,33 +161,33 @@ void executor_cancel_step(struct controller *c)
 
 /* Logs and dispatches a notification. It is labelled with the kind of the move that has just ended
  * on its node (`ended`, may be NULL), or else with that of the current move. */
-static void report_group_notification(
+static void emit_notice(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
     struct group_record notice = *record;
 
     notice.move_kind =
         ended != NULL && ended->node == record->node ? ended->move_kind : (int)c->group->move.kind;
-    controller_log_and_dispatch_record(c, &notice);
+    controller_emit(c, &notice);
     if (notice.notice == GROUP_NOTICE_CANCELLED) {
-        forwarding_queue_cancellation_reply(c, notice.text);
+        forward_report_cancellation(c, notice.text);
     }
 }
 
-static void journal_and_report_event(
+static void emit_record(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {
     record_queue_add(c, record);
-    readiness_loop_count_move_as_drill(c, record);
-    availability_note_move_or_bad_start(c, record);
+    readiness_loop_handle_record(c, record);
+    availability_handle_record(c, record);
     if (record->kind == GROUP_REC_TRANSITION) {
-        report_group_notification(c, record, ended);
+        emit_notice(c, record, ended);
     } else if (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_GRANT) {
-        controller_log_and_dispatch_record(c, record);
+        controller_emit(c, record);
     }
 }
 
-void executor_run_group_actions(struct controller *c, const struct group_effects *effects)
+void executor_run_effects(struct controller *c, const struct group_effects *effects)
 {
     const struct group_record *ended = NULL;
     int i;
@@ -199,7 +197,7 @@ void executor_run_group_actions(struct controller *c, const struct group_effects
 
         switch (effect->kind) {
         case GROUP_DO_RECORD:
-            journal_and_report_event(c, &effect->u.record, ended);
+            emit_record(c, &effect->u.record, ended);
             if (effect->u.record.kind == GROUP_REC_MOVE_END &&
                 effect->u.record.move_kind != (int)GROUP_MOVE_EVICT) {
                 ended = &effect->u.record;
@@ -208,18 +206,18 @@ void executor_run_group_actions(struct controller *c, const struct group_effects
             }
             break;
         case GROUP_DO_RUN:
-            begin_operation_step(c, effect);
+            begin_step(c, effect);
             break;
         case GROUP_DO_CANCEL:
             executor_cancel_step(c);
             break;
         case GROUP_DO_NOTICE:
-            report_group_notification(c, &effect->u.record, ended);
+            emit_notice(c, &effect->u.record, ended);
             break;
         case GROUP_DO_STATUS_CHECK:
-            schedule_status_check_now(c, effect->u.status_check.node);
+            schedule_status_check(c, effect->u.status_check.node);
             break;
         }
     }
-    record_queue_flush_or_schedule(c);
+    record_queue_submit(c);
 }

@@ -6,18 +6,18 @@
 
 #include <string.h>
 
-static void read_or_write_node_token(struct controller *c, int node, bool write);
+static void start_check(struct controller *c, int node, bool write);
 
-static void resume_step_after_token_check(struct controller *c, int node)
+static void resume_step(struct controller *c, int node)
 {
     if (c->fencing_tokens.step.waits && c->fencing_tokens.step.node == node) {
         c->fencing_tokens.step.waits = false;
-        executor_run_operation_step(c, &c->fencing_tokens.step.effect);
+        executor_run_step(c, &c->fencing_tokens.step.effect);
     }
 }
 
 /* Returns true if the node's fencing token was granted by another controller. */
-static bool is_token_from_other_controller(
+static bool is_foreign_token(
     const struct controller *c, int node, const struct world_fencing_token *fencing_token)
 {
     const struct fencing_tokens *m = &c->fencing_tokens;
@@ -43,8 +43,7 @@ static void on_token_reply(void *arg, uint64_t request, const struct world_resul
     event.u.fencing_token.asked_epoch = m->asked_epoch[node];
     event.u.fencing_token.epoch = result->fencing_token.epoch;
     event.u.fencing_token.outcome = (enum group_outcome)result->outcome;
-    if (result->outcome == WORLD_OK &&
-        is_token_from_other_controller(c, node, &result->fencing_token)) {
+    if (result->outcome == WORLD_OK && is_foreign_token(c, node, &result->fencing_token)) {
         /* reading succeeds even if another controller wrote the fencing token */
         event.u.fencing_token.outcome = GROUP_FAIL;
     }
@@ -57,22 +56,21 @@ static void on_token_reply(void *arg, uint64_t request, const struct world_resul
     }
     m->reported_epoch[node] = result->fencing_token.epoch;
     write_due = m->write_due[node];
-    controller_pass_event_to_group(c, &event, NULL);
+    controller_dispatch(c, &event, NULL);
     if (m->done_epoch[node] == c->group->epoch) {
-        resume_step_after_token_check(c, node);
+        resume_step(c, node);
     }
     if ((m->done_epoch[node] != c->group->epoch || write_due) &&
         c->group->blocked != GROUP_BLOCKED_EPOCH) {
-        read_or_write_node_token(
-            c, node, write_due); /* the epoch has risen, or a write was deferred */
+        start_check(c, node, write_due); /* the epoch has risen, or a write was deferred */
     }
-    controller_rerun_policy_after_event(c);
+    controller_evaluate(c);
 }
 
 /* Writes the current fencing token to the node if `write` is set, else only reads it (faster). An
  * epoch that is not yet in the journal is written later: after a restart it would look like another
  * controller's. */
-static void read_or_write_node_token(struct controller *c, int node, bool write)
+static void start_check(struct controller *c, int node, bool write)
 {
     struct fencing_tokens *m = &c->fencing_tokens;
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
@@ -93,10 +91,10 @@ static void read_or_write_node_token(struct controller *c, int node, bool write)
     request.u.fencing_token.epoch = m->asked_epoch[node] = c->group->epoch;
     request.u.fencing_token.token = m->asked_token[node] = c->group->token;
     m->sent_ms[node] = world_now_ms(c->world);
-    m->request[node] = world_start_io_request(c->world, &request, on_token_reply, c);
+    m->request[node] = world_start(c->world, &request, on_token_reply, c);
 }
 
-static void on_token_check_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_check_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct fencing_tokens *m = &c->fencing_tokens;
@@ -105,16 +103,15 @@ static void on_token_check_timer(void *arg, uint64_t request, const struct world
     (void)request;
     (void)result;
     for (i = 0; i < c->group->n_nodes; i++) {
-        read_or_write_node_token(c, i, m->reported_epoch[i] != c->group->epoch);
+        start_check(c, i, m->reported_epoch[i] != c->group->epoch);
     }
-    m->timer = controller_start_timer(c, m->every_ms, on_token_check_timer, c);
+    m->timer = controller_start_timer(c, m->every_ms, on_check_timer, c);
     m->every_ms = m->every_ms * 2 < TOKENS_EVERY_MS ? m->every_ms * 2 : TOKENS_EVERY_MS;
 }
 
-void controller_store_node_address_hash(
-    struct controller *controller, int node, const struct site *site)
+void controller_set_endpoint(struct controller *controller, int node, const struct site *site)
 {
-    group_store_node_address_hash(controller->group, node, site);
+    group_set_endpoint(controller->group, node, site);
 }
 
 void fencing_token_start_checks(struct controller *c)
@@ -127,26 +124,25 @@ void fencing_token_start_checks(struct controller *c)
     if (c->group->fencing_tokens) {
         c->fencing_tokens.epoch = c->group->epoch;
         c->fencing_tokens.every_ms = TOKENS_SOON_MS;
-        on_token_check_timer(c, 0, NULL);
+        on_check_timer(c, 0, NULL);
     }
 }
 
-void fencing_token_schedule_due_checks(struct controller *c)
+void fencing_token_schedule_checks(struct controller *c)
 {
     if (c->group->fencing_tokens && c->fencing_tokens.epoch != c->group->epoch) {
         c->fencing_tokens.epoch = c->group->epoch;
         c->fencing_tokens.every_ms = TOKENS_SOON_MS;
-        controller_restart_timer(
-            c, &c->fencing_tokens.timer, TOKENS_LATER_MS, on_token_check_timer);
+        controller_restart_timer(c, &c->fencing_tokens.timer, TOKENS_LATER_MS, on_check_timer);
     }
     for (int i = 0; c->group->fencing_tokens && i < c->group->n_nodes; i++) {
         if (!c->group->token_asked[i]) {
-            read_or_write_node_token(c, i, false);
+            start_check(c, i, false);
         }
     }
 }
 
-static bool is_token_check_recent(const struct controller *c, int node)
+static bool is_check_recent(const struct controller *c, int node)
 {
     return c->fencing_tokens.done_epoch[node] >= 0 &&
            world_now_ms(c->world) - c->fencing_tokens.good_ms[node] < TOKENS_FRESH_MS;
@@ -154,8 +150,7 @@ static bool is_token_check_recent(const struct controller *c, int node)
 
 /* Returns the node whose fencing token is checked before this step, or GROUP_NOBODY. The target of
  * a move is checked during the stop, so that the start need not wait. */
-static int find_node_needing_token_check(
-    const struct controller *c, const struct group_effect *effect)
+static int find_node_to_check(const struct controller *c, const struct group_effect *effect)
 {
     const struct group *g = c->group;
     int node = effect->u.run.node;
@@ -167,12 +162,12 @@ static int find_node_needing_token_check(
     if (effect->u.run.kind != GROUP_STEP_START) {
         node = g->intent.kind != GROUP_MOVE_NONE ? g->intent.target : GROUP_NOBODY;
     }
-    return node == GROUP_NOBODY || is_token_check_recent(c, node) ? GROUP_NOBODY : node;
+    return node == GROUP_NOBODY || is_check_recent(c, node) ? GROUP_NOBODY : node;
 }
 
 /* Returns true if a step of a move must wait for the fencing token check. Steps before the start
  * wait only if the old node is still serving. */
-static bool must_wait_for_token_check(const struct controller *c, const struct group_effect *effect)
+static bool must_wait(const struct controller *c, const struct group_effect *effect)
 {
     enum group_move_kind intent = c->group->intent.kind;
     enum group_step_kind kind = effect->u.run.kind;
@@ -181,20 +176,20 @@ static bool must_wait_for_token_check(const struct controller *c, const struct g
            (kind == GROUP_STEP_STOP && intent != GROUP_MOVE_FAILOVER);
 }
 
-bool fencing_token_check_before_step(struct controller *c, const struct group_effect *effect)
+bool fencing_token_check_step(struct controller *c, const struct group_effect *effect)
 {
-    int node = c->group->fencing_tokens ? find_node_needing_token_check(c, effect) : GROUP_NOBODY;
+    int node = c->group->fencing_tokens ? find_node_to_check(c, effect) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY) {
         return false;
     }
     c->fencing_tokens.done_epoch[node] = -1;
-    if (must_wait_for_token_check(c, effect)) {
+    if (must_wait(c, effect)) {
         c->fencing_tokens.step.waits = true;
         c->fencing_tokens.step.node = node;
         c->fencing_tokens.step.effect = *effect;
     }
-    read_or_write_node_token(c, node, false);
+    start_check(c, node, false);
     return c->fencing_tokens.step.waits;
 }
 

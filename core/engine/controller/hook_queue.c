@@ -27,8 +27,7 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     run_next_hooks(c);
 }
 
-static struct hook_call capture_hook_event_data(
-    const struct controller *c, const struct group_record *record)
+static struct hook_call make_call(const struct controller *c, const struct group_record *record)
 {
     const struct group *g = c->group;
     struct hook_call call = {
@@ -38,11 +37,11 @@ static struct hook_call capture_hook_event_data(
         .wall_ms = c->world->ops->wall_ms(c->world),
         .blocked = g->blocked};
 
-    availability_get_old_and_new_node(c, record, &call.old_node, &call.new_node);
+    availability_get_nodes(c, record, &call.old_node, &call.new_node);
     return call;
 }
 
-static const char *node_name_or_empty(const struct group *g, int node)
+static const char *node_name(const struct group *g, int node)
 {
     return node == GROUP_NOBODY ? "" : group_node_name(g, node);
 }
@@ -61,13 +60,12 @@ static uint64_t start_hooks(
     const struct world_pair fact[] = {
         {"EVENT", event},
         {"GROUP", c->group->name},
-        {"NODE", node_name_or_empty(c->group, record->node)},
-        {"ACTIVE_NODE", node_name_or_empty(c->group, call->owner)},
-        {"OLD_NODE", node_name_or_empty(c->group, call->old_node)},
-        {"NEW_NODE", node_name_or_empty(c->group, call->new_node)},
+        {"NODE", node_name(c->group, record->node)},
+        {"ACTIVE_NODE", node_name(c->group, call->owner)},
+        {"OLD_NODE", node_name(c->group, call->old_node)},
+        {"NEW_NODE", node_name(c->group, call->new_node)},
         {"EPOCH", epoch},
-        {"BLOCKED",
-         call->blocked == GROUP_BLOCKED_NONE ? "" : group_blocked_reason_name(call->blocked)},
+        {"BLOCKED", call->blocked == GROUP_BLOCKED_NONE ? "" : group_blocked_name(call->blocked)},
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
         {"MOVE", move == GROUP_MOVE_NONE ? "" : group_move_kind_name(move)},
@@ -83,16 +81,16 @@ static uint64_t start_hooks(
     request.u.hook.wall_ms = call->wall_ms;
     request.u.hook.fact = fact;
     request.u.hook.n_facts = sizeof fact / sizeof fact[0];
-    started = world_start_io_request(c->world, &request, done, arg);
+    started = world_start(c->world, &request, done, arg);
     memory_free(headline);
     return started;
 }
 
-uint64_t hook_run_before_move(
+uint64_t hook_queue_run_veto(
     struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
     void *arg)
 {
-    struct hook_call call = capture_hook_event_data(
+    struct hook_call call = make_call(
         c, &(struct group_record){
                .kind = GROUP_REC_MOVE_BEGIN, .node = move->target, .move_kind = (int)move->kind});
 
@@ -129,7 +127,7 @@ void hook_queue_add(struct controller *c, const struct group_record *record)
         queue->size = queue->size == 0 ? 4 : queue->size * 2;
         queue->call = memory_resize(queue->call, (size_t)queue->size * sizeof queue->call[0]);
     }
-    queue->call[queue->count++] = capture_hook_event_data(c, record);
+    queue->call[queue->count++] = make_call(c, record);
     run_next_hooks(c);
 }
 

@@ -365,27 +365,27 @@ struct controller {
     char broken_why[GROUP_TEXT_MAX];
 };
 
-static inline bool controller_is_probing_node(const struct controller *c, int node)
+static inline bool controller_probes_node(const struct controller *c, int node)
 {
     return node >= c->first_node && node < c->end_node;
 }
 
-static inline bool controller_is_probing_all_nodes(const struct controller *c)
+static inline bool controller_probes_all(const struct controller *c)
 {
     return c->end_node - c->first_node == c->group->n_nodes;
 }
 
-/* controller.c: controller_pass_event_to_group passes an event to the group and executes the
- * effects, controller_rerun_policy_after_event runs the follow-up work, and controller_handle_event
+/* controller.c: controller_dispatch passes an event to the group and executes the
+ * effects, controller_evaluate runs the follow-up work, and controller_handle_event
  * does both. */
-enum baton_err controller_pass_event_to_group(
+enum baton_err controller_dispatch(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void controller_rerun_policy_after_event(struct controller *c);
+void controller_evaluate(struct controller *c);
 enum baton_err controller_handle_event(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 struct group_event controller_make_event(struct controller *c, enum group_event_kind kind);
 /* Reports a record to the log, to the hooks and to the on_record callback. */
-void controller_log_and_dispatch_record(struct controller *c, const struct group_record *record);
+void controller_emit(struct controller *c, const struct group_record *record);
 void controller_log(
     struct controller *c, enum world_level level, int node, const char *event, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
@@ -402,60 +402,60 @@ void controller_cancel_request(struct controller *c, uint64_t *request);
 /* schedule.c */
 void schedule_start_probes(struct controller *c);
 void schedule_stop_probes(struct controller *c);
-void schedule_end_service_exit_watches(struct controller *c, int node); /* before a stop */
-void schedule_status_check_now(struct controller *c, int node);
+void schedule_close_tripwires(struct controller *c, int node); /* before a stop */
+void schedule_status_check(struct controller *c, int node);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
-void schedule_repeat_probe_rapidly(struct schedule_slot *slot);
+void schedule_rapid_repeats(struct schedule_slot *slot);
 /* Restarts the timer after which the result that an external alarm gave a probe expires. */
 void schedule_alert_expiry(struct controller *c, int node, int probe);
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
-void tripwire_update_service_exit_watch(struct schedule_slot *slot, enum group_outcome seen);
+void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 
 /* evaluate.c: the array of guard results is allocated at startup, and again after each policy
  * reload. */
-void evaluator_allocate_guard_results(struct controller *c);
-void evaluate_health_repairs_and_moves(struct controller *c);
+void evaluate_init(struct controller *c);
+void evaluate_policy(struct controller *c);
 /* Reports a policy error in a probe or verdict to the group, and logs it with a rate limit. */
-void evaluator_report_policy_error(struct controller *c, int node, const char *why);
+void evaluate_report_error(struct controller *c, int node, const char *why);
 
 /* executor.c */
-void executor_run_group_actions(struct controller *c, const struct group_effects *effects);
+void executor_run_effects(struct controller *c, const struct group_effects *effects);
 void executor_cancel_step(struct controller *c);
-void executor_end_operation_step(
+void executor_end_step(
     struct running_step *step, enum group_outcome outcome, bool shadowed, const char *detail);
 /* Ends the current step, which can't begin, and queues its failure as the group's next event. */
-void executor_queue_step_failure(struct controller *c, const char *detail);
+void executor_fail_step(struct controller *c, const char *detail);
 
-void executor_run_operation_step(struct controller *c, const struct group_effect *effect);
+void executor_run_step(struct controller *c, const struct group_effect *effect);
 
 /* fencing_token.c */
 void fencing_token_start_checks(struct controller *c);
-void fencing_token_schedule_due_checks(struct controller *c);
+void fencing_token_schedule_checks(struct controller *c);
 /* Starts a fencing token check if the step needs one. Returns true if the step must wait for it. */
-bool fencing_token_check_before_step(struct controller *c, const struct group_effect *effect);
+bool fencing_token_check_step(struct controller *c, const struct group_effect *effect);
 void fencing_token_stop_checks(struct controller *c);
 
 /* readiness_loop.c: readiness_loop_start is called after each policy load, also on reload. */
-void readiness_loop_copy_settings(struct controller *c, const struct controller_setup *setup);
+void readiness_loop_init(struct controller *c, const struct controller_setup *setup);
 void readiness_loop_start(struct controller *c);
 void readiness_loop_stop(struct controller *c);
-void readiness_loop_count_move_as_drill(struct controller *c, const struct group_record *record);
+void readiness_loop_handle_record(struct controller *c, const struct group_record *record);
 
 /* drill.c */
 void drill_init(struct controller *c, const struct group_drills *kept);
-void drill_stop_timer_and_probe(struct controller *c);
+void drill_stop(struct controller *c);
 enum baton_err drill_begin(
     struct controller *c, bool fences, const char *by, const char *reason,
     struct baton_error *error);
 void drill_advance(struct controller *c); /* called after every event */
-void drill_remember_move_error(struct controller *c, enum group_notice notice, const char *text);
+void drill_save_error(struct controller *c, enum group_notice notice, const char *text);
 /* Sets the timer that continues the running drill, or starts the scheduled one. */
-void drill_set_timer_for_next_step(struct controller *c, int64_t delay_ms);
+void drill_set_timer(struct controller *c, int64_t delay_ms);
 /* Reports that a drill has failed before its first move. */
-void drill_fail_before_first_move(struct controller *c, const char *why);
+void drill_abort(struct controller *c, const char *why);
 /* Reports a drill's new phase to the group. `value`: planned time, the two outages, or NULL. */
-void drill_report_event(
+void drill_report(
     struct controller *c, enum group_drill what, int node, const int64_t *value, const char *text);
 /* Checks that the group's mode and size allow drills at all. */
 enum baton_err drill_check_supported(const struct controller *c, struct baton_error *error);
@@ -465,112 +465,106 @@ enum baton_err drill_check_preconditions(
     const struct controller *c, int *standby, struct baton_error *error);
 
 /* drill_fence.c */
-enum baton_err drill_fence_check_preconditions(
-    const struct controller *c, int node, struct baton_error *error);
+enum baton_err drill_fence_check(const struct controller *c, int node, struct baton_error *error);
 /* Returns whether the fence has reset the node; GROUP_UNSURE until the node responds. */
-enum group_answer drill_fence_has_reset_node(const struct controller *c);
-const char *drill_fence_describe_reset_result(const struct controller *c);
+enum group_answer drill_fence_result(const struct controller *c);
+const char *drill_fence_describe(const struct controller *c);
 
 /* drill_schedule.c */
-void drill_schedule_run_if_due(struct controller *c);
+void drill_schedule_poll(struct controller *c);
 
-/* outage_probe.c: the measurements remain valid after outage_probe_stop_measuring. */
-void outage_probe_begin(struct controller *c);
-void outage_probe_stop_measuring(struct controller *c);
+/* outage_probe.c: the measurements remain valid after outage_probe_stop. */
+void outage_probe_start(struct controller *c);
+void outage_probe_stop(struct controller *c);
 
 /* record_queue.c */
 void record_queue_init(struct controller *c);
 void record_queue_add(struct controller *c, const struct group_record *record);
 /* Writes the queued journal records now if the group waits for them, else after a short batching
  * delay, so that a start does not wait for two disk writes during an outage. */
-void record_queue_flush_or_schedule(struct controller *c);
-void record_queue_flush_and_free(struct controller *c);
+void record_queue_submit(struct controller *c);
+void record_queue_fini(struct controller *c);
 
-void availability_start_tracking(
-    struct controller *c, const struct group_memory *memory, int n_nodes);
+void availability_init(struct controller *c, const struct group_memory *memory, int n_nodes);
 /* Must be called with each journal record of the group, before notifications are sent. */
-void availability_note_move_or_bad_start(struct controller *c, const struct group_record *record);
+void availability_handle_record(struct controller *c, const struct group_record *record);
 /* Sends the event "down" or "up" if the availability of the service has changed. */
-void availability_report_up_or_down(struct controller *c);
+void availability_update(struct controller *c);
 /* Returns the old and the new node of a move or outage event, or GROUP_NOBODY. */
-void availability_get_old_and_new_node(
+void availability_get_nodes(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node);
 
 void hook_queue_add(struct controller *c, const struct group_record *record);
 /* Starts the `before-move` hooks, which can veto a planned move. Returns the request id. */
-uint64_t hook_run_before_move(
+uint64_t hook_queue_run_veto(
     struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
     void *arg);
 void hook_queue_stop(struct controller *c);
 
 /* lease_keeper.c */
 /* Fills in the peer mode settings of a group that is about to be created. */
-void lease_keeper_copy_settings_to_group(
-    const struct controller_setup *setup, struct group_setup *group);
+void lease_keeper_configure_group(const struct controller_setup *setup, struct group_setup *group);
 /* Returns the state that another peer has published, or NULL. Not for this daemon's own node. */
-const struct group_member *lease_keeper_get_state_of_other_node(
-    const struct controller *c, int node);
+const struct group_member *lease_keeper_peer_state(const struct controller *c, int node);
 void lease_keeper_start(struct controller *c, const struct controller_setup *setup);
 void lease_keeper_start_renewing(struct controller *c);
-void lease_keeper_load_group_config(struct controller *c); /* at startup, and after a reload */
-void lease_keeper_sync_peers_and_guardian(struct controller *c);
+void lease_keeper_load_config(struct controller *c); /* at startup, and after a reload */
+void lease_keeper_sync(struct controller *c);
 void lease_keeper_stop(struct controller *c);
-struct world_request lease_keeper_init_io_request(
+struct world_request lease_keeper_make_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms);
 uint64_t lease_keeper_set_timer(struct controller *c, int64_t until_ms, world_done_fn *done);
-void lease_keeper_report_stop_deadline(
+void lease_keeper_report_deadline(
     struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why);
 /* Formats a monotonic time as a wall-clock time, "05:31:07 UTC". Returns `text`. */
 const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, char text[16]);
 
 /* snapshot.c */
-void snapshot_start_etcd_watch(struct controller *c);
-void snapshot_redeliver_peer_states(struct controller *c); /* called after each lease renewal */
-void snapshot_restart_etcd_watch(
+void snapshot_start_watch(struct controller *c);
+void snapshot_refresh(struct controller *c); /* called after each lease renewal */
+void snapshot_restart_watch(
     struct controller *c); /* discards a pending etcd read, which may be outdated */
-void snapshot_report_owner_to_group(struct controller *c);
-void snapshot_apply_pause_from_etcd(struct controller *c);
+void snapshot_report_owner(struct controller *c);
+void snapshot_apply_pause(struct controller *c);
 
 /* publish.c */
-void publish_node_state_if_changed(struct controller *c);
-void publish_verify_state_in_etcd(struct controller *c); /* called after each lease renewal */
-void publish_schedule_node_state_rewrite(struct controller *c);
+void publish_update(struct controller *c);
+void publish_verify(struct controller *c); /* called after each lease renewal */
+void publish_invalidate(struct controller *c);
 
 /* guardian_control.c */
-void guardian_control_query_state(struct controller *c);
-void guardian_control_rearm_or_disarm(struct controller *c);
+void guardian_control_query(struct controller *c);
+void guardian_control_update(struct controller *c);
 bool guardian_control_is_armed(const struct controller *c);
 /* Returns true if the service may be running here, and baton-guardian (if used) is armed. */
-bool guardian_control_guards_service(const struct controller *c);
+bool guardian_control_is_guarding(const struct controller *c);
 bool guardian_control_arm(struct controller *c); /* false: this node has no right to serve */
-void guardian_control_load_stop_commands(struct controller *c); /* at startup, and after a reload */
+void guardian_control_load_stop_list(struct controller *c); /* at startup, and after a reload */
 
 /* peer_consent.c */
-void peer_consent_schedule_next_request(struct controller *c);
-void peer_consent_await_keep_serving_request(struct controller *c);
+void peer_consent_schedule(struct controller *c);
+void peer_consent_listen(struct controller *c);
 
 /* grant.c */
-void grant_start_ownership_change(struct controller *c, struct running_step *step);
-void grant_resume_after_guardian_reply(struct controller *c, const char *failed);
-bool grant_step_is_changing_owner(const struct controller *c);
-void grant_cancel_ownership_change(struct controller *c);
+void grant_start(struct controller *c, struct running_step *step);
+void grant_resume(struct controller *c, const char *failed);
+bool grant_is_pending(const struct controller *c);
+void grant_cancel(struct controller *c);
 
 /* prepare.c: asks the target of a move whether it can take over, and answers such requests.
  * Requests and replies are part of the node state that publish.c writes to etcd. */
-void prepare_step_ask_peer_to_take_over(
-    struct controller *c, struct running_step *step, int target);
-void prepare_step_cancel_takeover(struct controller *c);
-void prepare_step_read_takeover_request_or_ack(
-    struct controller *c, const struct store_snapshot *snapshot);
-void prepare_step_answer_takeover(struct controller *c);
+void prepare_start(struct controller *c, struct running_step *step, int target);
+void prepare_cancel(struct controller *c);
+void prepare_handle_snapshot(struct controller *c, const struct store_snapshot *snapshot);
+void prepare_reply(struct controller *c);
 
 /* forward.c */
-enum baton_err forward_or_execute_command(
+enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void forwarding_handle_commands_in_etcd(
+void forward_handle_snapshot(
     struct controller *c, const struct store_snapshot *snapshot, bool first);
 /* Reports a cancelled move to the peer that forwarded its command, if any. */
-void forwarding_queue_cancellation_reply(struct controller *c, const char *why);
-void forwarding_write_result_to_etcd(struct controller *c);
+void forward_report_cancellation(struct controller *c, const char *why);
+void forward_write_result(struct controller *c);
 
 #endif

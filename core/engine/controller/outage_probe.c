@@ -32,7 +32,7 @@ static void update_longest_outage(struct outage_probe *m)
     }
 }
 
-static void on_probe_connection_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_connection_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct outage_connection *connection = arg;
     struct controller *c = connection->controller;
@@ -44,11 +44,11 @@ static void on_probe_connection_done(void *arg, uint64_t request, const struct w
     connection->ended_ms = world_now_ms(c->world);
     update_longest_outage(&c->drill.outage_probe);
     if (c->drill.outage_probe.good_began_ms != good_ms && c->drill.ended_ms != 0) {
-        controller_rerun_policy_after_event(c); /* the drill waits for a reply after its move */
+        controller_evaluate(c); /* the drill waits for a reply after its move */
     }
 }
 
-static void start_probe_connection(struct controller *c)
+static void start_connection(struct controller *c)
 {
     struct outage_probe *m = &c->drill.outage_probe;
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = CONNECT_TIMEOUT_MS};
@@ -64,38 +64,37 @@ static void start_probe_connection(struct controller *c)
     request.u.tcp.host = m->front.host;
     request.u.tcp.port = m->front.port;
     request.u.tcp.expect = m->front.expect[0] != '\0' ? m->front.expect : NULL;
-    next->request = world_start_io_request(c->world, &request, on_probe_connection_done, next);
+    next->request = world_start(c->world, &request, on_connection_done, next);
 }
 
-static void on_outage_probe_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
-    c->drill.outage_probe.timer =
-        controller_start_timer(c, CONNECT_INTERVAL_MS, on_outage_probe_timer, c);
-    start_probe_connection(c);
+    c->drill.outage_probe.timer = controller_start_timer(c, CONNECT_INTERVAL_MS, on_timer, c);
+    start_connection(c);
 }
 
-void outage_probe_begin(struct controller *c)
+void outage_probe_start(struct controller *c)
 {
     const struct policy_client_endpoint *front = policy_client_endpoint(c->policy);
     struct outage_probe *m = &c->drill.outage_probe;
 
-    outage_probe_stop_measuring(c);
+    outage_probe_stop(c);
     memset(m, 0, sizeof *m);
     m->good_ms = world_now_ms(c->world);
     if (front != NULL) {
         m->on = true;
         m->front = *front;
-        on_outage_probe_timer(c, 0, NULL);
+        on_timer(c, 0, NULL);
     }
 }
 
 /* Stops measuring the outage. Pending connections to the service are cancelled, because they either
  * began before the last evaluated one or will get no reply. */
-void outage_probe_stop_measuring(struct controller *c)
+void outage_probe_stop(struct controller *c)
 {
     struct outage_probe *m = &c->drill.outage_probe;
     int i;
@@ -104,7 +103,7 @@ void outage_probe_stop_measuring(struct controller *c)
         return;
     }
     m->on = false;
-    world_cancel_io_request(c->world, m->timer);
+    world_cancel(c->world, m->timer);
     for (i = 0; i < OUTAGE_CONNECTIONS_MAX; i++) {
         controller_cancel_request(c, &m->connection[i].request);
     }

@@ -39,9 +39,9 @@ static const struct {
     [READINESS_CERTIFICATES] = {"certificates", "no certificate expires within 30 days"},
 };
 
-static void start_queued_checks_up_to_limit(struct readiness *readiness);
+static void start_queued_checks(struct readiness *readiness);
 
-bool readiness_is_builtin_group_check(const struct readiness_item *item)
+bool readiness_is_builtin(const struct readiness_item *item)
 {
     int i;
 
@@ -50,7 +50,7 @@ bool readiness_is_builtin_group_check(const struct readiness_item *item)
     return i < READINESS_FACTS;
 }
 
-static void copy_as_single_line(char *to, size_t size, const char *text)
+static void copy_line(char *to, size_t size, const char *text)
 {
     snprintf(to, size, "%s", text != NULL ? text : "");
     for (; *to != '\0'; to++) { /* replace line breaks and tabs with spaces */
@@ -60,7 +60,7 @@ static void copy_as_single_line(char *to, size_t size, const char *text)
     }
 }
 
-static void store_check_result(
+static void store_result(
     struct entry *entry, enum group_outcome outcome, const char *detail, const char *advice)
 {
     struct readiness *readiness = entry->readiness;
@@ -74,15 +74,15 @@ static void store_check_result(
     item->asked = true;
     item->at_ms = now_ms;
     item->outcome = outcome;
-    copy_as_single_line(item->detail, sizeof item->detail, detail);
-    copy_as_single_line(item->advice, sizeof item->advice, outcome == GROUP_OK ? "" : advice);
-    start_queued_checks_up_to_limit(readiness);
+    copy_line(item->detail, sizeof item->detail, detail);
+    copy_line(item->advice, sizeof item->advice, outcome == GROUP_OK ? "" : advice);
+    start_queued_checks(readiness);
     if (readiness->setup.on_change != NULL) {
         readiness->setup.on_change(readiness->setup.arg, item, &before);
     }
 }
 
-static void on_lua_readiness_check_done(void *arg, const struct policy_result *result)
+static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct entry *entry = arg;
     const char *advice = result->more;
@@ -96,12 +96,10 @@ static void on_lua_readiness_check_done(void *arg, const struct policy_result *r
     } else if (advice == NULL) {
         advice = check->advice;
     }
-    store_check_result(
-        entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
+    store_result(entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
 }
 
-static void run_builtin_check_on_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_builtin_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
     struct readiness_fact_result fact_result = {.outcome = GROUP_UNKNOWN};
@@ -112,23 +110,20 @@ static void run_builtin_check_on_timer(
     entry->readiness->setup.fact(
         entry->readiness->setup.arg, (enum readiness_fact)(-1 - entry->check), &fact_result);
     entry->item.ends_ms = fact_result.ends_ms;
-    store_check_result(entry, fact_result.outcome, fact_result.detail, fact_result.advice);
+    store_result(entry, fact_result.outcome, fact_result.detail, fact_result.advice);
 }
 
-static void on_readiness_check_start_failed(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_start_failed(void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
 
     (void)request;
     (void)result;
     entry->timer = 0;
-    store_check_result(
-        entry, GROUP_UNKNOWN, "the check could not run: too many requests at once", "");
+    store_result(entry, GROUP_UNKNOWN, "the check could not run: too many requests at once", "");
 }
 
-static void on_fencing_token_test_done(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_token_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct entry *entry = arg;
     /* exit code 255 comes from ssh itself */
@@ -137,10 +132,10 @@ static void on_fencing_token_test_done(
     (void)request;
     entry->timer = 0;
     if (result->outcome != WORLD_UNKNOWN) {
-        store_check_result(entry, GROUP_OK, "the server can write its fencing token", "");
+        store_result(entry, GROUP_OK, "the server can write its fencing token", "");
         return;
     }
-    store_check_result(
+    store_result(
         entry, answered ? GROUP_FAIL : GROUP_UNKNOWN, result->detail,
         !answered ? "check that the server is reachable and that its disk responds"
                   : "make the directory for fencing tokens writable on this server, or name "
@@ -148,20 +143,20 @@ static void on_fencing_token_test_done(
                     "last choice, and a second controller goes undetected on it");
 }
 
-static void test_fencing_token_write(struct entry *entry)
+static void test_fencing_token(struct entry *entry)
 {
     struct world *world = entry->readiness->setup.world;
-    const struct site *site = policy_get_group_config(entry->readiness->setup.policy);
+    const struct site *site = policy_site(entry->readiness->setup.policy);
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_TRY_MS, .group = site->group};
 
     request.u.fencing_token.op = WORLD_FENCING_TOKEN_TRY;
     request.u.fencing_token.node = site->node[entry->item.node].name;
     request.u.fencing_token.epoch = world->ops->wall_ms(world); /* each test needs a higher one */
-    entry->timer = world_start_io_request(world, &request, on_fencing_token_test_done, entry);
+    entry->timer = world_start(world, &request, on_token_reply, entry);
 }
 
-static void start_readiness_check(struct entry *entry)
+static void start_check(struct entry *entry)
 {
     struct readiness *readiness = entry->readiness;
     struct world_request moment = {.kind = WORLD_SLEEP};
@@ -172,12 +167,11 @@ static void start_readiness_check(struct entry *entry)
     entry->due = false;
     entry->item.busy = true;
     if (entry->check == CHECK_FENCING_TOKENS) {
-        test_fencing_token_write(entry);
+        test_fencing_token(entry);
         return;
     }
     if (entry->check < 0) {
-        entry->timer = world_start_io_request(
-            readiness->setup.world, &moment, run_builtin_check_on_timer, entry);
+        entry->timer = world_start(readiness->setup.world, &moment, on_builtin_timer, entry);
         return;
     }
     if (node == GROUP_NOBODY) {
@@ -185,11 +179,10 @@ static void start_readiness_check(struct entry *entry)
     }
     entry->task = policy_start_task(
         readiness->setup.policy, POLICY_CHECK, entry->check, node,
-        world_now_ms(readiness->setup.world) + checks[entry->check].timeout_ms,
-        on_lua_readiness_check_done, entry, &error);
+        world_now_ms(readiness->setup.world) + checks[entry->check].timeout_ms, on_task_done, entry,
+        &error);
     if (entry->task == NULL) {
-        entry->timer = world_start_io_request(
-            readiness->setup.world, &moment, on_readiness_check_start_failed, entry);
+        entry->timer = world_start(readiness->setup.world, &moment, on_start_failed, entry);
     }
 }
 
@@ -203,7 +196,7 @@ static int count_running_checks(const struct readiness *readiness, int node)
     return busy;
 }
 
-static void start_queued_checks_up_to_limit(struct readiness *readiness)
+static void start_queued_checks(struct readiness *readiness)
 {
     int i;
 
@@ -213,7 +206,7 @@ static void start_queued_checks_up_to_limit(struct readiness *readiness)
 
         if (entry->due && !entry->item.busy &&
             count_running_checks(readiness, entry->item.node) < room) {
-            start_readiness_check(entry);
+            start_check(entry);
         }
     }
 }
@@ -222,11 +215,11 @@ void readiness_run_check(struct readiness *readiness, int index)
 {
     assert(index >= 0 && index < readiness->count);
     if (!readiness->entry[index].item.busy) {
-        start_readiness_check(&readiness->entry[index]);
+        start_check(&readiness->entry[index]);
     }
 }
 
-void readiness_run_all_checks(struct readiness *readiness, int at_once)
+void readiness_run_all(struct readiness *readiness, int at_once)
 {
     int i;
 
@@ -235,10 +228,10 @@ void readiness_run_all_checks(struct readiness *readiness, int at_once)
     for (i = 0; i < readiness->count; i++) {
         readiness->entry[i].due = true;
     }
-    start_queued_checks_up_to_limit(readiness);
+    start_queued_checks(readiness);
 }
 
-void readiness_check_last_drill_age(
+void readiness_check_drill(
     const char *group, bool peers, int64_t drilled_ms, int64_t wall_ms,
     struct readiness_fact_result *fact_result)
 {
@@ -269,7 +262,7 @@ void readiness_check_last_drill_age(
     }
 }
 
-static void add_readiness_check(
+static void add_check(
     struct readiness *readiness, const char *name, const char *title, int check, int node)
 {
     struct entry *entry = &readiness->entry[readiness->count++];
@@ -288,12 +281,12 @@ static void add_policy_check(
     int self = readiness->setup.self, node;
 
     if (check->on == POLICY_ON_GROUP) {
-        add_readiness_check(readiness, check->name, check->title, index, GROUP_NOBODY);
+        add_check(readiness, check->name, check->title, index, GROUP_NOBODY);
         return;
     }
     for (node = 0; node < readiness->setup.n_nodes; node++) {
         if (self == GROUP_NOBODY || self == node) {
-            add_readiness_check(readiness, check->name, check->title, index, node);
+            add_check(readiness, check->name, check->title, index, node);
         }
     }
 }
@@ -309,7 +302,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     readiness->setup = *setup;
     readiness->at_once = 1;
     for (i = 0; setup->etcd && i < READINESS_ETCD_FACTS; i++) {
-        add_readiness_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
+        add_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     for (i = 0; i < n_checks; i++) {
         if (setup->preflight || !checks[i].preflight_only) {
@@ -317,12 +310,12 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
         }
     }
     for (i = 0; setup->fencing_tokens && i < setup->n_nodes; i++) {
-        add_readiness_check(
+        add_check(
             readiness, "fencing-tokens", "the server can store a fencing token",
             CHECK_FENCING_TOKENS, i);
     }
     for (i = READINESS_ETCD_FACTS; setup->fact != NULL && i < n_facts; i++) {
-        add_readiness_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
+        add_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     return readiness;
 }
@@ -341,20 +334,19 @@ void readiness_free(struct readiness *readiness)
             policy_cancel_task(entry->task);
         }
         if (entry->timer != 0) {
-            world_cancel_io_request(readiness->setup.world, entry->timer);
+            world_cancel(readiness->setup.world, entry->timer);
         }
     }
     memory_free(readiness->entry);
     memory_free(readiness);
 }
 
-int readiness_get_total_check_count(const struct readiness *readiness)
+int readiness_count(const struct readiness *readiness)
 {
     return readiness->count;
 }
 
-const struct readiness_item *readiness_get_check_result(
-    const struct readiness *readiness, int index)
+const struct readiness_item *readiness_get_item(const struct readiness *readiness, int index)
 {
     assert(index >= 0 && index < readiness->count);
     return &readiness->entry[index].item;

@@ -45,7 +45,7 @@ enum readiness_fact {
 #define READINESS_ETCD_FACTS READINESS_FENCE /* number of etcd checks, which come first */
 
 /* Returns true if the item is a built-in check of the whole group, not a check of the policy. */
-bool readiness_is_builtin_group_check(const struct readiness_item *item);
+bool readiness_is_builtin(const struct readiness_item *item);
 
 struct readiness_fact_result { /* the result of a built-in readiness check of the group */
     enum group_outcome outcome;
@@ -78,19 +78,18 @@ struct readiness *readiness_new(const struct readiness_setup *setup);
  * NULL. */
 void readiness_free(struct readiness *readiness);
 
-int readiness_get_total_check_count(const struct readiness *readiness);
-const struct readiness_item *readiness_get_check_result(
-    const struct readiness *readiness, int index);
+int readiness_count(const struct readiness *readiness);
+const struct readiness_item *readiness_get_item(const struct readiness *readiness, int index);
 
 /* Starts the check at `index`, unless it is already running. */
 void readiness_run_check(struct readiness *readiness, int index);
 /* Runs all checks: at most `at_once` concurrently per node, and group checks one at a time. */
-void readiness_run_all_checks(struct readiness *readiness, int at_once);
+void readiness_run_all(struct readiness *readiness, int at_once);
 
 /* Checks that the group had a recent drill (READINESS_DRILL), as of `wall_ms`. `drilled_ms` is the
  * wall time of its last successful planned move, 0 if unknown. With `peers`, the advice is to make
  * both moves manually. */
-void readiness_check_last_drill_age(
+void readiness_check_drill(
     const char *group, bool peers, int64_t drilled_ms, int64_t wall_ms,
     struct readiness_fact_result *result);
 

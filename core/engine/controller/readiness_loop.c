@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static void on_readiness_timer(void *arg, uint64_t request, const struct world_result *result);
+static void on_check_timer(void *arg, uint64_t request, const struct world_result *result);
 
-void readiness_loop_copy_settings(struct controller *c, const struct controller_setup *setup)
+void readiness_loop_init(struct controller *c, const struct controller_setup *setup)
 {
     c->ready.every_ms = setup->ready_every_ms;
     c->ready.drilled_ms = setup->drilled_ms;
@@ -25,14 +25,14 @@ void readiness_loop_copy_settings(struct controller *c, const struct controller_
     c->ready.etcd = setup->etcd;
 }
 
-const struct readiness *controller_get_readiness_checks(const struct controller *controller)
+const struct readiness *controller_readiness(const struct controller *controller)
 {
     return controller->ready.checks;
 }
 
-static void arm_readiness_timer(struct controller *c, int64_t delay_ms)
+static void arm_timer(struct controller *c, int64_t delay_ms)
 {
-    controller_restart_timer(c, &c->ready.timer, delay_ms, on_readiness_timer);
+    controller_restart_timer(c, &c->ready.timer, delay_ms, on_check_timer);
 }
 
 static int count_passed_checks(const struct controller *c, int count)
@@ -45,7 +45,7 @@ static int count_passed_checks(const struct controller *c, int count)
     return ok;
 }
 
-static void send_readiness_event(struct controller *c, bool ready, int node, const char *why)
+static void send_event(struct controller *c, bool ready, int node, const char *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_READINESS);
 
@@ -55,14 +55,14 @@ static void send_readiness_event(struct controller *c, bool ready, int node, con
     controller_handle_event(c, &event, NULL);
 }
 
-static void report_check_result(
+static void report_result(
     struct controller *c, const struct readiness_item *item, int ok, int count)
 {
     char why[GROUP_TEXT_MAX * 2];
 
     if (item->outcome == GROUP_OK && ok == count) {
         snprintf(why, sizeof why, "ready: all %d checks passed", count);
-        send_readiness_event(c, true, item->node, why);
+        send_event(c, true, item->node, why);
     } else if (item->outcome == GROUP_OK) {
         controller_log(
             c, WORLD_INFO, item->node, "readiness",
@@ -71,12 +71,12 @@ static void report_check_result(
         snprintf(
             why, sizeof why, "check \"%s\" %s: %.120s; %d of %d passed", item->title,
             item->outcome == GROUP_FAIL ? "failed" : "has no result", item->detail, ok, count);
-        send_readiness_event(c, false, item->node, why);
+        send_event(c, false, item->node, why);
     }
 }
 
 /* Reports the overall result once every check has run for the first time. */
-static void report_initial_readiness(struct controller *c, int count)
+static void report_first_round(struct controller *c, int count)
 {
     struct readiness_summary sum = readiness_summary(c->ready.checks);
 
@@ -86,68 +86,66 @@ static void report_initial_readiness(struct controller *c, int count)
             c, WORLD_INFO, GROUP_NOBODY, "readiness", "ready: all %d checks passed", count);
         return;
     }
-    report_check_result(c, readiness_get_check_result(c->ready.checks, sum.first), sum.ok, count);
+    report_result(c, readiness_get_item(c->ready.checks, sum.first), sum.ok, count);
 }
 
-static int find_check_index(const struct readiness *checks, const struct readiness_item *item)
+static int find_check(const struct readiness *checks, const struct readiness_item *item)
 {
     int i = 0;
 
-    while (readiness_get_check_result(checks, i) != item) {
+    while (readiness_get_item(checks, i) != item) {
         i++;
     }
     return i;
 }
 
-static void confirm_and_report_check_result(
+static void on_check_result(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
-    int count = readiness_get_total_check_count(ready->checks),
-        index = find_check_index(ready->checks, item);
-    bool sure = ready->unconfirmed == index || readiness_is_builtin_group_check(item);
+    int count = readiness_count(ready->checks), index = find_check(ready->checks, item);
+    bool sure = ready->unconfirmed == index || readiness_is_builtin(item);
 
     ready->unconfirmed = ready->unconfirmed == index ? -1 : ready->unconfirmed;
     if (!before->asked) {
         ready->confirmed[index] = item->outcome;
         if (readiness_summary(ready->checks).asked == count) {
-            report_initial_readiness(c, count);
+            report_first_round(c, count);
         }
     } else if (ready->confirmed[index] != item->outcome && !sure) {
         ready->unconfirmed = index;
-        arm_readiness_timer(
-            c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
+        arm_timer(c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
     } else if (ready->confirmed[index] != item->outcome) {
         ready->confirmed[index] = item->outcome;
         if (ready->reported) {
-            report_check_result(c, item, count_passed_checks(c, count), count);
+            report_result(c, item, count_passed_checks(c, count), count);
         }
     }
 }
 
-static void run_builtin_readiness_check(
+static void run_builtin_check(
     void *arg, enum readiness_fact fact, struct readiness_fact_result *fact_result)
 {
     struct controller *c = arg;
 
     if (fact == READINESS_DRILL) {
-        readiness_check_last_drill_age(
-            c->group->name, !controller_is_probing_all_nodes(c), c->ready.drilled_ms,
+        readiness_check_drill(
+            c->group->name, !controller_probes_all(c), c->ready.drilled_ms,
             c->world->ops->wall_ms(c->world), fact_result);
     } else if (c->ready.fact != NULL) {
         c->ready.fact(c->ready.fact_arg, fact, fact_result);
     }
 }
 
-static bool is_group_busy_or_starting_up(const struct controller *c)
+static bool is_group_busy(const struct controller *c)
 {
     return group_is_busy(c->group) || c->group->phase == GROUP_SETTLING;
 }
 
-static int64_t readiness_interval_ms(const struct controller *c)
+static int64_t check_interval_ms(const struct controller *c)
 {
-    int64_t pause = c->ready.every_ms / readiness_get_total_check_count(c->ready.checks);
+    int64_t pause = c->ready.every_ms / readiness_count(c->ready.checks);
 
     if (!c->ready.reported) {
         return pause < READY_FIRST_MS ? pause : READY_FIRST_MS;
@@ -155,7 +153,7 @@ static int64_t readiness_interval_ms(const struct controller *c)
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
 }
 
-static void on_readiness_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_check_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
@@ -163,23 +161,22 @@ static void on_readiness_timer(void *arg, uint64_t request, const struct world_r
     (void)request;
     (void)result;
     ready->timer = 0;
-    if (is_group_busy_or_starting_up(c)) {
-        arm_readiness_timer(c, READY_WAIT_MS);
+    if (is_group_busy(c)) {
+        arm_timer(c, READY_WAIT_MS);
         return;
     }
-    arm_readiness_timer(c, readiness_interval_ms(c));
+    arm_timer(c, check_interval_ms(c));
     if (ready->unconfirmed >= 0) {
         readiness_run_check(ready->checks, ready->unconfirmed);
         return;
     }
     readiness_run_check(ready->checks, ready->next);
-    ready->next = (ready->next + 1) % readiness_get_total_check_count(ready->checks);
+    ready->next = (ready->next + 1) % readiness_count(ready->checks);
 }
 
 /* Returns true if the check's node is healthy, and recovered or became reachable after the check.
  * For a check of the whole group, that may be any node. */
-static bool has_node_recovered_since_check(
-    const struct controller *c, const struct readiness_item *item)
+static bool has_node_recovered(const struct controller *c, const struct readiness_item *item)
 {
     for (int i = 0; i < c->group->n_nodes; i++) {
         const struct group_node *node = &c->group->node[i];
@@ -193,31 +190,28 @@ static bool has_node_recovered_since_check(
     return false;
 }
 
-static void rerun_failed_checks_on_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_retry_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     int i;
 
     (void)request;
     (void)result;
-    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, rerun_failed_checks_on_timer, c);
-    for (i = 0;
-         i < readiness_get_total_check_count(c->ready.checks) && !is_group_busy_or_starting_up(c);
-         i++) {
-        const struct readiness_item *item = readiness_get_check_result(c->ready.checks, i);
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_retry_timer, c);
+    for (i = 0; i < readiness_count(c->ready.checks) && !is_group_busy(c); i++) {
+        const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
         if (item->asked &&
-            (of_etcd || (item->outcome != GROUP_OK && (readiness_is_builtin_group_check(item) ||
-                                                       has_node_recovered_since_check(c, item))))) {
+            (of_etcd || (item->outcome != GROUP_OK &&
+                         (readiness_is_builtin(item) || has_node_recovered(c, item))))) {
             readiness_run_check(c->ready.checks, i);
         }
     }
 }
 
 /* Counts a successful planned move as a drill, and makes the check for a recent drill run next. */
-void readiness_loop_count_move_as_drill(struct controller *c, const struct group_record *record)
+void readiness_loop_handle_record(struct controller *c, const struct group_record *record)
 {
     int i;
 
@@ -225,9 +219,8 @@ void readiness_loop_count_move_as_drill(struct controller *c, const struct group
         (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
          record->move_kind == (int)GROUP_MOVE_MANUAL)) {
         c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
-        for (i = 0; c->ready.checks != NULL && i < readiness_get_total_check_count(c->ready.checks);
-             i++) {
-            if (strcmp(readiness_get_check_result(c->ready.checks, i)->name, "drill") == 0) {
+        for (i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
+            if (strcmp(readiness_get_item(c->ready.checks, i)->name, "drill") == 0) {
                 c->ready.next = i;
             }
         }
@@ -240,12 +233,12 @@ void readiness_loop_start(struct controller *c)
         .policy = c->policy,
         .world = c->world,
         .n_nodes = c->group->n_nodes,
-        .self = controller_is_probing_all_nodes(c) ? GROUP_NOBODY : c->first_node,
+        .self = controller_probes_all(c) ? GROUP_NOBODY : c->first_node,
         .fencing_tokens = c->group->fencing_tokens,
         .certificates = c->ready.certificates,
         .etcd = c->ready.etcd,
-        .fact = run_builtin_readiness_check,
-        .on_change = confirm_and_report_check_result,
+        .fact = run_builtin_check,
+        .on_change = on_check_result,
         .arg = c,
     };
 
@@ -253,16 +246,16 @@ void readiness_loop_start(struct controller *c)
         return;
     }
     c->ready.checks = readiness_new(&setup);
-    c->ready.confirmed = memory_calloc(
-        (size_t)readiness_get_total_check_count(c->ready.checks), sizeof c->ready.confirmed[0]);
+    c->ready.confirmed =
+        memory_calloc((size_t)readiness_count(c->ready.checks), sizeof c->ready.confirmed[0]);
     c->ready.next = 0;
     c->ready.unconfirmed = -1;
     c->ready.reported = false;
-    arm_readiness_timer(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
-    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, rerun_failed_checks_on_timer, c);
+    arm_timer(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_retry_timer, c);
     /* Check certificates now: an expired one may be why the group never finishes starting up. */
     if (c->ready.certificates) {
-        readiness_run_check(c->ready.checks, readiness_get_total_check_count(c->ready.checks) - 1);
+        readiness_run_check(c->ready.checks, readiness_count(c->ready.checks) - 1);
     }
 }
 

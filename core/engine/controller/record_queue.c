@@ -14,19 +14,18 @@ void record_queue_init(struct controller *c)
     c->journal_queue.ticket->controller = c;
 }
 
-static bool is_record_of_service_start_commands(const struct group_record *record)
+static bool is_start_record(const struct group_record *record)
 {
     return record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_START_RECORD) == 0;
 }
 
-static void submit_records_to_journal(struct controller *c, int first)
+static void write_records(struct controller *c, int first)
 {
     struct record_queue *journal_queue = &c->journal_queue;
 
     for (int i = first; i < journal_queue->count; i++) {
         journal_queue->record[i].start_record =
-            is_record_of_service_start_commands(&journal_queue->record[i]) ? c->start_record.data
-                                                                           : NULL;
+            is_start_record(&journal_queue->record[i]) ? c->start_record.data : NULL;
     }
     journal_queue->writing = journal_queue->count;
     journal_queue->ticket->n_pending_writes++;
@@ -35,36 +34,35 @@ static void submit_records_to_journal(struct controller *c, int first)
         journal_queue->count - first, on_records_written, journal_queue->ticket);
 }
 
-static void flush_record_queue(struct controller *c)
+static void flush_queue(struct controller *c)
 {
     if (c->journal_queue.writing == 0 && c->journal_queue.count > 0) {
-        submit_records_to_journal(c, 0);
+        write_records(c, 0);
     }
 }
 
-static void on_record_write_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_flush_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->journal_queue.timer = 0;
-    flush_record_queue(c);
+    flush_queue(c);
 }
 
-void record_queue_flush_or_schedule(struct controller *c)
+void record_queue_submit(struct controller *c)
 {
     struct record_queue *journal_queue = &c->journal_queue;
 
     if (journal_queue->failed && journal_queue->timer != 0) {
         return; /* wait for the retry timer */
     }
-    if (group_is_waiting_for_journal(c->group)) {
+    if (group_awaits_journal(c->group)) {
         controller_cancel_request(c, &journal_queue->timer);
-        flush_record_queue(c);
+        flush_queue(c);
     } else if (journal_queue->timer == 0 && journal_queue->count > journal_queue->writing) {
-        controller_restart_timer(
-            c, &journal_queue->timer, CONTROLLER_BATCH_MS, on_record_write_timer);
+        controller_restart_timer(c, &journal_queue->timer, CONTROLLER_BATCH_MS, on_flush_timer);
     }
 }
 
@@ -75,7 +73,7 @@ void record_queue_add(struct controller *c, const struct group_record *record)
     if (journal_queue->count == journal_queue->size) {
         int size = journal_queue->size == 0 ? 16 : journal_queue->size * 2;
 
-        if (size > CONTROLLER_RECORDS_MAX && !is_record_of_service_start_commands(record)) {
+        if (size > CONTROLLER_RECORDS_MAX && !is_start_record(record)) {
             controller_log(
                 c, WORLD_ALERT, record->node, "journal",
                 "a journal record was dropped because %d are already queued: %s: %s",
@@ -87,12 +85,12 @@ void record_queue_add(struct controller *c, const struct group_record *record)
         journal_queue->size = size;
     }
     journal_queue->record[journal_queue->count++] = *record;
-    if (is_record_of_service_start_commands(record)) {
+    if (is_start_record(record)) {
         c->start_record.seq = record->seq;
     }
 }
 
-static void announce_journal_write_result(struct controller *c, const char *why)
+static void announce_result(struct controller *c, const char *why)
 {
     struct group_record report = {
         .kind = GROUP_REC_WRITTEN,
@@ -100,10 +98,10 @@ static void announce_journal_write_result(struct controller *c, const char *why)
         .outcome = why == NULL ? GROUP_OK : GROUP_FAIL};
 
     text_copy(report.text, sizeof report.text, why != NULL ? why : "");
-    controller_log_and_dispatch_record(c, &report);
+    controller_emit(c, &report);
 }
 
-static void handle_journal_write_error(struct controller *c, const struct baton_error *failed)
+static void handle_write_error(struct controller *c, const struct baton_error *failed)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_UNRECORDED);
 
@@ -112,11 +110,10 @@ static void handle_journal_write_error(struct controller *c, const struct baton_
     }
     c->journal_queue.failed = true;
     c->journal_queue.writing = 0;
-    controller_restart_timer(
-        c, &c->journal_queue.timer, CONTROLLER_REWRITE_MS, on_record_write_timer);
+    controller_restart_timer(c, &c->journal_queue.timer, CONTROLLER_REWRITE_MS, on_flush_timer);
     event.u.recorded.why = failed->text;
     controller_handle_event(c, &event, NULL);
-    announce_journal_write_result(c, failed->text);
+    announce_result(c, failed->text);
 }
 
 static void on_records_written(void *arg, int64_t seq, const struct baton_error *failed)
@@ -134,7 +131,7 @@ static void on_records_written(void *arg, int64_t seq, const struct baton_error 
         return;
     }
     if (failed != NULL) {
-        handle_journal_write_error(c, failed);
+        handle_write_error(c, failed);
         return;
     }
     journal_queue = &c->journal_queue;
@@ -147,18 +144,18 @@ static void on_records_written(void *arg, int64_t seq, const struct baton_error 
     event = controller_make_event(c, GROUP_EV_RECORDED);
     event.u.recorded.seq = seq;
     controller_handle_event(c, &event, NULL);
-    record_queue_flush_or_schedule(c);
-    announce_journal_write_result(c, NULL);
+    record_queue_submit(c);
+    announce_result(c, NULL);
 }
 
 /* Submits the remaining records, which the journal writes before it closes, and frees the queue. */
-void record_queue_flush_and_free(struct controller *c)
+void record_queue_fini(struct controller *c)
 {
     struct record_queue *journal_queue = &c->journal_queue;
 
     controller_cancel_request(c, &journal_queue->timer);
     if (journal_queue->count > journal_queue->writing) {
-        submit_records_to_journal(c, journal_queue->writing);
+        write_records(c, journal_queue->writing);
     }
     journal_queue->ticket->controller = NULL;
     if (journal_queue->ticket->n_pending_writes == 0) {

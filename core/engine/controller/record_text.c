@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-const char *controller_format_journal_record(
+const char *controller_format_record(
     const struct group *group, const struct group_record *record,
     char text[CONTROLLER_RECORD_TEXT_MAX])
 {
@@ -39,7 +39,7 @@ const char *controller_format_journal_record(
     }
 }
 
-enum world_level controller_record_log_level(const struct group_record *record)
+enum world_level controller_record_level(const struct group_record *record)
 {
     if (record->kind == GROUP_REC_STEP_END) {
         return record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_POWER

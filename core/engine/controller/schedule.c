@@ -11,9 +11,9 @@
 
 static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result);
 
-static int64_t probe_or_check_interval_ms(const struct schedule_slot *slot)
+static int64_t slot_interval_ms(const struct schedule_slot *slot)
 {
-    const struct policy_table *table = policy_get_parsed_definition(slot->controller->policy);
+    const struct policy_table *table = policy_definition(slot->controller->policy);
 
     return slot->probe == CONTROLLER_STATUS_CHECK ? table->status_every_ms
                                                   : table->probe[slot->probe].every_ms;
@@ -26,10 +26,10 @@ static void arm_probe_timer(struct schedule_slot *slot, int64_t delay_ms)
 }
 
 /* Arms the timer for a probe's next regular run, or for a rapid repeat that confirms a result. */
-static void schedule_next_probe_run(struct schedule_slot *slot)
+static void schedule_next_run(struct schedule_slot *slot)
 {
     int64_t now = world_now_ms(slot->controller->world);
-    int64_t every = probe_or_check_interval_ms(slot);
+    int64_t every = slot_interval_ms(slot);
 
     if (slot->urgent != GROUP_UNKNOWN) {
         arm_probe_timer(slot, CONTROLLER_URGENT_MS);
@@ -55,7 +55,7 @@ static void report_probe_change(
 
     text_copy(record.name, sizeof record.name, c->group->rules.probe[probe].name);
     text_copy(record.text, sizeof record.text, health->detail);
-    controller_log_and_dispatch_record(c, &record);
+    controller_emit(c, &record);
 }
 
 /* Returns true for repeated successful heartbeats, most of which are not reported. */
@@ -68,7 +68,7 @@ static bool is_redundant_heartbeat(
            health->last == GROUP_OK && health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
 }
 
-void controller_report_probe_result(
+void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation)
 {
     struct controller *c = controller;
@@ -94,18 +94,18 @@ void controller_report_probe_result(
     event.u.observed.latency_us = observation->latency_us;
     event.u.observed.value = observation->value;
     event.u.observed.detail = observation->detail;
-    controller_pass_event_to_group(c, &event, NULL);
+    controller_dispatch(c, &event, NULL);
     if (!redundant) {
-        controller_log_and_dispatch_record(
+        controller_emit(
             c, &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
     }
     if (health->status != before) {
         report_probe_change(c, node, probe, before, health);
     }
-    controller_rerun_policy_after_event(c);
+    controller_evaluate(c);
 }
 
-static bool is_probe_fed_by_alerts(const struct schedule_slot *slot)
+static bool is_external_probe(const struct schedule_slot *slot)
 {
     return slot->probe != CONTROLLER_STATUS_CHECK &&
            slot->controller->group->rules.probe[slot->probe].external;
@@ -119,7 +119,7 @@ static bool is_probe_inactive(const struct schedule_slot *slot)
 
 /* After a missed heartbeat, runs all other probes of that node immediately, so that their results
  * are known by the time that the heartbeat probe fails. */
-static void run_other_probes_of_node_now(const struct schedule_slot *slot)
+static void run_other_probes(const struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     int i;
@@ -128,13 +128,13 @@ static void run_other_probes_of_node_now(const struct schedule_slot *slot)
         struct schedule_slot *other = &c->slot[i];
 
         if (other->node == slot->node && other != slot && other->probe != CONTROLLER_STATUS_CHECK &&
-            !is_probe_fed_by_alerts(other) && !is_probe_inactive(other)) {
-            schedule_repeat_probe_rapidly(other);
+            !is_external_probe(other) && !is_probe_inactive(other)) {
+            schedule_rapid_repeats(other);
         }
     }
 }
 
-static void report_finished_probe_to_group(
+static void report_probe(
     struct schedule_slot *slot, enum group_outcome outcome, int64_t latency_us, double value,
     const char *detail)
 {
@@ -148,25 +148,24 @@ static void report_finished_probe_to_group(
     slot->busy = false;
     slot->request = 0;
     slot->task = NULL;
-    tripwire_update_service_exit_watch(slot, outcome);
+    tripwire_update(slot, outcome);
     if (missed) {
-        run_other_probes_of_node_now(slot);
+        run_other_probes(slot);
     }
-    controller_report_probe_result(c, &observation);
+    controller_report_probe(c, &observation);
 }
 
-static const char *service_running_state_name(const struct group_node *n)
+static const char *running_state_name(const struct group_node *n)
 {
-    return n->running_seen_ms == 0 ? "unknown" : group_yes_no_unsure_name(n->running);
+    return n->running_seen_ms == 0 ? "unknown" : group_answer_name(n->running);
 }
 
 /* Logs when a node's status becomes unknown or known again. A node with an unknown status can't be
  * confirmed stopped, so a failover would be blocked. */
-static void log_node_status_lost_or_regained(struct controller *c, int node, const char *before)
+static void log_status_change(struct controller *c, int node, const char *before)
 {
     const struct group_node *n = &c->group->node[node];
-    const char *unsure = group_yes_no_unsure_name(GROUP_UNSURE),
-               *now = service_running_state_name(n);
+    const char *unsure = group_answer_name(GROUP_UNSURE), *now = running_state_name(n);
 
     if (strcmp(before, now) != 0 && (strcmp(before, unsure) == 0 || strcmp(now, unsure) == 0)) {
         controller_log(
@@ -175,19 +174,19 @@ static void log_node_status_lost_or_regained(struct controller *c, int node, con
     }
 }
 
-static void report_status_check_to_group(
+static void report_status(
     struct controller *c, int node, int64_t began_ms, const struct policy_result *result)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_STATUS);
-    const char *before = service_running_state_name(&c->group->node[node]);
+    const char *before = running_state_name(&c->group->node[node]);
 
     event.u.status.node = node;
     event.u.status.began_ms = began_ms;
     event.u.status.status = result->status;
     event.u.status.detail = result->detail;
-    controller_pass_event_to_group(c, &event, NULL);
-    log_node_status_lost_or_regained(c, node, before);
-    controller_rerun_policy_after_event(c);
+    controller_dispatch(c, &event, NULL);
+    log_status_change(c, node, before);
+    controller_evaluate(c);
 }
 
 /* Journals the result of a status check, but only if its outcome has changed. */
@@ -205,8 +204,7 @@ static void journal_status_change(struct schedule_slot *slot, const struct polic
         result->outcome, result->latency_us, result->detail);
 }
 
-static void handle_status_check_result(
-    struct schedule_slot *slot, const struct policy_result *result)
+static void handle_status(struct schedule_slot *slot, const struct policy_result *result)
 {
     struct controller *c = slot->controller;
     bool again = slot->again;
@@ -215,25 +213,24 @@ static void handle_status_check_result(
     slot->request = 0;
     slot->task = NULL;
     journal_status_change(slot, result);
-    report_status_check_to_group(c, slot->node, slot->began_ms, result);
+    report_status(c, slot->node, slot->began_ms, result);
     if (again) {
-        schedule_status_check_now(c, slot->node);
+        schedule_status_check(c, slot->node);
     }
 }
 
-static void on_probe_or_status_check_done(void *arg, const struct policy_result *result)
+static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
     struct controller *c = slot->controller;
 
     if (result->broken) {
-        evaluator_report_policy_error(c, slot->node, result->detail);
+        evaluate_report_error(c, slot->node, result->detail);
     }
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
-        handle_status_check_result(slot, result);
+        handle_status(slot, result);
     } else {
-        report_finished_probe_to_group(
-            slot, result->outcome, result->latency_us, result->value, result->detail);
+        report_probe(slot, result->outcome, result->latency_us, result->value, result->detail);
     }
 }
 
@@ -243,43 +240,41 @@ static void on_probe_or_status_check_done(void *arg, const struct policy_result 
  * regular ones until those have failed `fall` times. If it passes, the timeout adapts to the
  * latency. */
 
-static void on_probe_request_done(void *arg, uint64_t request, const struct world_result *result);
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result);
 
 /* Returns the extended timeout for a slow server, or 0 for a probe that makes no connection. */
-static int64_t timeout_for_slow_server_ms(const struct schedule_slot *slot)
+static int64_t long_timeout_ms(const struct schedule_slot *slot)
 {
     const struct group_probe_rules *rules = slot->controller->group->rules.probe;
 
     return slot->probe != CONTROLLER_STATUS_CHECK && rules[slot->probe].response_timeout_ms > 0
-               ? (rules[slot->probe].fall - 1) * probe_or_check_interval_ms(slot)
+               ? (rules[slot->probe].fall - 1) * slot_interval_ms(slot)
                : 0;
 }
 
-static int64_t extend_probe_timeout_ms(const struct schedule_slot *slot, int64_t timeout_ms)
+static int64_t extend_timeout_ms(const struct schedule_slot *slot, int64_t timeout_ms)
 {
-    int64_t max_ms = timeout_for_slow_server_ms(slot);
+    int64_t max_ms = long_timeout_ms(slot);
     int64_t wanted_ms = 2 * slot->latency_ms < max_ms ? 2 * slot->latency_ms : max_ms;
 
     return wanted_ms > timeout_ms ? wanted_ms : timeout_ms;
 }
 
-static void on_long_timeout_probe_done(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_slow_probe_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
 
     slot->slow_request = 0;
     if (result->outcome == WORLD_OK) {
         controller_cancel_request(slot->controller, &slot->request);
-        on_probe_request_done(slot, request, result);
+        on_request_done(slot, request, result);
     }
 }
 
-static void track_latency_and_retry_slow_probe(
-    struct schedule_slot *slot, const struct world_result *result)
+static void track_latency(struct schedule_slot *slot, const struct world_result *result)
 {
     struct controller *c = slot->controller;
-    int64_t timeout_ms = policy_get_parsed_definition(c->policy)->probe[slot->probe].timeout_ms;
+    int64_t timeout_ms = policy_definition(c->policy)->probe[slot->probe].timeout_ms;
     /* A real timer may fire a millisecond early. */
     bool timed_out =
         result->outcome == WORLD_FAIL && world_now_ms(c->world) - slot->began_ms >= timeout_ms - 1;
@@ -290,16 +285,15 @@ static void track_latency_and_retry_slow_probe(
         controller_cancel_request(c, &slot->slow_request); /* cancel the long-timeout retry */
     } else if (
         slot->slow_request == 0 && health->last != GROUP_FAIL &&
-        timeout_for_slow_server_ms(slot) > timeout_ms) {
-        struct world_request request = policy_get_probe_request(c->policy, slot->probe, slot->node);
+        long_timeout_ms(slot) > timeout_ms) {
+        struct world_request request = policy_probe_request(c->policy, slot->probe, slot->node);
 
-        request.timeout_ms = timeout_for_slow_server_ms(slot);
-        slot->slow_request =
-            world_start_io_request(c->world, &request, on_long_timeout_probe_done, slot);
+        request.timeout_ms = long_timeout_ms(slot);
+        slot->slow_request = world_start(c->world, &request, on_slow_probe_done, slot);
     }
 }
 
-static void on_probe_request_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
     bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
@@ -314,16 +308,16 @@ static void on_probe_request_done(void *arg, uint64_t request, const struct worl
     if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
-    if (timeout_for_slow_server_ms(arg) > 0) {
-        track_latency_and_retry_slow_probe(arg, result);
+    if (long_timeout_ms(arg) > 0) {
+        track_latency(arg, result);
     }
-    on_probe_or_status_check_done(arg, &seen);
+    on_task_done(arg, &seen);
 }
 
-static void start_probe_or_status_check(struct schedule_slot *slot, bool periodic)
+static void start_probe(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
-    const struct policy_table *table = policy_get_parsed_definition(c->policy);
+    const struct policy_table *table = policy_definition(c->policy);
     bool is_status_check = slot->probe == CONTROLLER_STATUS_CHECK;
     struct world_request request;
     int64_t timeout_ms =
@@ -333,15 +327,15 @@ static void start_probe_or_status_check(struct schedule_slot *slot, bool periodi
     slot->busy = slot->asked = true;
     slot->began_ms = world_now_ms(c->world);
     if (!is_status_check && !table->probe[slot->probe].scripted) {
-        request = policy_get_probe_request(c->policy, slot->probe, slot->node);
-        request.timeout_ms = extend_probe_timeout_ms(slot, timeout_ms);
-        slot->request = world_start_io_request(c->world, &request, on_probe_request_done, slot);
+        request = policy_probe_request(c->policy, slot->probe, slot->node);
+        request.timeout_ms = extend_timeout_ms(slot, timeout_ms);
+        slot->request = world_start(c->world, &request, on_request_done, slot);
         return;
     }
     slot->task = policy_start_task(
         c->policy, is_status_check ? POLICY_STATUS : POLICY_PROBE,
         is_status_check ? periodic : slot->probe, slot->node, slot->began_ms + timeout_ms,
-        on_probe_or_status_check_done, slot, &error);
+        on_task_done, slot, &error);
     if (slot->task == NULL) {
         slot->busy = false;
         controller_log(c, WORLD_WARNING, slot->node, "probe", "%s", error.text);
@@ -350,25 +344,25 @@ static void start_probe_or_status_check(struct schedule_slot *slot, bool periodi
 
 /* Expires a probe result that an external alarm has set. After a restart, sets it from an open
  * alarm. */
-static void expire_or_restore_alert_result(struct schedule_slot *slot)
+static void refresh_external_probe(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
 
     if (health->last == GROUP_UNKNOWN && group_find_open_alert(c->group, slot->node) != NULL) {
         schedule_alert_expiry(c, slot->node, slot->probe);
-        report_finished_probe_to_group(
+        report_probe(
             slot, GROUP_FAIL, 0, 0,
             "an alarm from before batond's restart reports this node as down");
     } else if (health->last != GROUP_UNKNOWN) {
-        report_finished_probe_to_group(
+        report_probe(
             slot, GROUP_UNKNOWN, 0, 0, "the last report from the monitoring system has expired");
     }
 }
 
 /* Detects from a late timer that this process was suspended, stopped or starved of CPU time. Only
  * the first late timer reports the stall to the group. */
-static void detect_process_stall(struct schedule_slot *slot)
+static void detect_stall(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
@@ -382,7 +376,7 @@ static void detect_process_stall(struct schedule_slot *slot)
 
 /* Returns true if a probe's rapid repeats can stop: its suspected outcome is confirmed or refuted,
  * or the probe no longer applies to the node's role. */
-static bool can_stop_rapid_probe_repeats(const struct schedule_slot *slot)
+static bool can_stop_repeats(const struct schedule_slot *slot)
 {
     const struct group *group = slot->controller->group;
     const struct group_health *health = &group->node[slot->node].health[slot->probe];
@@ -399,28 +393,28 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
     (void)request;
     (void)result;
     slot->timer = 0;
-    if (is_probe_fed_by_alerts(slot)) {
-        expire_or_restore_alert_result(slot);
+    if (is_external_probe(slot)) {
+        refresh_external_probe(slot);
         return;
     }
-    detect_process_stall(slot);
-    if (slot->urgent != GROUP_UNKNOWN && can_stop_rapid_probe_repeats(slot)) {
+    detect_stall(slot);
+    if (slot->urgent != GROUP_UNKNOWN && can_stop_repeats(slot)) {
         slot->urgent = GROUP_UNKNOWN;
-        schedule_next_probe_run(slot);
+        schedule_next_run(slot);
         return;
     }
-    schedule_next_probe_run(slot);
+    schedule_next_run(slot);
     if (!slot->busy && !is_probe_inactive(slot)) {
-        start_probe_or_status_check(slot, true);
+        start_probe(slot, true);
     }
 }
 
-void schedule_repeat_probe_rapidly(struct schedule_slot *slot)
+void schedule_rapid_repeats(struct schedule_slot *slot)
 {
     controller_cancel_request(slot->controller, &slot->timer);
     if (slot->urgent == GROUP_UNKNOWN) {
         /* Step back one interval, so that the regular run just cancelled is not skipped. */
-        slot->due_ms -= probe_or_check_interval_ms(slot);
+        slot->due_ms -= slot_interval_ms(slot);
     }
     slot->urgent = GROUP_FAIL;
     slot->asked = false;
@@ -442,7 +436,7 @@ enum baton_err controller_announce_address(struct controller *controller, struct
         if (slot->node == owner && slot->probe != CONTROLLER_STATUS_CHECK &&
             strcmp(c->group->rules.probe[slot->probe].name, CONTROLLER_ANNOUNCED) == 0) {
             if (!slot->busy) {
-                schedule_repeat_probe_rapidly(slot);
+                schedule_rapid_repeats(slot);
             }
             return BATON_OK;
         }
@@ -452,12 +446,11 @@ enum baton_err controller_announce_address(struct controller *controller, struct
         "the policy has no probe \"" CONTROLLER_ANNOUNCED
         "\" to announce the address: see floating_ip.announce_probe "
         "in baton-lua(7)%s",
-        !controller_is_probing_node(c, owner)
-            ? "; or run this command on the node that has the address"
-            : "");
+        !controller_probes_node(c, owner) ? "; or run this command on the node that has the address"
+                                          : "");
 }
 
-void schedule_status_check_now(struct controller *c, int node)
+void schedule_status_check(struct controller *c, int node)
 {
     int i;
 
@@ -470,7 +463,7 @@ void schedule_status_check_now(struct controller *c, int node)
         if (slot->busy) {
             slot->again = true; /* the running check may predate this request, so repeat it */
         } else {
-            start_probe_or_status_check(slot, false);
+            start_probe(slot, false);
         }
     }
 }
@@ -484,7 +477,7 @@ void schedule_alert_expiry(struct controller *c, int node, int probe)
 
         if (slot->node == node && slot->probe == probe) {
             controller_cancel_request(c, &slot->timer);
-            arm_probe_timer(slot, policy_get_parsed_definition(c->policy)->probe[probe].expires_ms);
+            arm_probe_timer(slot, policy_definition(c->policy)->probe[probe].expires_ms);
         }
     }
 }
@@ -505,12 +498,11 @@ void schedule_start_probes(struct controller *c)
             slot->controller = c;
             slot->node = node;
             slot->probe = probe;
-            slot->due_ms = now - (int64_t)(c->phase * (double)probe_or_check_interval_ms(slot));
-            if (is_probe_fed_by_alerts(slot) &&
+            slot->due_ms = now - (int64_t)(c->phase * (double)slot_interval_ms(slot));
+            if (is_external_probe(slot) &&
                 c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
                 /* expiry timer for an alarm from before the reload */
-                arm_probe_timer(
-                    slot, policy_get_parsed_definition(c->policy)->probe[probe].expires_ms);
+                arm_probe_timer(slot, policy_definition(c->policy)->probe[probe].expires_ms);
             } else {
                 /* A probe that passes is repeated rapidly until it counts as OK. */
                 slot->urgent = probe != CONTROLLER_STATUS_CHECK ? GROUP_OK : GROUP_UNKNOWN;
@@ -522,7 +514,7 @@ void schedule_start_probes(struct controller *c)
 }
 
 /* Closes the idle connections that watch a node's service: a stopping server waits for them. */
-void schedule_end_service_exit_watches(struct controller *c, int node)
+void schedule_close_tripwires(struct controller *c, int node)
 {
     int i;
 

@@ -32,7 +32,7 @@ __attribute__((format(printf, 3, 4))) static void add_finding(
 }
 
 /* Returns true if some probes connect to the service as a client does, and all just passed. */
-static bool do_client_probes_pass(const struct group *g, const struct group_node *n)
+static bool client_probes_pass(const struct group *g, const struct group_node *n)
 {
     bool passed = false;
 
@@ -49,12 +49,12 @@ static bool do_client_probes_pass(const struct group *g, const struct group_node
 }
 
 /* Returns for how long the probe has been running or retried without passing. */
-static int64_t probe_time_without_success_ms(const struct controller *c, int node, int probe)
+static int64_t probe_pending_ms(const struct controller *c, int node, int probe)
 {
     const struct group_health *health = &c->group->node[node].health[probe];
     int64_t ms = health->last == GROUP_OK
                      ? 0
-                     : health->run * policy_get_parsed_definition(c->policy)->probe[probe].every_ms;
+                     : health->run * policy_definition(c->policy)->probe[probe].every_ms;
 
     for (int i = 0; i < c->n_slots; i++) {
         if (c->slot[i].busy && c->slot[i].node == node && c->slot[i].probe == probe) {
@@ -64,15 +64,14 @@ static int64_t probe_time_without_success_ms(const struct controller *c, int nod
     return ms;
 }
 
-static void assess_probe_result(
-    const struct controller *c, int probe, struct controller_service *service)
+static void assess_probe(const struct controller *c, int probe, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
     const struct group_probe_rules *rules = &g->rules.probe[probe];
     const struct group_health *health = &n->health[probe];
     const char *kind = rules->needed ? "requirement" : "probe";
-    bool overdue = probe_time_without_success_ms(c, service->node, probe) >= OVERDUE_MS;
+    bool overdue = probe_pending_ms(c, service->node, probe) >= OVERDUE_MS;
 
     if (health->status == GROUP_FAIL
             ? health->last != GROUP_OK
@@ -90,8 +89,7 @@ static void assess_probe_result(
             "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
-        if (overdue &&
-            !(do_client_probes_pass(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
+        if (overdue && !(client_probes_pass(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
                 rules->name, health->detail);
@@ -103,7 +101,7 @@ static void assess_probe_result(
     }
 }
 
-static void assess_probe_results(
+static void assess_probes(
     const struct controller *c, bool requirements, struct controller_service *service)
 {
     const struct group *g = c->group;
@@ -111,15 +109,14 @@ static void assess_probe_results(
     for (int i = 0; i < g->rules.n_probes; i++) {
         if ((requirements ? g->rules.probe[i].needed : g->rules.probe[i].own) &&
             !g->node[service->node].health[i].resting) {
-            assess_probe_result(c, i, service);
+            assess_probe(c, i, service);
         }
     }
 }
 
 /* Checks the probes of lua/defaults.lua that test the network paths and the node's own disk. A
  * failure is only a doubt: clients may use another path, and the service may not need that disk. */
-static void assess_network_and_disk_probes(
-    const struct group *g, struct controller_service *service)
+static void assess_infrastructure(const struct group *g, struct controller_service *service)
 {
     const struct group_node *n = &g->node[service->node];
 
@@ -137,11 +134,10 @@ static void assess_network_and_disk_probes(
 }
 
 /* Returns true if clients may be served although this resource is not running. */
-static bool may_serve_without_resource(
-    const struct group *g, const struct group_node *n, int resource)
+static bool may_serve_without(const struct group *g, const struct group_node *n, int resource)
 {
     if (!g->rules.resource[resource].address) {
-        return n->listener[0] != '\0' || (n->running == GROUP_YES && do_client_probes_pass(g, n));
+        return n->listener[0] != '\0' || (n->running == GROUP_YES && client_probes_pass(g, n));
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->rules.resource[i].address && n->resource[i].status.state == GROUP_RESOURCE_RUNNING) {
@@ -151,19 +147,17 @@ static bool may_serve_without_resource(
     return false;
 }
 
-static void report_why_resource_is_not_running(
-    const struct controller *c, int i, struct controller_service *service)
+static void explain_resource(const struct controller *c, int i, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
     const struct group_start_failure *failure = controller_last_failed_start(c, service->node);
     const char *name = g->rules.resource[i].name;
-    const char *detail = controller_resource_status_text(c, service->node, i);
+    const char *detail = controller_resource_detail(c, service->node, i);
     const char *colon = detail[0] != '\0' ? ": " : "";
     enum group_resource_state state = n->resource[i].shown;
     enum controller_service_level level =
-        n->running == GROUP_UNSURE || may_serve_without_resource(g, n, i) ? SERVICE_IN_DOUBT
-                                                                          : SERVICE_DOWN;
+        n->running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
     char span[64];
 
     if (state == GROUP_RESOURCE_UNKNOWN) {
@@ -186,8 +180,7 @@ static void report_why_resource_is_not_running(
     }
 }
 
-static void assess_service_on_node(
-    const struct controller *c, int node, struct controller_service *service)
+static void assess_node(const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[node];
@@ -199,9 +192,9 @@ static void assess_service_on_node(
             n->name);
         return;
     }
-    if (n->running == GROUP_UNSURE && n->managed && group_is_node_confirmed_stopped(n)) {
+    if (n->running == GROUP_UNSURE && n->managed && group_node_is_clear(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
-    } else if (n->running == GROUP_UNSURE && !do_client_probes_pass(g, n)) {
+    } else if (n->running == GROUP_UNSURE && !client_probes_pass(g, n)) {
         if (n->state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
@@ -210,25 +203,24 @@ static void assess_service_on_node(
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
     }
-    assess_probe_results(c, true, service);
+    assess_probes(c, true, service);
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (n->resource[i].shown != GROUP_RESOURCE_RUNNING &&
             n->resource[i].shown != GROUP_RESOURCE_PENDING) {
-            report_why_resource_is_not_running(c, i, service);
+            explain_resource(c, i, service);
         }
     }
-    assess_probe_results(c, false, service);
-    assess_network_and_disk_probes(g, service);
+    assess_probes(c, false, service);
+    assess_infrastructure(g, service);
 }
 
-void controller_assess_service_health(
-    const struct controller *controller, struct controller_service *out)
+void controller_assess_service(const struct controller *controller, struct controller_service *out)
 {
     const struct group *g = controller->group;
     struct controller_service other;
 
     if (g->owner >= 0) {
-        assess_service_on_node(controller, g->owner, out);
+        assess_node(controller, g->owner, out);
     } else {
         /* Without an owner, a paused group may still run on a node removed from the
          * configuration. */
@@ -239,11 +231,11 @@ void controller_assess_service_health(
         enum group_answer runs = g->node[i].running;
 
         if (i != g->owner && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->owner < 0))) {
-            assess_service_on_node(controller, i, &other);
+            assess_node(controller, i, &other);
             *out = other.level < out->level ? other : *out;
         } else if (
             i != g->owner && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
-            (g->paused || !group_is_node_confirmed_stopped(&g->node[i]))) {
+            (g->paused || !group_node_is_clear(&g->node[i]))) {
             out->level = SERVICE_UNREACHABLE; /* the service may have been started here by hand */
         }
     }

@@ -6,15 +6,14 @@
 /* How long the connection that watches the service stays open: beyond any server's idle timeout. */
 #define TRIPWIRE_MS (3600 * INT64_C(1000))
 
-static void on_service_exit_watch_ended(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_watch_ended(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
 
     (void)request;
     slot->wire = 0;
     if (result->outcome == WORLD_FAIL) {
-        schedule_repeat_probe_rapidly(slot);
+        schedule_rapid_repeats(slot);
     } else if (result->outcome == WORLD_UNKNOWN && !slot->wire_failed) {
         controller_log(
             slot->controller, WORLD_WARNING, slot->node, "probe",
@@ -25,16 +24,16 @@ static void on_service_exit_watch_ended(
 }
 
 /* Allows one watch connection per probe interval, in case the server closes each immediately. */
-static bool should_start_service_exit_watch(const struct schedule_slot *slot, int64_t now_ms)
+static bool should_start_watch(const struct schedule_slot *slot, int64_t now_ms)
 {
     const struct controller *c = slot->controller;
-    const struct policy_probe *probe = &policy_get_parsed_definition(c->policy)->probe[slot->probe];
+    const struct policy_probe *probe = &policy_definition(c->policy)->probe[slot->probe];
 
     return probe->tripwire && slot->wire == 0 &&
            (slot->wire_ms == 0 || now_ms - slot->wire_ms >= probe->every_ms);
 }
 
-void tripwire_update_service_exit_watch(struct schedule_slot *slot, enum group_outcome seen)
+void tripwire_update(struct schedule_slot *slot, enum group_outcome seen)
 {
     struct controller *c = slot->controller;
     int64_t now_ms = world_now_ms(c->world);
@@ -44,10 +43,10 @@ void tripwire_update_service_exit_watch(struct schedule_slot *slot, enum group_o
     if (seen != GROUP_OK || c->group->owner != slot->node || moves) {
         controller_cancel_request(c, &slot->wire);
     } else if (
-        should_start_service_exit_watch(slot, now_ms) &&
-        policy_build_service_exit_watch(c->policy, slot->probe, slot->node, &wire)) {
+        should_start_watch(slot, now_ms) &&
+        policy_tripwire_request(c->policy, slot->probe, slot->node, &wire)) {
         wire.timeout_ms = TRIPWIRE_MS;
         slot->wire_ms = now_ms;
-        slot->wire = world_start_io_request(c->world, &wire, on_service_exit_watch_ended, slot);
+        slot->wire = world_start(c->world, &wire, on_watch_ended, slot);
     }
 }

@@ -73,7 +73,7 @@ static const char *const fact_names[FSM_FACTS] = {
     "if the move is a failback",
 };
 
-const struct fsm_row *fsm_transition_table(size_t *count)
+const struct fsm_row *fsm_rows(size_t *count)
 {
     *count = N_ROWS;
     return rows;
@@ -118,7 +118,7 @@ enum baton_err fsm_state_parse(const char *name, enum fsm_state *state, struct b
         name);
 }
 
-static size_t append_to_message(char *text, size_t size, size_t used, const char *word)
+static size_t append_word(char *text, size_t size, size_t used, const char *word)
 {
     if (used < size) {
         used += (size_t)snprintf(text + used, size - used, "%s", word);
@@ -127,7 +127,7 @@ static size_t append_to_message(char *text, size_t size, size_t used, const char
 }
 
 /* Writes the descriptions of the transition conditions in `facts`, joined by " and ". */
-static void format_transition_conditions(char *text, size_t size, unsigned facts)
+static void format_conditions(char *text, size_t size, unsigned facts)
 {
     size_t used = 0;
     unsigned i;
@@ -135,13 +135,13 @@ static void format_transition_conditions(char *text, size_t size, unsigned facts
     text[0] = '\0';
     for (i = 0; i < FSM_FACTS; i++) {
         if ((facts & (1u << i)) != 0) {
-            used = append_to_message(text, size, used, used > 0 ? " and " : "");
-            used = append_to_message(text, size, used, fact_names[i]);
+            used = append_word(text, size, used, used > 0 ? " and " : "");
+            used = append_word(text, size, used, fact_names[i]);
         }
     }
 }
 
-static enum baton_err format_transition_refusal(
+static enum baton_err refuse_transition(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row *near,
     struct baton_error *error)
 {
@@ -153,8 +153,8 @@ static enum baton_err format_transition_refusal(
             error, BATON_REFUSED, "state %s has no transition for the event \"%s\"",
             fsm_state_name(state), fsm_event_name(event));
     }
-    format_transition_conditions(missing, sizeof missing, near->needs & ~facts);
-    format_transition_conditions(barred, sizeof barred, near->excludes & facts);
+    format_conditions(missing, sizeof missing, near->needs & ~facts);
+    format_conditions(barred, sizeof barred, near->excludes & facts);
     return baton_fail(
         error, BATON_REFUSED, "%s → %s on \"%s\" is %s%s%s%s%s", fsm_state_name(state),
         fsm_state_name(near->to), fsm_event_name(event), missing[0] != '\0' ? "allowed only " : "",
@@ -181,7 +181,7 @@ enum baton_err fsm_find_transition(
         }
         near = row;
     }
-    return format_transition_refusal(state, event, facts, near, error);
+    return refuse_transition(state, event, facts, near, error);
 }
 
 int fsm_edge_exists(enum fsm_state from, enum fsm_state to)
@@ -196,7 +196,7 @@ int fsm_edge_exists(enum fsm_state from, enum fsm_state to)
     return 0;
 }
 
-enum baton_err fsm_get_event_for_policy_transition(
+enum baton_err fsm_find_event(
     enum fsm_state from, enum fsm_state to, enum fsm_event *event, struct baton_error *error)
 {
     if (from == FSM_STANDBY && to == FSM_FAILING_OVER) {

@@ -79,10 +79,10 @@ int fsm_edge_exists(enum fsm_state from, enum fsm_state to);
 
 /* Finds the event (FSM_PROMOTE or FSM_RECLAIM) for a transition that a policy requests. Returns
  * BATON_REFUSED, with a list of the allowed transitions, if a policy can't request this one. */
-enum baton_err fsm_get_event_for_policy_transition(
+enum baton_err fsm_find_event(
     enum fsm_state from, enum fsm_state to, enum fsm_event *event, struct baton_error *error);
 
-const struct fsm_row *fsm_transition_table(size_t *count);
+const struct fsm_row *fsm_rows(size_t *count);
 
 /* Return the display names of states ("FailingOver"), events ("promote") and facts. Never NULL. */
 const char *fsm_state_name(enum fsm_state state);

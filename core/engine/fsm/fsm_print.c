@@ -10,7 +10,7 @@ static const char *const fact_words[FSM_FACTS] = {
     "clear",      "serves", "forced",     "failback",
 };
 
-static void append_transition_conditions(
+static void append_conditions(
     struct text_buffer *out, const struct fsm_row *row, const char *separator)
 {
     const char *before = "";
@@ -20,7 +20,7 @@ static void append_transition_conditions(
         unsigned bit = 1u << i;
 
         if (((row->needs | row->excludes) & bit) != 0) {
-            text_appendf_truncating(
+            text_append(
                 out, "%s%s%s", before, (row->excludes & bit) != 0 ? "not " : "", fact_words[i]);
             before = separator;
         }
@@ -34,20 +34,19 @@ size_t fsm_print_text(char *buffer, size_t size)
     size_t count, i;
     int state;
 
-    rows = fsm_transition_table(&count);
-    text_appendf_truncating(
-        &out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "if");
+    rows = fsm_rows(&count);
+    text_append(&out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "if");
     for (i = 0; i < count; i++) {
         for (state = 0; state < FSM_STATES; state++) {
             if ((rows[i].from & FSM_BIT(state)) == 0) {
                 continue;
             }
-            text_appendf_truncating(
+            text_append(
                 &out, "%3d  %-12s %-10s %-*s", rows[i].id, fsm_state_name((enum fsm_state)state),
                 fsm_event_name(rows[i].on), (rows[i].needs | rows[i].excludes) != 0 ? 13 : 0,
                 fsm_state_name(rows[i].to));
-            append_transition_conditions(&out, &rows[i], ", ");
-            text_appendf_truncating(&out, "\n     %s\n", rows[i].why);
+            append_conditions(&out, &rows[i], ", ");
+            text_append(&out, "\n     %s\n", rows[i].why);
         }
     }
     return out.len;
@@ -62,13 +61,13 @@ size_t fsm_print_dot(char *buffer, size_t size)
     size_t count, i;
     int state;
 
-    rows = fsm_transition_table(&count);
-    text_appendf_truncating(
+    rows = fsm_rows(&count);
+    text_append(
         &out, "digraph baton {\n  rankdir=LR;\n"
               "  node [shape=box, style=\"rounded,filled\", fontname=\"sans-serif\"];\n"
               "  edge [fontname=\"sans-serif\", fontsize=10];\n");
     for (state = 0; state < FSM_STATES; state++) {
-        text_appendf_truncating(
+        text_append(
             &out, "  %s [fillcolor=\"%s\"%s];\n", fsm_state_name((enum fsm_state)state),
             fill[state], state == FSM_UNKNOWN ? ", style=\"rounded,dashed\"" : "");
     }
@@ -77,13 +76,13 @@ size_t fsm_print_dot(char *buffer, size_t size)
             if ((rows[i].from & FSM_BIT(state)) == 0) {
                 continue;
             }
-            text_appendf_truncating(
+            text_append(
                 &out, "  %s -> %s [label=\"%s\", tooltip=\"%d: %s\"%s];\n",
                 fsm_state_name((enum fsm_state)state), fsm_state_name(rows[i].to),
                 fsm_event_name(rows[i].on), rows[i].id, rows[i].why,
                 rows[i].on == FSM_PROMOTE || rows[i].on == FSM_RECLAIM ? ", penwidth=2" : "");
         }
     }
-    text_appendf_truncating(&out, "}\n");
+    text_append(&out, "}\n");
     return out.len;
 }

@@ -40,7 +40,7 @@ static uint32_t count_exclusive_resources(const struct group_rules *list)
 
 /* Withdraws the proof that the node is stopped, and returns true, if `list` has more exclusive
  * resources than were proven stopped: one added since then may be running. */
-static bool withdraw_outdated_stop_proof(struct group_node *n, const struct group_rules *list)
+static bool withdraw_stop_proof(struct group_node *n, const struct group_rules *list)
 {
     if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
         n->belief_scope >= count_exclusive_resources(list)) {
@@ -50,20 +50,19 @@ static bool withdraw_outdated_stop_proof(struct group_node *n, const struct grou
     return true;
 }
 
-void belief_restore_stop_proofs(struct group *g, const struct group_memory *memory)
+void belief_restore(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].resource =
             memory_calloc((size_t)g->rules.n_resources, sizeof(struct group_resource));
         g->node[i].belief = memory->belief[i];
         g->node[i].belief_scope = memory->belief_scope[i];
-        withdraw_outdated_stop_proof(&g->node[i], &g->rules);
+        withdraw_stop_proof(&g->node[i], &g->rules);
     }
 }
 
 /* Updates whether the node may run the service. A start has no boot ID: a reboot may precede it. */
-void belief_apply_stop_or_run_evidence(
-    struct group *g, struct group_effects *fx, int node, enum evidence evidence)
+void belief_apply(struct group *g, struct group_effects *fx, int node, enum evidence evidence)
 {
     struct group_node *n = &g->node[node];
     struct group_record *record;
@@ -81,11 +80,11 @@ void belief_apply_stop_or_run_evidence(
     }
     n->belief = rules[evidence].to;
     n->belief_scope = scope;
-    record = effects_add_journal_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
+    record = effects_add_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
     record->node = node;
     record->value[0] = n->belief;
     record->value[1] = scope;
-    if (group_is_node_confirmed_stopped(n)) {
+    if (group_node_is_clear(n)) {
         n->listener[0] = '\0';
         n->stop_fails = 0;
         n->failing_ms = 0;
@@ -93,7 +92,7 @@ void belief_apply_stop_or_run_evidence(
     }
 }
 
-int group_find_resource_in_state(const struct group *g, int node, enum group_resource_state state)
+int group_find_resource(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->node[node].resource[i].status.state == state) {
@@ -148,7 +147,7 @@ static void apply_resource_status(
             status.detail, "crash loop: %d automatic restarts within two minutes",
             GROUP_CRASH_LOOP);
         if (!looped) {
-            node_exhaust_restart_attempts(g, node);
+            node_exhaust_restarts(g, node);
         }
     }
     r->status = status;
@@ -187,8 +186,7 @@ static enum group_answer is_any_resource_running(const struct group *g, const st
     return runs;
 }
 
-static void set_node_running_status(
-    struct group *g, int node, enum group_answer running, const char *why)
+static void set_running(struct group *g, int node, enum group_answer running, const char *why)
 {
     struct group_node *n = &g->node[node];
     bool whole = are_all_resources_up(&g->rules, n);
@@ -217,11 +215,10 @@ void belief_set_resource_state(
         memset(r->restart_ms, 0, sizeof r->restart_ms);
     }
     n->evidence_ms = g->now_ms;
-    set_node_running_status(g, node, is_any_resource_running(g, n), detail);
+    set_running(g, node, is_any_resource_running(g, n), detail);
 }
 
-void belief_remap_resources_on_reload(
-    struct group *g, int node, const struct group_rules *new_rules)
+void belief_remap_resources(struct group *g, int node, const struct group_rules *new_rules)
 {
     struct group_node *n = &g->node[node];
     struct group_resource *list = memory_calloc((size_t)new_rules->n_resources, sizeof *list);
@@ -236,39 +233,39 @@ void belief_remap_resources_on_reload(
     }
     if (!n->managed && n->belief_scope != 0) {
         n->belief = GROUP_CLEAR; /* Assume the peer stopped, then check that its proof suffices. */
-        withdraw_outdated_stop_proof(n, new_rules);
-    } else if (withdraw_outdated_stop_proof(n, new_rules)) {
-        belief_invalidate_node_status(g, node, "no status since a resource was added");
+        withdraw_stop_proof(n, new_rules);
+    } else if (withdraw_stop_proof(n, new_rules)) {
+        belief_invalidate_status(g, node, "no status since a resource was added");
     } else if (
         new_rules->n_resources < g->rules.n_resources && n->running == GROUP_YES && !n->whole) {
         /* The resource that was down may have been removed. */
-        belief_invalidate_node_status(g, node, "no answer yet");
+        belief_invalidate_status(g, node, "no answer yet");
     }
     memory_free(n->resource);
     n->resource = list;
     n->whole = are_all_resources_up(new_rules, n);
 }
 
-void belief_invalidate_shutdown_proof(struct group *g, int node)
+void belief_invalidate_shutdown(struct group *g, int node)
 {
     g->node[node].shutdown_evidence_ms = g->now_ms;
 }
 
-void belief_invalidate_node_status(struct group *g, int node, const char *why)
+void belief_invalidate_status(struct group *g, int node, const char *why)
 {
     g->node[node].evidence_ms = g->node[node].shutdown_evidence_ms = g->now_ms;
-    set_node_running_status(g, node, GROUP_UNSURE, why);
+    set_running(g, node, GROUP_UNSURE, why);
 }
 
-void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node)
+void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
 {
-    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_PAUSE_ENDED);
-    belief_invalidate_node_status(g, node, "no answer yet");
+    belief_apply(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    belief_invalidate_status(g, node, "no answer yet");
     g->node[node].met = false;
     g->node[node].failing_ms = 0;
 }
 
-void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, int node)
+void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
     bool rebooted = n->belief == GROUP_MAY_RUN && n->belief_scope != 0 && n->boot != 0 &&
@@ -276,8 +273,8 @@ void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, in
 
     if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_is_unverified(g, node) &&
         (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE) ||
-         (n->shutting_down && !step_is_starting_resource(g)))) {
-        belief_apply_stop_or_run_evidence(
+         (n->shutting_down && !step_starts_resource(g)))) {
+        belief_apply(
             g, fx, node,
             n->shutting_down ? EVIDENCE_STOPPED
             : rebooted       ? EVIDENCE_REBOOTED
@@ -285,18 +282,17 @@ void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, in
     }
 }
 
-static void apply_node_status_reply(
+static void apply_status_reply(
     struct group *g, int node, const struct group_status *status, const char *detail)
 {
     struct group_node *n = &g->node[node];
     uint32_t boot = status->boot[0] == '\0'
                         ? 0
                         : (uint32_t)(text_hash(TEXT_HASH, status->boot) % UINT32_MAX) + 1;
-    bool was_up =
-        n->met && n->whole && group_find_resource_in_state(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
+    bool was_up = n->met && n->whole && group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
     if (n->boot != 0 && boot != 0 && boot != n->boot) {
-        fencing_token_mark_for_recheck(g, node);
+        fencing_token_invalidate(g, node);
     }
     n->boot = boot;
     n->known_boot = boot != 0 ? boot : n->known_boot;
@@ -311,13 +307,13 @@ static void apply_node_status_reply(
         apply_resource_status(g, node, i, status->resource[i]);
         detail = belief_is_crash_loop(g, node, i) ? n->resource[i].status.detail : detail;
     }
-    set_node_running_status(g, node, is_any_resource_running(g, n), detail);
+    set_running(g, node, is_any_resource_running(g, n), detail);
     if (n->whole || was_up) {
         n->failing_ms = n->whole ? 0 : g->now_ms;
     }
 }
 
-static bool is_proof_of_shutdown(const struct group *g, const struct group_status *status)
+static bool proves_shutdown(const struct group *g, const struct group_status *status)
 {
     if (status == NULL || !status->stopped_at_shutdown || status->listener[0] != '\0') {
         return false;
@@ -337,7 +333,7 @@ static bool is_status_stale(
 {
     bool is_recent = requested_ms >= n->evidence_ms;
 
-    if (!is_proof_of_shutdown(g, status)) {
+    if (!proves_shutdown(g, status)) {
         return !is_recent;
     }
     /* During a start, the report of a shutdown can't clear the node, and only ends that start. So
@@ -346,18 +342,18 @@ static bool is_status_stale(
 }
 
 /* A "stopped" long after the deadline counts as unknown: it predates a suspend of this machine. */
-void belief_apply_status_check(
+void belief_apply_status(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
     int64_t requested_ms, const char *detail)
 {
     struct group_node *n = &g->node[node];
-    bool is_starting = operation_is_on_node(g, node) && step_is_starting_resource(g);
+    bool is_starting = operation_is_on_node(g, node) && step_starts_resource(g);
 
     if (is_status_stale(g, n, status, requested_ms, is_starting)) {
         return;
     }
     if (status == NULL) {
-        set_node_running_status(g, node, GROUP_UNSURE, detail);
+        set_running(g, node, GROUP_UNSURE, detail);
         node_update_health(g, node);
         return;
     }
@@ -367,36 +363,34 @@ void belief_apply_status_check(
     if (requested_ms > n->evidence_ms) {
         n->evidence_ms = requested_ms;
     }
-    apply_node_status_reply(g, node, status, detail);
+    apply_status_reply(g, node, status, detail);
     if (n->running == GROUP_YES || n->listener[0] != '\0') {
-        belief_apply_stop_or_run_evidence(
-            g, fx, node, is_starting ? EVIDENCE_START : EVIDENCE_SEEN);
+        belief_apply(g, fx, node, is_starting ? EVIDENCE_START : EVIDENCE_SEEN);
     } else if (n->stranger) {
-        set_node_running_status(g, node, GROUP_UNSURE, fencing_token_missing_text);
+        set_running(g, node, GROUP_UNSURE, fencing_token_missing_text);
     } else if (g->now_ms - requested_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
-        set_node_running_status(
-            g, node, GROUP_UNSURE, "the response to the status check came too late");
+        set_running(g, node, GROUP_UNSURE, "the response to the status check came too late");
     }
-    belief_mark_stopped_if_proven(g, fx, node);
+    belief_check_stop_proof(g, fx, node);
     for (int i = 0; node == g->owner && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
-        belief_apply_stop_or_run_evidence(g, fx, i, EVIDENCE_NOT_MOVED);
+        belief_apply(g, fx, i, EVIDENCE_NOT_MOVED);
     }
-    node_clear_failures_if_responding(g, node, requested_ms);
+    node_handle_response(g, node, requested_ms);
     node_update_health(g, node);
 }
 
 /* A peer that publishes no state has no etcd lease, and stopped its service before the expiry. */
-void belief_copy_peer_resource_states(struct group *g, int node, const struct group_member *member)
+void belief_copy_from_peer(struct group *g, int node, const struct group_member *member)
 {
     struct group_node *n = &g->node[node];
 
     for (int i = 0; i < g->rules.n_resources; i++) {
         set_resource_state(g, &n->resource[i], member->resource[i]);
     }
-    set_node_running_status(g, node, member->running, member->status_why);
+    set_running(g, node, member->running, member->status_why);
     SET_TEXT(n->listener, member->has_listener ? member->status_why : "");
     n->met = n->met || (n->alive && n->running != GROUP_UNSURE);
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
     n->belief_scope = member->may_run ? 0 : member->belief_scope;
-    withdraw_outdated_stop_proof(n, &g->rules);
+    withdraw_stop_proof(n, &g->rules);
 }

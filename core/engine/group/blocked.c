@@ -9,7 +9,7 @@
 
 /* Ranks the reasons for blocking a group; a lower rank never replaces a higher one. Reasons that
  * need an operator or a new policy rank highest, then a journal failure, then all others. */
-static int get_blocking_reason_priority(enum group_blocked blocked)
+static int reason_priority(enum group_blocked blocked)
 {
     static const int ranks[] = {
         [GROUP_BLOCKED_JOURNAL] = 1,
@@ -21,13 +21,13 @@ static int get_blocking_reason_priority(enum group_blocked blocked)
 }
 
 /* Returns true if a fault of this daemon blocks the group, not a wait for a node or operator. */
-bool blocked_is_caused_by_daemon_fault(enum group_blocked blocked)
+bool blocked_is_daemon_fault(enum group_blocked blocked)
 {
-    return get_blocking_reason_priority(blocked) > 0;
+    return reason_priority(blocked) > 0;
 }
 
 /* Blocks the group. An existing block is not announced again, since its text may change often. */
-void blocked_block_group(
+void blocked_set(
     struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
     const char *format, ...)
 {
@@ -38,11 +38,10 @@ void blocked_block_group(
     va_start(args, format);
     vsnprintf(why, sizeof why, format, args);
     va_end(args);
-    if (get_blocking_reason_priority(blocked) < get_blocking_reason_priority(g->blocked)) {
+    if (reason_priority(blocked) < reason_priority(g->blocked)) {
         return;
     }
-    if (g->blocked == blocked &&
-        (g->blocked_node == node || blocked_is_caused_by_daemon_fault(blocked))) {
+    if (g->blocked == blocked && (g->blocked_node == node || blocked_is_daemon_fault(blocked))) {
         SET_TEXT(g->blocked_why, why);
         return;
     }
@@ -50,15 +49,14 @@ void blocked_block_group(
     g->blocked_since_ms = g->now_ms;
     g->blocked_node = node;
     SET_TEXT(g->blocked_why, why);
-    record = effects_add_journal_record(g, fx, GROUP_REC_BLOCKED, why);
+    record = effects_add_record(g, fx, GROUP_REC_BLOCKED, why);
     record->node = node;
-    SET_TEXT(record->name, group_blocked_reason_name(blocked));
+    SET_TEXT(record->name, group_blocked_name(blocked));
     effects_add_notice(fx, GROUP_NOTICE_BLOCKED, node, "%s", why);
 }
 
 /* Blocks the group until `node` is confirmed stopped. A long message keeps its advice intact. */
-static void block_group_until_node_stopped(
-    struct group *g, struct group_effects *fx, int node, bool seen)
+static void await_stop(struct group *g, struct group_effects *fx, int node, bool seen)
 {
     const struct group_node *n = &g->node[node];
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
@@ -80,10 +78,10 @@ static void block_group_until_node_stopped(
             advice, ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
             n->name, g->name, n->name);
     }
-    format_truncated_utf8(
+    effects_format_text(
         why, sizeof why - strlen(advice), "%s is not confirmed stopped: %s", n->name,
-        node_why_stop_is_unconfirmed(g, node));
-    blocked_block_group(g, fx, GROUP_BLOCKED_UNCONFIRMED, node, "%s%s", why, advice);
+        node_unconfirmed_reason(g, node));
+    blocked_set(g, fx, GROUP_BLOCKED_UNCONFIRMED, node, "%s%s", why, advice);
 }
 
 /* Returns a node that may still run the service and needs an operator, or GROUP_NOBODY. */
@@ -101,9 +99,9 @@ static int find_blocking_node(
         const struct group_node *n = &g->node[i];
         bool stuck =
             n->stop_fails > 0 &&
-            (i != g->owner || (n->healthy == GROUP_NO &&
-                               (i == g->blocked_node || (facts_is_in_failed_stop_backoff(g, i) &&
-                                                         n->verdict == GROUP_NO))));
+            (i != g->owner ||
+             (n->healthy == GROUP_NO &&
+              (i == g->blocked_node || (facts_in_stop_backoff(g, i) && n->verdict == GROUP_NO))));
 
         if (n->managed && (stuck || n->listener[0] != '\0' ||
                            (g->owner == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
@@ -115,20 +113,20 @@ static int find_blocking_node(
 
 /* Blocks the group only for lasting problems. A failover that waits for an operator's approval
  * keeps waiting while the service is only restarted on the same node. */
-void blocked_block_or_unblock_group(
+void blocked_update(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
     int node = find_blocking_node(g, row, facts), blocking_node = g->blocked_node;
 
-    if (g->shadow || blocked_is_caused_by_daemon_fault(g->blocked) ||
-        row->needs == DECISION_UNSURE || row->operation == DECISION_REPAIR) {
+    if (g->shadow || blocked_is_daemon_fault(g->blocked) || row->needs == DECISION_UNSURE ||
+        row->operation == DECISION_REPAIR) {
         return;
     }
     if ((row->needs & DECISION_ASK) != 0) {
-        blocked_block_until_approved(g, fx, facts->server[DECISION_NEXT]);
+        blocked_await_approval(g, fx, facts->server[DECISION_NEXT]);
     } else if ((row->needs & DECISION_OTHERS) != 0) {
-        blocked_block_group(
+        blocked_set(
             g, fx, GROUP_BLOCKED_SPLIT_BRAIN, GROUP_NOBODY,
             "several servers run the service and none is recorded as active: stop it by hand on "
             "all "
@@ -136,38 +134,37 @@ void blocked_block_or_unblock_group(
     } else if (node != GROUP_NOBODY) {
         if (g->node[node].stop_fails > 0 ||
             g->now_ms >= node_unreachable_since_ms(g, node) + GROUP_SILENT_MS) {
-            block_group_until_node_stopped(
+            await_stop(
                 g, fx, node,
                 g->node[node].running != GROUP_UNSURE ||
                     (node == g->owner && (facts->set & DECISION_PARTIAL) != 0));
         }
     } else if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
-        blocked_unblock_group(
+        blocked_clear(
             g, fx,
-            group_is_node_confirmed_stopped(&g->node[blocking_node])
-                ? "the node is confirmed stopped"
+            group_node_is_clear(&g->node[blocking_node]) ? "the node is confirmed stopped"
             : facts_is_reachable(g, blocking_node)
                 ? "the node answers and no longer blocks the group"
                 : row->why);
     } else if (
         g->blocked != GROUP_BLOCKED_ASK || row->operation != DECISION_START ||
-        !facts_is_approval_required(g)) {
-        blocked_unblock_group(g, fx, row->why);
+        !facts_needs_approval(g)) {
+        blocked_clear(g, fx, row->why);
     }
 }
 
 /* Blocks the group until an operator approves the failover to `node` (failover="ask"). */
-void blocked_block_until_approved(struct group *g, struct group_effects *fx, int node)
+void blocked_await_approval(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    blocked_block_group(
+    blocked_set(
         g, fx, GROUP_BLOCKED_ASK, node,
         "a failover needs your approval. To let %s take over: baton failover %s --to %s%s", n->name,
         g->name, n->name, n->healthy == GROUP_YES ? "" : " --force --reason TEXT");
 }
 
-void blocked_unblock_group(struct group *g, struct group_effects *fx, const char *why)
+void blocked_clear(struct group *g, struct group_effects *fx, const char *why)
 {
     char text[GROUP_TEXT_MAX];
 
@@ -175,16 +172,15 @@ void blocked_unblock_group(struct group *g, struct group_effects *fx, const char
         return;
     }
     FORMAT_TEXT(
-        text, "the group is no longer blocked (%s): %.180s", group_blocked_reason_name(g->blocked),
-        why);
+        text, "the group is no longer blocked (%s): %.180s", group_blocked_name(g->blocked), why);
     g->blocked = GROUP_BLOCKED_NONE;
     g->blocked_why[0] = '\0';
     g->blocked_node = GROUP_NOBODY;
-    effects_add_journal_note(g, fx, GROUP_NOBODY, GROUP_NOTE_UNBLOCKED, text);
+    effects_add_note(g, fx, GROUP_NOBODY, GROUP_NOTE_UNBLOCKED, text);
     effects_add_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", text);
 }
 
-void group_record_failover_time(struct group *g)
+void group_record_failover(struct group *g)
 {
     if (g->n_moves == GROUP_MOVES_MAX) {
         memmove(g->move_ms, g->move_ms + 1, sizeof g->move_ms[0] * (GROUP_MOVES_MAX - 1));
@@ -195,7 +191,7 @@ void group_record_failover_time(struct group *g)
 
 /* Computes an exponential back-off: `first_ms` after the first attempt, multiplied by `factor` for
  * each further attempt, and capped at `most_ms`. */
-int64_t compute_exponential_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms)
+int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms)
 {
     for (; tries > 1 && first_ms < most_ms; tries--) {
         first_ms *= factor;

@@ -9,7 +9,7 @@ struct verdict {
 };
 
 /* Checks invariant 1 (at most one node owns the group) and 4 (at most one move is in progress). */
-static struct verdict check_node_state_invariants(const struct group *g)
+static struct verdict check_nodes(const struct group *g)
 {
 
     for (int i = 0; i < g->n_nodes; i++) {
@@ -32,8 +32,7 @@ static struct verdict check_node_state_invariants(const struct group *g)
 }
 
 /* Checks that a step about to run on a node is safe and journalled (invariants 1, 2, 5 and 8). */
-static struct verdict check_step_invariants(
-    const struct group *g, const struct group_effect *effect)
+static struct verdict check_step(const struct group *g, const struct group_effect *effect)
 {
     enum group_step_kind kind = effect->u.run.kind;
     int node = effect->u.run.node;
@@ -48,7 +47,7 @@ static struct verdict check_step_invariants(
             2, "only the group's owner, with the current epoch, may start the service"};
     }
     if (kind == GROUP_STEP_START && !g->shadow &&
-        (facts_find_possibly_running_node(g, node) != GROUP_NOBODY ||
+        (facts_find_other_instance(g, node) != GROUP_NOBODY ||
          g->node[node].belief != GROUP_MAY_RUN)) {
         return (struct verdict){
             1, "a start requires that its node, and no other, is marked as possibly running"};
@@ -61,8 +60,7 @@ static struct verdict check_step_invariants(
 }
 
 /* Checks that a new owner or move about to be journalled is allowed (invariants 2, 3 and 6). */
-static struct verdict check_journal_record_invariants(
-    const struct group *g, const struct group_record *record)
+static struct verdict check_record(const struct group *g, const struct group_record *record)
 {
     if (record->kind == GROUP_REC_GRANT) {
         if (g->shadow && record->move_id != 0) {
@@ -84,23 +82,23 @@ static struct verdict check_journal_record_invariants(
 static struct verdict find_broken_invariant(
     const struct group *g, const struct group_effects *fx, int first)
 {
-    struct verdict broken = check_node_state_invariants(g);
+    struct verdict broken = check_nodes(g);
 
     if (broken.number == 0 && g->epoch < g->checked_epoch) {
         broken = (struct verdict){3, "the epoch has decreased"};
     }
     for (int i = first; i < fx->count && broken.number == 0; i++) {
         if (fx->effect[i].kind == GROUP_DO_RUN) {
-            broken = check_step_invariants(g, &fx->effect[i]);
+            broken = check_step(g, &fx->effect[i]);
         } else if (fx->effect[i].kind == GROUP_DO_RECORD) {
-            broken = check_journal_record_invariants(g, &fx->effect[i].u.record);
+            broken = check_record(g, &fx->effect[i].u.record);
         }
     }
     return broken;
 }
 
 /* On an invariant violation, drops the pending actions. Journal records are kept as evidence. */
-void freeze_group_if_invariant_broken(struct group *g, struct group_effects *fx, int first)
+void group_check_invariants(struct group *g, struct group_effects *fx, int first)
 {
     struct verdict broken = find_broken_invariant(g, fx, first);
     int kept = first;
@@ -117,7 +115,7 @@ void freeze_group_if_invariant_broken(struct group *g, struct group_effects *fx,
     }
     if (broken.number != 0) {
         fx->count = kept;
-        blocked_block_group(
+        blocked_set(
             g, fx, GROUP_BLOCKED_FROZEN, GROUP_NOBODY,
             "invariant %d is broken: %s. This is a bug in Baton: the service is left as it is, "
             "please report the history",

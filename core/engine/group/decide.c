@@ -7,7 +7,7 @@ static const struct decision_row *look_up_decision(
 {
     struct situation now;
 
-    facts_gather_decision_inputs(g, &g->intent, &now);
+    facts_gather(g, &g->intent, &now);
     return situation_find_decision(&now, facts);
 }
 
@@ -22,7 +22,7 @@ static bool is_node_unresponsive(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return facts_is_node_unresponsive(g, node) ||
+    return facts_is_unresponsive(g, node) ||
            (n->running == GROUP_UNSURE && g->now_ms - n->status_since_ms >= GROUP_SILENT_MS &&
             g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
 }
@@ -51,7 +51,7 @@ static void cancel_unneeded_fence(struct group *g, struct group_effects *fx, boo
         return;
     }
     if (facts_is_reachable(g, op->node) && node_runs_all_resources(g, op->node) &&
-        !facts_is_in_failed_stop_backoff(g, op->node)) {
+        !facts_in_stop_backoff(g, op->node)) {
         FORMAT_TEXT(
             why,
             g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
@@ -66,19 +66,18 @@ static void cancel_unneeded_fence(struct group *g, struct group_effects *fx, boo
 
 /* Returns another node that may run the service while the operation starts it, or GROUP_NOBODY. A
  * peer whose lease has expired counts only if it reports a running instance. */
-static int find_other_node_running_service(
-    const struct group *g, const struct situation_facts *facts)
+static int find_conflicting_node(const struct group *g, const struct situation_facts *facts)
 {
     int node = g->operation.node, peer = facts->server[DECISION_HIDDEN_ONE];
     bool runs = peer != GROUP_NOBODY && peer != node &&
                 (g->node[peer].running == GROUP_YES || g->node[peer].listener[0] != '\0');
 
-    return runs && node == g->owner ? peer : facts_find_possibly_running_node(g, node);
+    return runs && node == g->owner ? peer : facts_find_other_instance(g, node);
 }
 
 /* Returns true if the decision `row`, which acts on another node, preempts the running operation. A
  * second instance of the service interrupts any wait, even for another instance to stop. */
-static bool is_operation_preempted(
+static bool is_preempted(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
     const struct group_operation *op = &g->operation;
@@ -90,7 +89,7 @@ static bool is_operation_preempted(
     return (row->needs & ~op->row->needs & DECISION_OTHER) != 0 ||
            (row->server == DECISION_OTHER_ONE && other->running == GROUP_YES &&
             !other->instance_reported &&
-            group_find_resource_in_state(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
+            group_find_resource(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
 }
 
 static void interrupt_obsolete_operation(struct group *g, struct group_effects *fx)
@@ -100,8 +99,8 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
     const struct decision_row *row = look_up_decision(g, &facts);
     bool same = row->operation == op->row->operation && facts.server[row->server] == op->node;
     bool starts =
-        op->node == g->owner ? step_is_starting_resource(g) : operation_has_kind(g, DECISION_START);
-    int rival = starts && !g->shadow ? find_other_node_running_service(g, &facts) : GROUP_NOBODY;
+        op->node == g->owner ? step_starts_resource(g) : operation_has_kind(g, DECISION_START);
+    int rival = starts && !g->shadow ? find_conflicting_node(g, &facts) : GROUP_NOBODY;
     char why[GROUP_TEXT_MAX];
 
     if (op->kill_after_ms > 0 || op->step.kind == GROUP_STEP_RELEASE ||
@@ -118,7 +117,7 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
         operation_abort(g, fx, g->paused_why);
     } else if (
         g->node[op->node].shutting_down &&
-        (group_is_node_confirmed_stopped(&g->node[op->node]) || step_is_starting_resource(g))) {
+        (group_node_is_clear(&g->node[op->node]) || step_starts_resource(g))) {
         /* A status check during a start proves no stop. End the start now, because the node
          * powers off after the next status check. */
         operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
@@ -128,7 +127,7 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
     } else if (rival != GROUP_NOBODY) {
         FORMAT_TEXT(
             why, "%s might be running the service: %s", g->node[rival].name,
-            node_why_stop_is_unconfirmed(g, rival));
+            node_unconfirmed_reason(g, rival));
         operation_interrupt(g, fx, why);
     } else if (
         op->step.kind == GROUP_STEP_START && op->step.status == GROUP_STEP_RUNNING &&
@@ -142,14 +141,14 @@ static void interrupt_obsolete_operation(struct group *g, struct group_effects *
         operation_interrupt(g, fx, why);
     } else if (
         decision_begins_operation(row) && facts.server[row->server] != op->node &&
-        is_operation_preempted(g, row, &facts)) {
+        is_preempted(g, row, &facts)) {
         operation_interrupt(g, fx, row->why);
     }
 }
 
 /* Returns the kind of move to show to users for an operation that neither the policy nor an
  * operator requested; NONE: show only its steps. Retries of a failed stop are not failovers. */
-static enum group_move_kind get_move_kind_for_decision(
+static enum group_move_kind choose_move_kind(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
     bool on_owner = facts->server[row->server] == g->owner;
@@ -172,7 +171,7 @@ static enum group_move_kind get_move_kind_for_decision(
     }
 }
 
-static void increment_remediation_attempts(struct group *g)
+static void count_remediation(struct group *g)
 {
     struct group_node *n = &g->node[g->repair.node];
     int i = g->repair.remediation;
@@ -185,26 +184,26 @@ static void increment_remediation_attempts(struct group *g)
     n->remediation_tries[i]++;
 }
 
-static void begin_move_for_decision(
+static void begin_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
-    enum group_move_kind kind = get_move_kind_for_decision(g, row, facts);
+    enum group_move_kind kind = choose_move_kind(g, row, facts);
     int node = facts->server[row->server];
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, row->why);
     if (kind == GROUP_MOVE_REMEDIATION) {
         SET_TEXT(why, g->repair.why);
-        increment_remediation_attempts(g);
+        count_remediation(g);
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
         const struct group_node *owner = &g->node[g->owner];
 
         FORMAT_TEXT(
             why, "%s does not serve: %s", owner->name,
-            owner->shutting_down                      ? "it is shutting down"
-            : facts_is_node_unresponsive(g, g->owner) ? "the node does not answer pings"
-                                                      : owner->status_why);
+            owner->shutting_down                 ? "it is shutting down"
+            : facts_is_unresponsive(g, g->owner) ? "the node does not answer pings"
+                                                 : owner->status_why);
         if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
             node_count_failed_start(g, g->owner); /* The service has died soon after its start. */
         }
@@ -238,10 +237,8 @@ static const struct decision_row *find_next_decision(
     const struct decision_row *row = look_up_decision(g, facts);
 
     if (g->shadow && decision_begins_operation(row) &&
-        shadow_is_already_reported(
-            g,
-            g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind
-                                              : get_move_kind_for_decision(g, row, facts),
+        shadow_is_reported(
+            g, g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind : choose_move_kind(g, row, facts),
             facts->server[row->server], g->repair.remediation)) {
         facts->set |= DECISION_BUSY;
         row = decision_find_row(facts->set);
@@ -257,11 +254,11 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
     struct situation_facts facts;
     const struct decision_row *row = find_next_decision(g, &facts);
 
-    intent_end_move_if_resolved(g, fx, row, &facts);
+    intent_resolve_move(g, fx, row, &facts);
     if (g->move_ended && g->repair.why == NULL) {
         return false;
     }
-    blocked_block_or_unblock_group(g, fx, row, &facts);
+    blocked_update(g, fx, row, &facts);
     report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
     if (!decision_begins_operation(row)) {
         bool down = g->owner != GROUP_NOBODY && g->node[g->owner].managed &&
@@ -272,19 +269,18 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
         return false;
     }
     if (g->intent.kind == GROUP_MOVE_NONE) {
-        begin_move_for_decision(g, fx, row, &facts);
+        begin_move(g, fx, row, &facts);
     }
     operation_begin(g, row, &facts);
     return true;
 }
 
-void decide_and_run_operations(struct group *g, struct group_effects *fx)
+void decide_run(struct group *g, struct group_effects *fx)
 {
     if (g->operation.row != NULL) {
         interrupt_obsolete_operation(g, fx);
     }
-    while (g->operation.row != NULL ? step_begin_run_or_time_out_if_due(g, fx)
-                                    : execute_next_decision(g, fx)) {
+    while (g->operation.row != NULL ? step_advance(g, fx) : execute_next_decision(g, fx)) {
         if (g->operation.row == NULL) {
             g->ownership->follow(g, fx);
         }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct group_effect *effects_append(struct group_effects *fx, enum group_effect_kind kind)
+static struct group_effect *append_effect(struct group_effects *fx, enum group_effect_kind kind)
 {
     struct group_effect *effect;
 
@@ -18,7 +18,7 @@ static struct group_effect *effects_append(struct group_effects *fx, enum group_
     return effect;
 }
 
-void format_truncated_utf8(char *to, size_t size, const char *format, ...)
+void effects_format_text(char *to, size_t size, const char *format, ...)
 {
     va_list args;
 
@@ -28,10 +28,10 @@ void format_truncated_utf8(char *to, size_t size, const char *format, ...)
     text_repair_utf8(to);
 }
 
-struct group_record *effects_add_journal_record(
+struct group_record *effects_add_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
-    struct group_record *record = &effects_append(fx, GROUP_DO_RECORD)->u.record;
+    struct group_record *record = &append_effect(fx, GROUP_DO_RECORD)->u.record;
 
     record->seq = ++g->seq;
     record->kind = kind;
@@ -43,10 +43,10 @@ struct group_record *effects_add_journal_record(
     return record;
 }
 
-struct group_record *effects_add_journal_note(
+struct group_record *effects_add_note(
     struct group *g, struct group_effects *fx, int node, const char *name, const char *text)
 {
-    struct group_record *record = effects_add_journal_record(g, fx, GROUP_REC_NOTE, text);
+    struct group_record *record = effects_add_record(g, fx, GROUP_REC_NOTE, text);
 
     record->node = node;
     SET_TEXT(record->name, name);
@@ -56,7 +56,7 @@ struct group_record *effects_add_journal_note(
 struct group_record *effects_add_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
 {
-    struct group_record *record = &effects_append(fx, GROUP_DO_NOTICE)->u.record;
+    struct group_record *record = &append_effect(fx, GROUP_DO_NOTICE)->u.record;
     va_list args;
 
     record->kind = GROUP_REC_NOTICE;
@@ -69,11 +69,11 @@ struct group_record *effects_add_notice(
     return record;
 }
 
-void effects_add_step_request(
+void effects_add_step(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step)
 {
-    struct group_effect *effect = effects_append(fx, kind);
+    struct group_effect *effect = append_effect(fx, kind);
 
     effect->u.run.ref = *ref;
     effect->u.run.kind = step->kind;
@@ -84,5 +84,5 @@ void effects_add_step_request(
 
 void effects_add_status_check(struct group_effects *fx, int node)
 {
-    effects_append(fx, GROUP_DO_STATUS_CHECK)->u.status_check.node = node;
+    append_effect(fx, GROUP_DO_STATUS_CHECK)->u.status_check.node = node;
 }

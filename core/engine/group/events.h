@@ -267,7 +267,7 @@ static inline bool group_record_is_notice(const struct group_record *record)
     return record->kind == GROUP_REC_NOTICE || record->kind == GROUP_REC_TRANSITION;
 }
 
-static inline bool group_record_describes_step(const struct group_record *record)
+static inline bool group_record_is_step(const struct group_record *record)
 {
     return record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_RUNS ||
            record->kind == GROUP_REC_STEP_END;

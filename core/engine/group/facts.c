@@ -20,7 +20,7 @@ static bool responds_to_probe(const struct group *g, int node)
     return false;
 }
 
-bool facts_has_unmet_required_probe(const struct group *g, int node)
+bool facts_has_unmet_requirement(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
@@ -33,7 +33,7 @@ bool facts_has_unmet_required_probe(const struct group *g, int node)
 }
 
 /* Returns whether the service's own probes pass on the node; GROUP_UNSURE if none has a result. */
-enum group_answer facts_do_service_health_probes_pass(const struct group *g, int node)
+enum group_answer facts_service_health(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
 
@@ -51,7 +51,7 @@ enum group_answer facts_do_service_health_probes_pass(const struct group *g, int
 }
 
 /* Returns true if the owner is down, and its restarts are used up or its start is overdue. */
-static bool has_service_restart_failed(const struct group *g, int node)
+static bool has_restart_failed(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
@@ -65,12 +65,11 @@ static bool has_service_restart_failed(const struct group *g, int node)
             return true;
         }
     }
-    return group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0 &&
-           n->start_fails == 0;
+    return group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->start_fails == 0;
 }
 
 /* Returns true if the node's heartbeat probe fails, and the node has not responded since. */
-bool facts_is_node_unresponsive(const struct group *g, int node)
+bool facts_is_unresponsive(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].heartbeat && !group_is_probe_inactive(g, node, i) &&
@@ -82,21 +81,21 @@ bool facts_is_node_unresponsive(const struct group *g, int node)
     return false;
 }
 
-static bool do_only_probes_show_node_serving(const struct group *g, int node)
+static bool appears_to_serve(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    enum group_answer own = facts_do_service_health_probes_pass(g, node);
+    enum group_answer own = facts_service_health(g, node);
 
-    return n->running == GROUP_UNSURE && node == g->owner && !group_is_node_confirmed_stopped(n) &&
-           n->whole && responds_to_probe(g, node) &&
+    return n->running == GROUP_UNSURE && node == g->owner && !group_node_is_clear(n) && n->whole &&
+           responds_to_probe(g, node) &&
            (own == GROUP_YES || (own == GROUP_UNSURE && n->healthy == GROUP_YES));
 }
 
 bool facts_is_reachable(const struct group *g, int node)
 {
     return !g->node[node].stranger &&
-           ((g->node[node].running != GROUP_UNSURE && !facts_is_node_unresponsive(g, node)) ||
-            do_only_probes_show_node_serving(g, node));
+           ((g->node[node].running != GROUP_UNSURE && !facts_is_unresponsive(g, node)) ||
+            appears_to_serve(g, node));
 }
 
 bool group_is_node_reachable(const struct group *group, int node)
@@ -106,11 +105,11 @@ bool group_is_node_reachable(const struct group *group, int node)
 
 /* Returns true while a failing active node is in the grace period in which the policy may restart
  * or move the service. A failed start, a crash loop and a stop by Baton get no grace period. */
-static bool is_failing_owner_in_grace_period(const struct group *g, int node)
+static bool is_in_grace_period(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->owner || group_is_node_confirmed_stopped(n) || n->listener[0] != '\0' ||
+    if (node != g->owner || group_node_is_clear(n) || n->listener[0] != '\0' ||
         !operation_is_preemptible(g)) {
         return false;
     }
@@ -124,19 +123,17 @@ static bool is_failing_owner_in_grace_period(const struct group *g, int node)
     }
     return n->failing_ms != 0 && g->now_ms - n->failing_ms < GROUP_LEAVE_MS &&
            (n->status_run <= g->rules.status_fall || n->verdict != GROUP_YES ||
-            node_has_probe_starting_to_fail(g, node));
+            node_has_failing_probe(g, node));
 }
 
 /* Returns the deadline of a resource that is starting outside an operation, or 0 if none is. */
-static int64_t get_start_deadline_ms(const struct group *g, int node)
+static int64_t start_deadline_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int i = n->whole || node != g->owner
-                ? -1
-                : group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING);
+    int i =
+        n->whole || node != g->owner ? -1 : group_find_resource(g, node, GROUP_RESOURCE_STARTING);
 
-    if (i < 0 || n->start_fails > 0 ||
-        group_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0) {
+    if (i < 0 || n->start_fails > 0 || group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
     }
     return n->resource[i].since_ms + step_start_timeout_ms(g, node, i);
@@ -144,34 +141,34 @@ static int64_t get_start_deadline_ms(const struct group *g, int node)
 
 /* Returns when a failed stop may be retried. Each attempt on a serving node causes an outage, so
  * those attempts back off exponentially. */
-static int64_t get_failed_stop_retry_time_ms(const struct group *g, int node)
+static int64_t next_stop_retry_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
     if (n->stop_fails == 0) {
         return 0;
     }
-    if (node != g->owner || !node_is_serving_clients(g, node)) {
+    if (node != g->owner || !node_is_serving(g, node)) {
         return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
     return n->stop_failed_ms +
-           compute_exponential_backoff_ms(
+           group_backoff_ms(
                GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
-               facts_has_unmet_required_probe(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
+               facts_has_unmet_requirement(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
 
 /* Returns true if stopping the service has failed on the node, and the retry is not due yet. */
-bool facts_is_in_failed_stop_backoff(const struct group *g, int node)
+bool facts_in_stop_backoff(const struct group *g, int node)
 {
-    return g->now_ms < get_failed_stop_retry_time_ms(g, node) ||
+    return g->now_ms < next_stop_retry_ms(g, node) ||
            (g->node[node].stop_fails > 0 && operation_has_kind(g, DECISION_FENCE) &&
             operation_is_on_node(g, node));
 }
 
-int facts_find_possibly_running_node(const struct group *g, int node)
+int facts_find_other_instance(const struct group *g, int node)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != node && g->node[i].managed && !group_is_node_confirmed_stopped(&g->node[i])) {
+        if (i != node && g->node[i].managed && !group_node_is_clear(&g->node[i])) {
             return i;
         }
     }
@@ -180,16 +177,16 @@ int facts_find_possibly_running_node(const struct group *g, int node)
 
 /* Returns true if a start on the node needs a stop first, and stops are suspended because a
  * prerequisite of the service, such as shared storage, has recently failed on all nodes. */
-static bool is_stop_barred_by_common_failure(const struct group *g, int node)
+static bool is_stop_suspended(const struct group *g, int node)
 {
     return g->now_ms < g->recovery_ms && g->owner != GROUP_NOBODY &&
-           !group_is_node_confirmed_stopped(&g->node[g->owner]) &&
-           (node != g->owner || group_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0);
+           !group_node_is_clear(&g->node[g->owner]) &&
+           (node != g->owner || group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0);
 }
 
 /* Describes a node to the decision table. A node with a foreign process on a service port counts as
  * unreachable, but is never fenced; nor is a node that may be a different machine. */
-static void fill_server_decision_inputs(
+static void gather_server(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     const struct group_node *n = &g->node[node];
@@ -198,28 +195,28 @@ static void fill_server_decision_inputs(
 
     s->seen = seen && (n->listener[0] == '\0' || (!owns && n->running == GROUP_YES));
     s->silent = !seen && !n->stranger;
-    s->clear = group_is_node_confirmed_stopped(n);
+    s->clear = group_node_is_clear(n);
     s->stopped = n->running == GROUP_NO;
-    s->serves = node_runs_all_resources(g, node) || do_only_probes_show_node_serving(g, node);
-    s->in_grace = intent->kind == GROUP_MOVE_NONE && is_failing_owner_in_grace_period(g, node);
+    s->serves = node_runs_all_resources(g, node) || appears_to_serve(g, node);
+    s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
     s->unhealthy =
         owns ? n->verdict == GROUP_NO && n->running != GROUP_NO : n->healthy != GROUP_YES;
     s->backs_off = !commanded && n->start_fails > 0 && g->now_ms < n->start_backoff_ms;
-    s->stop_backs_off = facts_is_in_failed_stop_backoff(g, node);
+    s->stop_backs_off = facts_in_stop_backoff(g, node);
     s->newcomer = n->managed && n->running == GROUP_YES && !n->instance_reported;
     s->maintenance = n->maintenance[0] != '\0' && !owns;
-    s->lacks = n->shutting_down || (!commanded && (facts_has_unmet_required_probe(g, node) ||
-                                                   is_stop_barred_by_common_failure(g, node)));
-    s->starting = g->now_ms < get_start_deadline_ms(g, node) && !s->lacks &&
-                  (!intent->by_operator || commanded);
-    s->fails = n->start_fails + has_service_restart_failed(g, node) + (n->forgetful && !owns);
+    s->lacks = n->shutting_down ||
+               (!commanded && (facts_has_unmet_requirement(g, node) || is_stop_suspended(g, node)));
+    s->starting =
+        g->now_ms < start_deadline_ms(g, node) && !s->lacks && (!intent->by_operator || commanded);
+    s->fails = n->start_fails + has_restart_failed(g, node) + (n->forgetful && !owns);
     s->drilled = intent->fences && owns && node != intent->target;
     s->upkeep = g->repair.why != NULL && g->repair.node == node &&
                 g->rules.remediation[g->repair.remediation].on_any;
 }
 
 /* Returns true if a failover needs approval (failover="ask"). The very first start needs none. */
-bool facts_is_approval_required(const struct group *g)
+bool facts_needs_approval(const struct group *g)
 {
     return g->rules.ask && !g->shadow && g->epoch > 0;
 }
@@ -232,25 +229,24 @@ bool facts_is_paused(const struct group *g)
 
 /* Returns the target of a failover that waits for an operator to approve it or to confirm an
  * unreachable node as stopped. Returns GROUP_NOBODY if no failover is waiting or still needed. */
-static int find_pending_failover_target(const struct group *g)
+static int find_pending_target(const struct group *g)
 {
-    int rival = facts_find_possibly_running_node(g, g->owner);
+    int rival = facts_find_other_instance(g, g->owner);
 
     if (g->owner == GROUP_NOBODY || !g->node[g->owner].managed ||
         (g->node[g->owner].healthy != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }
-    if (g->blocked == GROUP_BLOCKED_ASK && facts_is_approval_required(g) &&
-        g->blocked_node != g->home && g->node[g->blocked_node].healthy == GROUP_YES) {
+    if (g->blocked == GROUP_BLOCKED_ASK && facts_needs_approval(g) && g->blocked_node != g->home &&
+        g->node[g->blocked_node].healthy == GROUP_YES) {
         return g->blocked_node;
     }
     return rival != GROUP_NOBODY && !facts_is_reachable(g, rival) && !g->shadow
-               ? admission_find_best_target(g, g->owner)
+               ? admission_find_target(g, g->owner)
                : GROUP_NOBODY;
 }
 
-void facts_gather_decision_inputs(
-    const struct group *g, const struct group_intent *intent, struct situation *now)
+void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     bool wanted = intent->kind != GROUP_MOVE_NONE;
 
@@ -259,15 +255,15 @@ void facts_gather_decision_inputs(
     now->owner = g->owner;
     now->busy_server = now->stuck = GROUP_NOBODY;
     for (int i = 0; i < g->n_nodes; i++) {
-        fill_server_decision_inputs(g, intent, i, &now->server[i]);
+        gather_server(g, intent, i, &now->server[i]);
         if (now->server[i].stop_backs_off &&
             (now->stuck == GROUP_NOBODY || now->stuck == g->owner)) {
             now->stuck = i;
         }
     }
-    now->target = wanted ? intent->target : find_pending_failover_target(g);
+    now->target = wanted ? intent->target : find_pending_target(g);
     now->leaves = now->target != GROUP_NOBODY && !now->server[now->target].lacks;
-    now->needs_approval = !wanted && facts_is_approval_required(g);
+    now->needs_approval = !wanted && facts_needs_approval(g);
     now->home = g->home;
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
@@ -278,26 +274,25 @@ void facts_gather_decision_inputs(
                   g->blocked == GROUP_BLOCKED_EPOCH;
     g->ownership->describe(g, intent, now);
     if (g->shadow) {
-        shadow_infer_stopped_servers(g, now);
+        shadow_infer_stopped(g, now);
     }
 }
 
 /* Returns the next time at which an expiring timer may change an input of the decision table. */
 int64_t facts_next_wakeup_ms(const struct group *g)
 {
-    int64_t at = pick_earliest_future_ms(g, GROUP_NEVER_MS, g->fence_ms);
+    int64_t at = earliest_future_ms(g, GROUP_NEVER_MS, g->fence_ms);
 
-    at = pick_earliest_future_ms(g, at, g->recovery_ms);
-    at = pick_earliest_future_ms(g, at, g->pause_at_ms);
+    at = earliest_future_ms(g, at, g->recovery_ms);
+    at = earliest_future_ms(g, at, g->pause_at_ms);
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        at = pick_earliest_future_ms(g, at, get_failed_stop_retry_time_ms(g, i));
-        at = pick_earliest_future_ms(g, at, get_start_deadline_ms(g, i));
-        at = pick_earliest_future_ms(g, at, n->start_backoff_ms);
-        at =
-            pick_earliest_future_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
-        at = pick_earliest_future_ms(
+        at = earliest_future_ms(g, at, next_stop_retry_ms(g, i));
+        at = earliest_future_ms(g, at, start_deadline_ms(g, i));
+        at = earliest_future_ms(g, at, n->start_backoff_ms);
+        at = earliest_future_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
+        at = earliest_future_ms(
             g, at,
             n->running == GROUP_UNSURE ? node_unreachable_since_ms(g, i) + GROUP_SILENT_MS : 0);
     }

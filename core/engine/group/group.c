@@ -12,7 +12,7 @@ static void create_nodes(struct group *g, const struct group_setup *setup)
 
         SET_TEXT(n->name, setup->site->node[i].name);
         n->priority = setup->site->node[i].priority;
-        group_store_node_address_hash(g, i, setup->site);
+        group_set_endpoint(g, i, setup->site);
         n->state_since_ms = n->health_since_ms = setup->now_ms;
         FORMAT_TEXT(n->health_why, "health not evaluated yet");
         FORMAT_TEXT(n->verdict_why, "health not evaluated yet");
@@ -22,7 +22,7 @@ static void create_nodes(struct group *g, const struct group_setup *setup)
 
 /* Converts a wall time from the journal to the group's clock. The result is always in the past,
  * even if the wall clock was set back since. */
-int64_t group_wall_time_to_monotonic_ms(const struct group_setup *setup, int64_t wall_ms)
+int64_t group_to_monotonic_ms(const struct group_setup *setup, int64_t wall_ms)
 {
     return setup->now_ms - (setup->wall_ms > wall_ms ? setup->wall_ms - wall_ms : 1);
 }
@@ -36,7 +36,7 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
     g->moved_to = memory->seq_max > 0 ? memory->owner : GROUP_NOBODY;
     g->home = memory->released ? memory->released_node : g->moved_to;
     g->moved_ms = memory->granted_wall_ms > 0
-                      ? group_wall_time_to_monotonic_ms(setup, memory->granted_wall_ms)
+                      ? group_to_monotonic_ms(setup, memory->granted_wall_ms)
                       : INT64_MIN;
     SET_TEXT(
         g->paused_why, memory->paused && memory->paused_why[0] == '\0' ? "before the restart"
@@ -46,17 +46,16 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
     /* Restore the times of recent failovers, except in shadow mode, where they never happened. */
     for (int i = 0; i < memory->n_moves && !g->shadow; i++) {
         if (setup->wall_ms - memory->move_wall_ms[i] < GROUP_DAY_MS) {
-            g->move_ms[g->n_moves++] =
-                group_wall_time_to_monotonic_ms(setup, memory->move_wall_ms[i]);
+            g->move_ms[g->n_moves++] = group_to_monotonic_ms(setup, memory->move_wall_ms[i]);
         }
     }
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_restore(g, memory, i);
     }
-    belief_restore_stop_proofs(g, memory);
-    intent_restore_unfinished_move(g, &memory->open);
-    override_restore_forced_node(g, memory);
-    alert_restore_open_alarms(g, setup);
+    belief_restore(g, memory);
+    intent_restore_move(g, &memory->open);
+    override_restore(g, memory);
+    alert_restore(g, setup);
 }
 
 struct group *group_new(const struct group_setup *setup)
@@ -73,8 +72,8 @@ struct group *group_new(const struct group_setup *setup)
         shadow_init(g);
     }
     create_nodes(g, setup);
-    rules_allocate_move_steps(g);
-    owner_init_journal_or_lease_mode(g, setup);
+    rules_allocate_steps(g);
+    owner_init(g, setup);
     restore_from_journal(g, setup);
     rules_mark_inactive_probes(g);
     return g;
@@ -93,7 +92,7 @@ void group_free(struct group *group)
     memory_free(group->node);
     memory_free(group->would);
     memory_free(group->alerts.alert);
-    owner_free_peer_state(group);
+    owner_fini(group);
     memory_free(group);
 }
 
@@ -101,7 +100,7 @@ static void on_journal_written(struct group *g, struct group_effects *fx, int64_
 {
     g->recorded_seq = seq > g->recorded_seq ? seq : g->recorded_seq;
     if (g->blocked == GROUP_BLOCKED_JOURNAL) {
-        blocked_unblock_group(g, fx, "the journal can be written again");
+        blocked_clear(g, fx, "the journal can be written again");
     }
 }
 
@@ -114,8 +113,7 @@ static void apply_health_verdict(struct group *g, const struct group_event *ev)
     node_update_health(g, ev->u.verdict.node);
 }
 
-static void reprobe_nodes_after_suspend(
-    struct group *g, struct group_effects *fx, int64_t stalled_ms)
+static void handle_stall(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
 
@@ -133,10 +131,10 @@ static void reprobe_nodes_after_suspend(
 }
 
 /* Journals and announces that a readiness check failed or recovered. No decision depends on it. */
-static void journal_and_notify_readiness(
+static void report_readiness(
     struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
-    effects_add_journal_note(g, fx, ev->u.readiness.node, "readiness", ev->u.readiness.why);
+    effects_add_note(g, fx, ev->u.readiness.node, "readiness", ev->u.readiness.why);
     effects_add_notice(
         fx, ev->u.readiness.ready ? GROUP_NOTICE_READY : GROUP_NOTICE_UNREADY, ev->u.readiness.node,
         "%s", ev->u.readiness.why);
@@ -150,16 +148,16 @@ static enum baton_err dispatch_event(
     case GROUP_EV_TICK:
         break;
     case GROUP_EV_AWOKE:
-        reprobe_nodes_after_suspend(g, fx, ev->u.awoke.stalled_ms);
+        handle_stall(g, fx, ev->u.awoke.stalled_ms);
         break;
     case GROUP_EV_OBSERVED:
         if (g->node[ev->u.observed.node].managed) { /* Peers report their own probe results. */
-            node_apply_probe_result(g, fx, ev);
+            node_apply_probe(g, fx, ev);
         }
         break;
     case GROUP_EV_STATUS:
         if (g->node[ev->u.status.node].managed) {
-            belief_apply_status_check(
+            belief_apply_status(
                 g, fx, ev->u.status.node, ev->u.status.status, ev->u.status.began_ms,
                 ev->u.status.detail);
         }
@@ -170,14 +168,14 @@ static enum baton_err dispatch_event(
         }
         break;
     case GROUP_EV_PROPOSE:
-        return commands_handle_proposed_move(g, fx, ev, error);
+        return commands_propose_move(g, fx, ev, error);
     case GROUP_EV_REMEDIATION:
-        return commands_queue_policy_repair_if_safe(g, ev, error);
+        return commands_propose_repair(g, ev, error);
     case GROUP_EV_RECORDED:
         on_journal_written(g, fx, ev->u.recorded.seq);
         break;
     case GROUP_EV_UNRECORDED:
-        blocked_block_group(
+        blocked_set(
             g, fx, GROUP_BLOCKED_JOURNAL, GROUP_NOBODY,
             "the journal can't be written, so nothing is moved: %s", ev->u.recorded.why);
         break;
@@ -185,11 +183,10 @@ static enum baton_err dispatch_event(
         step_handle_result(g, fx, ev);
         break;
     case GROUP_EV_POLICY_BROKEN:
-        blocked_block_group(
-            g, fx, GROUP_BLOCKED_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
+        blocked_set(g, fx, GROUP_BLOCKED_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
         break;
     case GROUP_EV_OPERATOR:
-        return commands_handle_operator_command(g, fx, ev, error);
+        return commands_execute(g, fx, ev, error);
     case GROUP_EV_FENCING_TOKEN:
         fencing_token_handle_response(g, fx, ev);
         break;
@@ -197,13 +194,13 @@ static enum baton_err dispatch_event(
         alert_handle_event(g, fx, ev);
         break;
     case GROUP_EV_READINESS:
-        journal_and_notify_readiness(g, fx, ev);
+        report_readiness(g, fx, ev);
         break;
     case GROUP_EV_DRILL:
-        drill_journal_and_notify_phase(g, fx, ev);
+        group_report_drill(g, fx, ev);
         break;
     case GROUP_EV_START_RECORD:
-        effects_add_journal_note(g, fx, GROUP_NOBODY, GROUP_NOTE_START_RECORD, "");
+        effects_add_note(g, fx, GROUP_NOBODY, GROUP_NOTE_START_RECORD, "");
         break;
     case GROUP_EV_STORE:
     case GROUP_EV_PROVEN:
@@ -216,25 +213,25 @@ static enum baton_err dispatch_event(
 }
 
 /* Returns to the start-up phase after manual control, so that all nodes are checked again. */
-void group_recheck_all_nodes(struct group *g, struct group_effects *fx, const char *why)
+void group_recheck_nodes(struct group *g, struct group_effects *fx, const char *why)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         node_apply_transition(g, fx, i, FSM_FORGOTTEN, FSM_IDLE, why);
-        belief_invalidate_node_after_pause(g, fx, i);
+        belief_invalidate_node(g, fx, i);
         effects_add_status_check(fx, i);
     }
-    shadow_forget_reported_actions(g);
+    shadow_reset_reports(g);
     g->phase = GROUP_SETTLING;
     g->born_ms = g->now_ms;
 }
 
 /* Updates all derived state after an event, and runs the decision table. Idempotent. */
-static void update_state_and_run_decisions(struct group *g, struct group_effects *fx)
+static void advance_group(struct group *g, struct group_effects *fx)
 {
-    shadow_rearm_reports_on_change(g);
-    override_unpin_node_if_obsolete(g, fx);
-    alert_expire_move_request(g, fx);
-    maintenance_expire_or_send_reminder(g, fx);
+    shadow_rearm_reports(g);
+    override_update(g, fx);
+    alert_expire_move(g, fx);
+    maintenance_advance(g, fx);
     g->ownership->follow(g, fx);
     if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&
         g->ownership->is_settled(g, fx)) {
@@ -242,12 +239,12 @@ static void update_state_and_run_decisions(struct group *g, struct group_effects
         intent_resume_move(g, fx);
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        node_update_state_from_health(g, fx, i);
+        node_update_state(g, fx, i);
     }
-    decide_and_run_operations(g, fx);
+    decide_run(g, fx);
     for (int i = 0; i < g->n_nodes; i++) {
-        maintenance_begin_or_cancel_deferred(g, fx, i);
-        node_update_state_from_health(g, fx, i);
+        maintenance_resolve_request(g, fx, i);
+        node_update_state(g, fx, i);
     }
 }
 
@@ -267,17 +264,17 @@ enum baton_err group_process_event(
     }
     if (group->rules_new) {
         group->rules_new = false;
-        blocked_unblock_group(group, effects, "another policy was loaded");
+        blocked_clear(group, effects, "another policy was loaded");
     }
     group->move_ended = false;
     err = dispatch_event(group, event, effects, error);
-    update_state_and_run_decisions(group, effects);
+    advance_group(group, effects);
     if (group->owner != GROUP_NOBODY &&
         (group->home == GROUP_NOBODY || group->node[group->owner].state == FSM_ACTIVE)) {
         group->home = group->owner;
     }
 
-    freeze_group_if_invariant_broken(group, effects, first);
+    group_check_invariants(group, effects, first);
     return err;
 }
 
@@ -293,7 +290,7 @@ int64_t group_next_wakeup_ms(const struct group *group)
     if (group->move_ended) {
         return group->now_ms;
     }
-    at = pick_earliest_future_ms(group, at, group_move_rate_limit_end_ms(group));
+    at = earliest_future_ms(group, at, group_earliest_move_ms(group));
     at = min_time_ms(at, maintenance_next_wakeup_ms(group));
     return min_time_ms(at, min_time_ms(facts_next_wakeup_ms(group), alert_next_wakeup_ms(group)));
 }

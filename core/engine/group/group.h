@@ -51,12 +51,11 @@ struct group *group_new(const struct group_setup *setup);
 void group_free(struct group *group);
 
 /* Returns BATON_INVALID unless some resource must run on only one node at a time. */
-enum baton_err group_require_exclusive_resource(
-    const struct group_rules *rules, struct baton_error *error);
+enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error);
 
 /* Records that `node` responded at `at_ms`, so that it does not count as unresponsive, even if the
  * status check or probe later fails. Takes effect with the next event. */
-void group_record_node_response(struct group *group, int node, int64_t at_ms);
+void group_record_response(struct group *group, int node, int64_t at_ms);
 
 /* Processes `event`, and appends the resulting effects to `*effects`, which the caller empties.
  * Returns BATON_REFUSED with the reason if a proposal or command can't be executed now. In that
@@ -70,7 +69,7 @@ int64_t group_next_wakeup_ms(const struct group *group);
 
 /* Peer mode: returns true if the lease should not be renewed. Expiry releases ownership that can't
  * be passed on, and is allowed only after the local service is confirmed stopped. */
-bool group_should_let_lease_expire(const struct group *group);
+bool group_should_drop_lease(const struct group *group);
 
 /* Peer mode: checks whether this node could start the service at once if it were given ownership.
  * GROUP_NO: `error` has the reason. GROUP_UNSURE: not yet, because batond is starting or busy, the
@@ -78,7 +77,7 @@ bool group_should_let_lease_expire(const struct group *group);
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
 
 /* Peer mode: returns the kind of move to store in etcd when ownership is granted. */
-enum group_move_kind group_get_move_kind_to_store_in_etcd(const struct group *group);
+enum group_move_kind group_grant_move_kind(const struct group *group);
 
 bool group_is_serving_without_etcd(const struct group *group);
 
@@ -88,19 +87,19 @@ bool group_is_serving_without_etcd(const struct group *group);
 bool group_is_serving_locally(const struct group *group, int64_t now_ms);
 
 /* Updates a node's connection endpoint and fencing token directory from the configuration. */
-void group_store_node_address_hash(struct group *group, int node, const struct site *site);
+void group_set_endpoint(struct group *group, int node, const struct site *site);
 
 /* Checks whether the policy may be reloaded. Returns BATON_REFUSED during an operation. */
-enum baton_err group_check_reload_allowed(const struct group *group, struct baton_error *error);
+enum baton_err group_check_reload(const struct group *group, struct baton_error *error);
 
-/* Replaces the rules with those of a reloaded policy, if group_check_reload_allowed allows it. The
+/* Replaces the rules with those of a reloaded policy, if group_check_reload allows it. The
  * nodes stay the same, and probes that keep their name keep their state. */
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error);
 
 /* Checks whether `node` may take over now by `event` (FSM_PROMOTE or FSM_RECLAIM). Returns
  * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
-enum baton_err group_check_node_may_take_over(
+enum baton_err group_check_takeover(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error);
 
 /* Returns the decision row that applies now, or the row that began the running operation. */
@@ -108,19 +107,19 @@ const struct decision_row *group_current_decision(const struct group *group);
 
 /* Checks whether `remediation` may run on `node`, before the policy is consulted. Returns
  * BATON_REFUSED with the reason if not. The decision table may still refuse the remediation. */
-enum baton_err group_check_remediation_allowed(
+enum baton_err group_check_remediation(
     const struct group *group, int node, int remediation, struct baton_error *error);
 
 /* Returns true if an external alarm requests that `node` take over by `event` (FSM_PROMOTE or
  * FSM_RECLAIM). Always false unless the policy lets alarms request moves. */
-bool group_is_move_requested_by_alert(const struct group *group, int node, enum fsm_event event);
+bool group_alert_requests_move(const struct group *group, int node, enum fsm_event event);
 
 /* Returns an open alarm that concerns `node`, or NULL. */
 const struct group_alert *group_find_open_alert(const struct group *group, int node);
 
 /* Interprets the name of a journal note. Returns GROUP_YES if an alarm is open after the note,
  * GROUP_NO if not, and GROUP_UNSURE for other notes. Sets `*all` if the note closes all alarms. */
-enum group_answer group_parse_alarm_journal_note(const char *name, bool *all);
+enum group_answer group_parse_alert_note(const char *name, bool *all);
 
 /* Returns the delay before a node is tried again after `fails` consecutive failed starts. */
 int64_t group_start_backoff_ms(int fails);
@@ -128,8 +127,7 @@ int64_t group_start_backoff_ms(int fails);
 /* Checks whether a move may begin. Returns BATON_REFUSED with the reason if the group is paused,
  * starting up, busy, or blocked by a fault, a split brain or (for the policy) a pending
  * approval. */
-enum baton_err group_check_move_allowed(
-    const struct group *g, bool by_operator, struct baton_error *error);
+enum baton_err group_check_move(const struct group *g, bool by_operator, struct baton_error *error);
 
 /* Returns the number of automatic failovers within the last 24 hours. */
 int group_count_recent_failovers(const struct group *group);
@@ -138,16 +136,16 @@ bool group_is_node_reachable(const struct group *group, int node);
 
 /* Returns the earliest time at which the policy may move the service off a serving owner. The delay
  * grows with the number of automatic failovers within the last 24 hours. */
-int64_t group_move_rate_limit_end_ms(const struct group *group);
+int64_t group_earliest_move_ms(const struct group *group);
 
 /* Returns true if the probe does not run on the node in its current role (enum group_probe_on). */
 bool group_is_probe_inactive(const struct group *group, int node, int probe);
 
 /* Returns true if the node has been in maintenance for hours at `wall_ms`, with no end time. */
-bool group_is_open_ended_maintenance_too_long(const struct group_node *node, int64_t wall_ms);
+bool group_is_maintenance_overlong(const struct group_node *node, int64_t wall_ms);
 
 /* Returns the name of a step's resource, fence level or remediation, or "" if it has none. */
-const char *group_step_resource_or_fence_name(
+const char *group_step_action_name(
     const struct group *group, enum group_step_kind kind, int action);
 
 int group_step_max_attempts(const struct group *group, enum group_step_kind kind, int action);
@@ -156,12 +154,12 @@ bool group_is_busy(const struct group *group);
 
 bool group_move_changes_owner(enum group_move_kind kind);
 
-bool group_is_waiting_for_journal(const struct group *group);
+bool group_awaits_journal(const struct group *group);
 
 /* Returns the index of the node with this name, or GROUP_NOBODY. */
 int group_find_node(const struct group *group, const char *name);
 /* Returns the index of the node's first resource in `state`, or -1. */
-int group_find_resource_in_state(const struct group *g, int node, enum group_resource_state state);
+int group_find_resource(const struct group *g, int node, enum group_resource_state state);
 
 /* Parses the hex fencing token from the name of an ownership record. Returns 0 if there is none. */
 uint64_t group_parse_fencing_token(const char *name);
@@ -184,8 +182,8 @@ const char *group_format_step(
 const char *group_step_status_name(enum group_step_status status);
 const char *group_resource_state_name(enum group_resource_state state);
 const char *group_outcome_name(enum group_outcome outcome);
-const char *group_yes_no_unsure_name(enum group_answer answer);
-const char *group_blocked_reason_name(enum group_blocked blocked);
+const char *group_answer_name(enum group_answer answer);
+const char *group_blocked_name(enum group_blocked blocked);
 const char *group_notice_name(enum group_notice notice);
 const char *group_record_kind_name(enum group_record_kind kind);
 /* Converts the name of a record kind to its enum value. Returns false for an unknown name. */

@@ -45,8 +45,7 @@
 #define GROUP_ADOPT_RETRY_MS     60000  /* retry delay after a serving node was denied ownership */
 
 /* Returns `at_ms` if it is in the future and earlier than `first_ms`, otherwise `first_ms`. */
-static inline int64_t pick_earliest_future_ms(
-    const struct group *g, int64_t first_ms, int64_t at_ms)
+static inline int64_t earliest_future_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
 {
     return at_ms > g->now_ms && at_ms < first_ms ? at_ms : first_ms;
 }
@@ -59,27 +58,27 @@ static inline long long seconds_until(const struct group *g, int64_t at_ms)
 
 /* Copy or format text into a char array, truncating it if it is too long. */
 #define SET_TEXT(array, text)   text_copy(array, sizeof(array), text)
-#define FORMAT_TEXT(array, ...) format_truncated_utf8(array, sizeof(array), __VA_ARGS__)
+#define FORMAT_TEXT(array, ...) effects_format_text(array, sizeof(array), __VA_ARGS__)
 
 /* group.c */
-int64_t group_wall_time_to_monotonic_ms(const struct group_setup *setup, int64_t wall_ms);
+int64_t group_to_monotonic_ms(const struct group_setup *setup, int64_t wall_ms);
 
-void group_recheck_all_nodes(struct group *g, struct group_effects *fx, const char *why);
+void group_recheck_nodes(struct group *g, struct group_effects *fx, const char *why);
 
 /* effects.c */
-struct group_record *effects_add_journal_record(
+struct group_record *effects_add_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text);
 /* Queues a free-form journal record, which `name` identifies when the journal is read back. */
-struct group_record *effects_add_journal_note(
+struct group_record *effects_add_note(
     struct group *g, struct group_effects *fx, int node, const char *name, const char *text);
 struct group_record *effects_add_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void effects_add_step_request(
+void effects_add_step(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step);
 void effects_add_status_check(struct group_effects *fx, int node);
-void format_truncated_utf8(char *to, size_t size, const char *format, ...)
+void effects_format_text(char *to, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* belief.c */
@@ -93,110 +92,106 @@ enum evidence {
     EVIDENCE_PAUSE_ENDED,
     EVIDENCE_NOT_MOVED, /* the active node still serves after a pause */
 };
-void belief_restore_stop_proofs(struct group *g, const struct group_memory *memory);
-void belief_apply_stop_or_run_evidence(
-    struct group *g, struct group_effects *fx, int node, enum evidence evidence);
+void belief_restore(struct group *g, const struct group_memory *memory);
+void belief_apply(struct group *g, struct group_effects *fx, int node, enum evidence evidence);
 /* Applies the result of a status check sent at `requested_ms`. `status` is NULL on a timeout. */
-void belief_apply_status_check(
+void belief_apply_status(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
     int64_t requested_ms, const char *detail);
 void belief_set_resource_state(
     struct group *g, int node, int resource, enum group_resource_state state, const char *detail);
 /* Invalidates any proof of a shutdown in the status checks that are in flight. */
-void belief_invalidate_shutdown_proof(struct group *g, int node);
+void belief_invalidate_shutdown(struct group *g, int node);
 /* Invalidates the node's last status, and the results of status checks that are in flight. */
-void belief_invalidate_node_status(struct group *g, int node, const char *why);
-void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, int node);
-void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node);
-void belief_copy_peer_resource_states(struct group *g, int node, const struct group_member *member);
+void belief_invalidate_status(struct group *g, int node, const char *why);
+void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node);
+void belief_invalidate_node(struct group *g, struct group_effects *fx, int node);
+void belief_copy_from_peer(struct group *g, int node, const struct group_member *member);
 /* Adapts the node's resource list to new `rules`. Call it before the group's rules are replaced. */
-void belief_remap_resources_on_reload(struct group *g, int node, const struct group_rules *rules);
+void belief_remap_resources(struct group *g, int node, const struct group_rules *rules);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
 
 /* node.c */
 void node_apply_transition(
     struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
     const char *why);
-unsigned node_get_transition_conditions(const struct group *g, int node);
+unsigned node_conditions(const struct group *g, int node);
 /* Updates both nodes after ownership passed from `from` to g->owner. Either may be GROUP_NOBODY. */
-void node_update_after_owner_change(
-    struct group *g, struct group_effects *fx, int from, const char *why);
-void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, const char *why);
+void node_handle_owner_change(struct group *g, struct group_effects *fx, int from, const char *why);
+void node_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
 void node_reset_failed_probes(struct group *g, int node);
 void node_reset_probes(struct group *g, int node);
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, int64_t health_ms);
-void node_apply_probe_result(
-    struct group *g, struct group_effects *fx, const struct group_event *ev);
-void node_clear_failures_if_responding(struct group *g, int node, int64_t requested_ms);
+void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms);
+void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void node_handle_response(struct group *g, int node, int64_t requested_ms);
 void node_count_failed_start(struct group *g, int node);
-void node_exhaust_restart_attempts(struct group *g, int node);
+void node_exhaust_restarts(struct group *g, int node);
 int64_t node_unreachable_since_ms(const struct group *g, int node);
-const char *node_why_stop_is_unconfirmed(const struct group *g, int node);
+const char *node_unconfirmed_reason(const struct group *g, int node);
 bool node_runs_all_resources(const struct group *g, int node);
-bool node_is_serving_clients(const struct group *g, int node);
+bool node_is_serving(const struct group *g, int node);
 void node_update_health(struct group *g, int node);
-bool node_has_probe_starting_to_fail(const struct group *g, int node);
-void node_update_state_from_health(struct group *g, struct group_effects *fx, int node);
+bool node_has_failing_probe(const struct group *g, int node);
+void node_update_state(struct group *g, struct group_effects *fx, int node);
 
 /* intent.c */
-void intent_restore_unfinished_move(struct group *g, const struct group_open_move *open);
+void intent_restore_move(struct group *g, const struct group_open_move *open);
 void intent_resume_move(struct group *g, struct group_effects *fx);
 void intent_begin_move(
     struct group *g, struct group_effects *fx, struct group_intent intent, const char *why);
 /* Ends the current move request and its move. Does nothing if no move is requested. */
 void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, const char *why);
 /* Ends the move request if it is fulfilled, or if the decision `row` leads to another node. */
-void intent_end_move_if_resolved(
+void intent_resolve_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
-bool intent_is_planned_move(const struct group *g);
-bool intent_move_involves_node(const struct group *g, int node);
+bool intent_is_planned(const struct group *g);
+bool intent_involves_node(const struct group *g, int node);
 
 /* alert.c */
-void alert_restore_open_alarms(struct group *g, const struct group_setup *setup);
+void alert_restore(struct group *g, const struct group_setup *setup);
 void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void alert_cancel_move_if_owner_changed(struct group *g);
-void alert_expire_move_request(struct group *g, struct group_effects *fx);
-void alert_cancel_move_request(struct group *g);
+void alert_track_owner(struct group *g);
+void alert_expire_move(struct group *g, struct group_effects *fx);
+void alert_cancel_move(struct group *g);
 int64_t alert_next_wakeup_ms(const struct group *g);
-enum baton_err alert_refuse_failback_if_alarm_open(
-    const struct group *g, int node, struct baton_error *error);
+enum baton_err alert_check_failback(const struct group *g, int node, struct baton_error *error);
 
 /* override.c */
-void override_pin_forced_node(struct group *g, struct group_effects *fx, int node);
-void override_restore_forced_node(struct group *g, const struct group_memory *memory);
-void override_remap_tolerated_probes(struct group *g, const struct group_rules *rules);
+void override_pin_node(struct group *g, struct group_effects *fx, int node);
+void override_restore(struct group *g, const struct group_memory *memory);
+void override_remap_probes(struct group *g, const struct group_rules *rules);
 bool override_is_owner_pinned(const struct group *g);
-void override_unpin_node_if_obsolete(struct group *g, struct group_effects *fx);
+void override_update(struct group *g, struct group_effects *fx);
 
 /* facts.c */
-bool facts_is_node_unresponsive(const struct group *g, int node);
+bool facts_is_unresponsive(const struct group *g, int node);
 bool facts_is_reachable(const struct group *g, int node);
-bool facts_has_unmet_required_probe(const struct group *g, int node);
-enum group_answer facts_do_service_health_probes_pass(const struct group *g, int node);
-bool facts_is_approval_required(const struct group *g);
+bool facts_has_unmet_requirement(const struct group *g, int node);
+enum group_answer facts_service_health(const struct group *g, int node);
+bool facts_needs_approval(const struct group *g);
 bool facts_is_paused(const struct group *g);
-bool facts_is_in_failed_stop_backoff(const struct group *g, int node);
+bool facts_in_stop_backoff(const struct group *g, int node);
 /* Returns a node besides `node` that may run the service and is not a peer, or GROUP_NOBODY. */
-int facts_find_possibly_running_node(const struct group *g, int node);
+int facts_find_other_instance(const struct group *g, int node);
 /* Builds the decision table's input for the move request `intent`, as if no operation ran. */
-void facts_gather_decision_inputs(
-    const struct group *g, const struct group_intent *intent, struct situation *now);
+void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now);
 int64_t facts_next_wakeup_ms(const struct group *g);
 
 /* decide.c */
-void decide_and_run_operations(struct group *g, struct group_effects *fx);
+void decide_run(struct group *g, struct group_effects *fx);
 
 /* rules.c */
-void rules_allocate_move_steps(struct group *g);
+void rules_allocate_steps(struct group *g);
 void rules_mark_inactive_probes(struct group *g);
 
 /* operation.c */
 void operation_begin(
     struct group *g, const struct decision_row *row, const struct situation_facts *facts);
 /* Handles the final outcome of the current step, then loads the next step or ends the operation. */
-void operation_on_step_ended(struct group *g, struct group_effects *fx, enum group_outcome outcome);
+void operation_handle_outcome(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome);
 /* Cancels the current operation, if there is one, and keeps the move request. */
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
 /* Cancels the current operation and the move request. Completed steps are not rolled back. */
@@ -208,10 +203,10 @@ bool operation_is_preemptible(const struct group *g);
 
 /* step.c */
 /* Advances the operation's current step (journal, run, retry). Returns false if it has to wait. */
-bool step_begin_run_or_time_out_if_due(struct group *g, struct group_effects *fx);
+bool step_advance(struct group *g, struct group_effects *fx);
 void step_handle_result(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void step_cancel(struct group *g, struct group_effects *fx, const char *why);
-bool step_is_starting_resource(const struct group *g);
+bool step_starts_resource(const struct group *g);
 bool step_has_timed_out(const struct group *g);
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
 int64_t step_next_wakeup_ms(const struct group *g);
@@ -223,62 +218,60 @@ void move_begin(
     struct group *g, struct group_effects *fx, enum group_move_kind kind, int target,
     const char *why);
 /* Copies the operation's current step into the move's step list. Returns its index, or -1. */
-int move_store_current_step(struct group *g, bool is_new);
+int move_store_step(struct group *g, bool is_new);
 void move_end(struct group *g, struct group_effects *fx, bool done, const char *why);
 
 /* blocked.c */
-void blocked_block_group(
+void blocked_set(
     struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
     const char *format, ...) __attribute__((format(printf, 5, 6)));
 /* Blocks or unblocks the group, by whether the decision `row` waits for a node or an operator. */
-void blocked_block_or_unblock_group(
+void blocked_update(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
-bool blocked_is_caused_by_daemon_fault(enum group_blocked blocked);
-void blocked_block_until_approved(struct group *g, struct group_effects *fx, int node);
-void blocked_unblock_group(struct group *g, struct group_effects *fx, const char *why);
-int64_t compute_exponential_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
-void group_record_failover_time(
-    struct group *g); /* records an unplanned move at the current time */
+bool blocked_is_daemon_fault(enum group_blocked blocked);
+void blocked_await_approval(struct group *g, struct group_effects *fx, int node);
+void blocked_clear(struct group *g, struct group_effects *fx, const char *why);
+int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
+void group_record_failover(struct group *g); /* records an unplanned move at the current time */
 
 /* admission.c */
-int admission_find_best_target(const struct group *g, int except);
+int admission_find_target(const struct group *g, int except);
 /* Checks whether the decision table would act on this move request. BATON_REFUSED says why not. */
-enum baton_err admission_check_move_is_feasible(
+enum baton_err admission_check_intent(
     const struct group *g, struct group_intent intent, struct baton_error *error);
 /* Checks whether the decision table would run the remediation in g->repair. */
-enum baton_err admission_check_repair_is_safe(const struct group *g, struct baton_error *error);
-enum baton_err admission_check_group_can_move(
+enum baton_err admission_check_repair(const struct group *g, struct baton_error *error);
+enum baton_err admission_check_group(
     const struct group *g, bool by_operator, struct baton_error *error);
 
 /* commands.c */
-enum baton_err commands_handle_proposed_move(
+enum baton_err commands_propose_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err commands_queue_policy_repair_if_safe(
+enum baton_err commands_propose_repair(
     struct group *g, const struct group_event *ev, struct baton_error *error);
-enum baton_err commands_handle_operator_command(
+enum baton_err commands_execute(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
 
 /* shadow.c */
 void shadow_init(struct group *g);
-void shadow_rearm_reports_on_change(struct group *g);
-bool shadow_is_already_reported(
-    const struct group *g, enum group_move_kind kind, int node, int action);
+void shadow_rearm_reports(struct group *g);
+bool shadow_is_reported(const struct group *g, enum group_move_kind kind, int node, int action);
 /* Shadow mode: reports what the move would have done. `end` names the step that was skipped. */
-void shadow_report_suppressed_move(struct group *g, struct group_effects *fx, const char *end);
-void shadow_infer_stopped_servers(const struct group *g, struct situation *now);
-void shadow_forget_reported_actions(struct group *g);
+void shadow_report_move(struct group *g, struct group_effects *fx, const char *end);
+void shadow_infer_stopped(const struct group *g, struct situation *now);
+void shadow_reset_reports(struct group *g);
 
 /* maintenance.c. `until_ms` is the wall time of the end, or 0 for none. If the node is already in
- * maintenance, maintenance_begin_or_defer only changes the end time. */
+ * maintenance, maintenance_request only changes the end time. */
 enum baton_err maintenance_check_request(
     const struct group *g, int node, int64_t until_ms, struct baton_error *error);
-void maintenance_begin_or_defer(
+void maintenance_request(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why);
-void maintenance_begin_or_cancel_deferred(struct group *g, struct group_effects *fx, int node);
-void maintenance_expire_or_send_reminder(struct group *g, struct group_effects *fx);
+void maintenance_resolve_request(struct group *g, struct group_effects *fx, int node);
+void maintenance_advance(struct group *g, struct group_effects *fx);
 int64_t maintenance_next_wakeup_ms(const struct group *g);
 void maintenance_restore(struct group *g, const struct group_memory *memory, int node);
 /* Copies the maintenance state that a peer has published. The state is also written to the local
@@ -290,8 +283,7 @@ enum baton_err maintenance_end(
     struct baton_error *error);
 
 /* memory.c */
-void drill_journal_and_notify_phase(
-    struct group *g, struct group_effects *fx, const struct group_event *ev);
+void group_report_drill(struct group *g, struct group_effects *fx, const struct group_event *ev);
 
 /* fencing_token.c */
 void fencing_token_restore(struct group *g, const struct group_memory *memory, int node);
@@ -301,9 +293,9 @@ void fencing_token_handle_response(
 void fencing_token_add_to_record(const struct group *g, struct group_record *record);
 /* Returns true if the node has yet to prove its identity by reporting its fencing token. */
 bool fencing_token_is_unverified(const struct group *g, int node);
-void fencing_token_mark_for_recheck(struct group *g, int node);
+void fencing_token_invalidate(struct group *g, int node);
 
 /* check.c */
-void freeze_group_if_invariant_broken(struct group *g, struct group_effects *fx, int first);
+void group_check_invariants(struct group *g, struct group_effects *fx, int first);
 
 #endif

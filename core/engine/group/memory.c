@@ -4,13 +4,13 @@
 
 #include <string.h>
 
-void group_memory_init_empty(struct group_memory *memory)
+void group_memory_init(struct group_memory *memory)
 {
     memset(memory, 0, sizeof *memory);
     memory->owner = GROUP_NOBODY;
 }
 
-static void replay_ownership_grant(
+static void replay_grant(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
@@ -30,7 +30,7 @@ static void replay_ownership_grant(
     memory->granted_wall_ms = wall_ms;
 }
 
-static void replay_maintenance_record(
+static void replay_maintenance(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     struct group_maintenance_wall *wall = &memory->maintenance_wall[record->node];
@@ -50,11 +50,11 @@ static void replay_maintenance_record(
     }
 }
 
-static void replay_journal_note(
+static void replay_note(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     bool all;
-    enum group_answer is_open = group_parse_alarm_journal_note(record->name, &all);
+    enum group_answer is_open = group_parse_alert_note(record->name, &all);
 
     if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
         memory->n_moves = 0;
@@ -70,7 +70,7 @@ static void replay_journal_note(
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_CONFIRMED) == 0) {
         memory->has_token[record->node] = false;
     } else if (record->node != GROUP_NOBODY) {
-        replay_maintenance_record(memory, record, wall_ms);
+        replay_maintenance(memory, record, wall_ms);
     }
     if (all) {
         memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);
@@ -80,7 +80,7 @@ static void replay_journal_note(
     }
 }
 
-static void apply_drill_record(
+static void replay_drill(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     enum group_drill what = GROUP_DRILL_PLANNED;
@@ -91,8 +91,7 @@ static void apply_drill_record(
     group_apply_drill_record(&memory->drills, what, record->value, record->text, wall_ms);
 }
 
-static void replay_node_stop_state_record(
-    struct group_memory *memory, const struct group_record *record)
+static void replay_belief(struct group_memory *memory, const struct group_record *record)
 {
     bool valid = record->value[0] >= 0 && record->value[0] <= GROUP_CLEAR;
 
@@ -103,7 +102,7 @@ static void replay_node_stop_state_record(
 }
 
 /* A start step is recognised by its name, because the journal does not store the kind of a step. */
-void group_memory_update_last_failed_start(
+void group_memory_track_start(
     struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms)
 {
     bool is_start = record->kind == GROUP_REC_STEP_END && strncmp(record->name, "start ", 6) == 0;
@@ -121,7 +120,7 @@ void group_memory_update_last_failed_start(
     }
 }
 
-void group_memory_replay_journal_record(
+void group_memory_replay(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->seq <= memory->seq_max) {
@@ -132,8 +131,7 @@ void group_memory_replay_journal_record(
         memory->move_id_max = record->move_id;
     }
     if (record->node >= 0) {
-        group_memory_update_last_failed_start(
-            &memory->start_failure[record->node], record, wall_ms);
+        group_memory_track_start(&memory->start_failure[record->node], record, wall_ms);
     }
     switch (record->kind) {
     case GROUP_REC_MOVE_BEGIN:
@@ -150,7 +148,7 @@ void group_memory_replay_journal_record(
         }
         break;
     case GROUP_REC_GRANT:
-        replay_ownership_grant(memory, record, wall_ms);
+        replay_grant(memory, record, wall_ms);
         break;
     case GROUP_REC_RELEASE:
         memory->released = true;
@@ -163,13 +161,13 @@ void group_memory_replay_journal_record(
         SET_TEXT(memory->paused_why, memory->paused ? record->text : "");
         break;
     case GROUP_REC_DRILL:
-        apply_drill_record(memory, record, wall_ms);
+        replay_drill(memory, record, wall_ms);
         break;
     case GROUP_REC_BELIEF:
-        replay_node_stop_state_record(memory, record);
+        replay_belief(memory, record);
         break;
     case GROUP_REC_NOTE:
-        replay_journal_note(memory, record, wall_ms);
+        replay_note(memory, record, wall_ms);
         break;
     default:
         break;
@@ -187,12 +185,10 @@ const char *group_drill_phase_name(enum group_drill what)
     return names[what];
 }
 
-void drill_journal_and_notify_phase(
-    struct group *g, struct group_effects *fx, const struct group_event *ev)
+void group_report_drill(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     enum group_drill what = ev->u.drill.what;
-    struct group_record *record =
-        effects_add_journal_record(g, fx, GROUP_REC_DRILL, ev->u.drill.text);
+    struct group_record *record = effects_add_record(g, fx, GROUP_REC_DRILL, ev->u.drill.text);
 
     record->node = ev->u.drill.node;
     memcpy(record->value, ev->u.drill.value, sizeof record->value);

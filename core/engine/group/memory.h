@@ -21,14 +21,14 @@
 /* Names the journal record that saves the resources' start commands (lua/start_record.lua). */
 #define GROUP_NOTE_START_RECORD "start-record"
 
-void group_memory_init_empty(struct group_memory *memory);
+void group_memory_init(struct group_memory *memory);
 
 /* Applies one durable record that was written at `wall_ms` (ms since 1970, UTC). Records must come
  * in order of their sequence numbers; a record that was already applied is ignored. */
-void group_memory_replay_journal_record(
+void group_memory_replay(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms);
 
-void group_memory_update_last_failed_start(
+void group_memory_track_start(
     struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms);
 
 #endif

@@ -28,10 +28,10 @@ void move_init(struct group *g, enum group_move_kind kind, int target, const cha
     g->move_ended = false;
 }
 
-static struct group_record *add_move_journal_record(
+static struct group_record *add_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
-    struct group_record *record = effects_add_journal_record(g, fx, kind, text);
+    struct group_record *record = effects_add_record(g, fx, kind, text);
 
     record->move_id = g->move.id;
     record->move_kind = (int)g->move.kind;
@@ -40,7 +40,7 @@ static struct group_record *add_move_journal_record(
     return record;
 }
 
-static const char *get_move_title(const struct group *g)
+static const char *move_title(const struct group *g)
 {
     return g->move.kind == GROUP_MOVE_REMEDIATION
                ? g->rules.remediation[g->move.remediation].action.name
@@ -55,7 +55,7 @@ void move_begin(
 
     g->move_id++;
     move_init(g, kind, target, why);
-    record = add_move_journal_record(g, fx, GROUP_REC_MOVE_BEGIN, why);
+    record = add_record(g, fx, GROUP_REC_MOVE_BEGIN, why);
     record->from = g->move.from;
     record->to = target;
     record->value[0] = g->move.by_operator;
@@ -65,17 +65,17 @@ void move_begin(
     if (group_move_changes_owner(kind)) {
         effects_add_notice(
             fx, kind == GROUP_MOVE_FAILBACK ? GROUP_NOTICE_FAILBACK : GROUP_NOTICE_FAILOVER, target,
-            "%s begins: %s → %s: %s", get_move_title(g), group_node_name(g, g->move.from),
+            "%s begins: %s → %s: %s", move_title(g), group_node_name(g, g->move.from),
             group_node_name(g, target), why);
     } else {
         effects_add_notice(
-            fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", get_move_title(g),
+            fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", move_title(g),
             group_node_name(g, target), why);
     }
 }
 
 /* If the move's step list is full, a new step replaces the last entry. */
-int move_store_current_step(struct group *g, bool is_new)
+int move_store_step(struct group *g, bool is_new)
 {
     struct group_move *move = &g->move;
 
@@ -87,7 +87,7 @@ int move_store_current_step(struct group *g, bool is_new)
     return move->n_steps - 1;
 }
 
-static void announce_move_end(
+static void announce_end(
     const struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     const struct group_move *move = &g->move;
@@ -97,18 +97,16 @@ static void announce_move_end(
         if (move->kind != GROUP_MOVE_EVICT) {
             effects_add_notice(
                 fx, GROUP_NOTICE_REMEDIATION, move->target, done ? "%s: %s" : "%s failed: %s",
-                done ? target : get_move_title(g), why);
+                done ? target : move_title(g), why);
         }
     } else if (!done) {
         effects_add_notice(
             fx, move->granted ? GROUP_NOTICE_FAILED : GROUP_NOTICE_CANCELLED, move->target,
-            "%s to %s %s: %s", get_move_title(g), target, move->granted ? "failed" : "cancelled",
-            why);
+            "%s to %s %s: %s", move_title(g), target, move->granted ? "failed" : "cancelled", why);
     } else if (g->node[move->target].managed) {
         effects_add_notice(
             fx, GROUP_NOTICE_COMPLETED, move->target, "%s to %s done in %lld ms, epoch %lld",
-            get_move_title(g), target, (long long)(g->now_ms - move->began_ms),
-            (long long)g->epoch);
+            move_title(g), target, (long long)(g->now_ms - move->began_ms), (long long)g->epoch);
     } else {
         effects_add_notice(
             fx, GROUP_NOTICE_LEASE, move->target,
@@ -116,7 +114,7 @@ static void announce_move_end(
             (long long)g->epoch);
     }
 }
-static void set_target_node_state_after_move(
+static void update_target_state(
     struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     int target = g->move.target;
@@ -140,17 +138,15 @@ void move_end(struct group *g, struct group_effects *fx, bool done, const char *
         return;
     }
     if (g->shadow) {
-        shadow_report_suppressed_move(g, fx, why);
-        add_move_journal_record(g, fx, GROUP_REC_MOVE_END, g->would->text);
+        shadow_report_move(g, fx, why);
+        add_record(g, fx, GROUP_REC_MOVE_END, g->would->text);
     } else {
         FORMAT_TEXT(
-            text, "%s done in %lld ms", get_move_title(g),
-            (long long)(g->now_ms - g->move.began_ms));
+            text, "%s done in %lld ms", move_title(g), (long long)(g->now_ms - g->move.began_ms));
         why = done ? text : why;
-        add_move_journal_record(g, fx, GROUP_REC_MOVE_END, why)->outcome =
-            done ? GROUP_OK : GROUP_FAIL;
-        set_target_node_state_after_move(g, fx, done, why);
-        announce_move_end(g, fx, done, why);
+        add_record(g, fx, GROUP_REC_MOVE_END, why)->outcome = done ? GROUP_OK : GROUP_FAIL;
+        update_target_state(g, fx, done, why);
+        announce_end(g, fx, done, why);
     }
     g->move.kind = GROUP_MOVE_NONE;
     g->move_ended = true;

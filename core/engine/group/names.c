@@ -54,8 +54,7 @@ static bool is_resource_step(enum group_step_kind kind)
     return kind == GROUP_STEP_START || kind == GROUP_STEP_STOP || kind == GROUP_STEP_KILL;
 }
 
-const char *group_step_resource_or_fence_name(
-    const struct group *group, enum group_step_kind kind, int action)
+const char *group_step_action_name(const struct group *group, enum group_step_kind kind, int action)
 {
     if (is_resource_step(kind)) {
         return group->rules.resource[action].name;
@@ -70,16 +69,15 @@ const char *group_format_step(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size)
 {
     const char *name = group_step_name(kind),
-               *subject = group_step_resource_or_fence_name(group, kind, action);
+               *subject = group_step_action_name(group, kind, action);
     size_t len = strlen(name);
 
     if (subject[0] == '\0') {
-        format_truncated_utf8(
-            text, size, "%s%s", name, kind == GROUP_STEP_SYNC ? " the share" : "");
+        effects_format_text(text, size, "%s%s", name, kind == GROUP_STEP_SYNC ? " the share" : "");
     } else if (strncmp(subject, name, len) == 0 && subject[len] == ' ') {
-        format_truncated_utf8(text, size, "%s", subject);
+        effects_format_text(text, size, "%s", subject);
     } else {
-        format_truncated_utf8(
+        effects_format_text(
             text, size, "%s%s %s", name, is_resource_step(kind) ? "" : ":", subject);
     }
     return text;
@@ -112,14 +110,14 @@ const char *group_outcome_name(enum group_outcome outcome)
     return NAME(names, outcome);
 }
 
-const char *group_yes_no_unsure_name(enum group_answer answer)
+const char *group_answer_name(enum group_answer answer)
 {
     static const char *const names[] = {"unsure", "yes", "no"};
 
     return NAME(names, answer);
 }
 
-const char *group_blocked_reason_name(enum group_blocked blocked)
+const char *group_blocked_name(enum group_blocked blocked)
 {
     static const char *const names[] = {
         [GROUP_BLOCKED_NONE] = "none",

@@ -7,13 +7,13 @@
 
 /* Returns the state machine's conditions that follow from the group's state. The caller adds those
  * that depend on the event, such as FSM_IDLE, FSM_OWNER_GONE and FSM_FORCED. */
-unsigned node_get_transition_conditions(const struct group *g, int node)
+unsigned node_conditions(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     unsigned facts = 0;
 
     facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
-    facts |= group_is_node_confirmed_stopped(n) ? FSM_CLEAR : 0;
+    facts |= group_node_is_clear(n) ? FSM_CLEAR : 0;
     facts |= node_runs_all_resources(g, node) ? FSM_VERIFIED : 0;
     if (g->owner != GROUP_NOBODY && g->owner != node) {
         facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
@@ -32,15 +32,14 @@ void node_apply_transition(
     const struct fsm_row *row = NULL;
     struct group_record *record;
 
-    if (fsm_find_transition(
-            from, event, node_get_transition_conditions(g, node) | more_facts, &row, NULL) !=
+    if (fsm_find_transition(from, event, node_conditions(g, node) | more_facts, &row, NULL) !=
         BATON_OK) {
         return;
     }
     n->state = row->to;
     n->state_since_ms = g->now_ms;
     SET_TEXT(n->state_why, why);
-    record = effects_add_journal_record(g, fx, GROUP_REC_TRANSITION, why);
+    record = effects_add_record(g, fx, GROUP_REC_TRANSITION, why);
     record->node = node;
     record->from = (int)from;
     record->to = (int)row->to;
@@ -64,7 +63,7 @@ static void reset_probe(struct group *g, int node, int probe)
     health->resting = group_is_probe_inactive(g, node, probe);
 }
 
-static void reset_role_dependent_probes(struct group *g, int node)
+static void reset_role_probes(struct group *g, int node)
 {
     if (node == GROUP_NOBODY || !g->node[node].managed) {
         return;
@@ -77,23 +76,21 @@ static void reset_role_dependent_probes(struct group *g, int node)
     }
 }
 
-void node_update_after_owner_change(
-    struct group *g, struct group_effects *fx, int from, const char *why)
+void node_handle_owner_change(struct group *g, struct group_effects *fx, int from, const char *why)
 {
-    reset_role_dependent_probes(g, from);
-    reset_role_dependent_probes(g, g->owner);
+    reset_role_probes(g, from);
+    reset_role_probes(g, g->owner);
     g->move.granted =
         g->move.granted || (g->intent.kind != GROUP_MOVE_NONE && g->owner == g->intent.target);
-    alert_cancel_move_if_owner_changed(g);
+    alert_track_owner(g);
     if (from != GROUP_NOBODY && g->node[from].managed) {
         node_apply_transition(
-            g, fx, from, group_is_node_confirmed_stopped(&g->node[from]) ? FSM_RELEASED : FSM_LOST,
-            0, why);
+            g, fx, from, group_node_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0, why);
         node_update_health(g, from);
     }
 }
 
-void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, const char *why)
+void node_adopt(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
 
@@ -107,7 +104,7 @@ void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, co
         (long long)g->epoch, why);
 }
 
-static bool reset_probe_if_failed(struct group *g, int node, int probe)
+static bool reset_failed_probe(struct group *g, int node, int probe)
 {
     const struct group_health *health = &g->node[node].health[probe];
 
@@ -121,7 +118,7 @@ static bool reset_probe_if_failed(struct group *g, int node, int probe)
 void node_reset_failed_probes(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        reset_probe_if_failed(g, node, i);
+        reset_failed_probe(g, node, i);
     }
 }
 
@@ -150,7 +147,7 @@ void node_reset_health(struct group *g, struct group_effects *fx, int node, cons
 /* After a start, discards probe failures that only mean "not started yet", and a verdict based on
  * them. This covers owner-only probes, and probes that had failed by `health_ms` while the node was
  * a healthy standby. `all` selects every probe, for a restart on the same owner. */
-void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, int64_t health_ms)
+void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
@@ -160,7 +157,7 @@ void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, in
         bool tolerated = health->status == GROUP_FAIL && health->since_ms <= health_ms;
 
         if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
-            any |= reset_probe_if_failed(g, node, i);
+            any |= reset_failed_probe(g, node, i);
         }
     }
     if (any && n->verdict == GROUP_NO) {
@@ -171,7 +168,7 @@ void node_clear_pre_start_probe_failures(struct group *g, int node, bool all, in
 }
 
 /* Tracks whether the node answers other probes, and so is up, while it misses heartbeats. */
-static void track_replies_while_heartbeat_lost(
+static void track_replies(
     struct group_node *n, const struct group_probe_rules *rules, enum group_outcome seen)
 {
     if (rules->heartbeat) {
@@ -184,7 +181,7 @@ static void track_replies_while_heartbeat_lost(
 
 /* Returns the outcome to count for a probe result. A missed heartbeat counts as unknown if none has
  * ever succeeded (a firewall may drop pings), or if the node answers other probes. */
-static enum group_outcome count_doubtful_ping_loss_as_unknown(
+static enum group_outcome effective_outcome(
     const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
     enum group_outcome seen)
 {
@@ -193,7 +190,7 @@ static enum group_outcome count_doubtful_ping_loss_as_unknown(
     return is_missed && (h->status == GROUP_UNKNOWN || n->answered) ? GROUP_UNKNOWN : seen;
 }
 
-void group_record_node_response(struct group *group, int node, int64_t at_ms)
+void group_record_response(struct group *group, int node, int64_t at_ms)
 {
     struct group_node *n = &group->node[node];
 
@@ -203,7 +200,7 @@ void group_record_node_response(struct group *group, int node, int64_t at_ms)
 }
 
 /* Returns true if the probe fails on the active node and on another node, and passes on none. */
-static bool is_probe_failing_everywhere(const struct group *g, int probe)
+static bool fails_everywhere(const struct group *g, int probe)
 {
     int failed = 0;
 
@@ -218,8 +215,7 @@ static bool is_probe_failing_everywhere(const struct group *g, int probe)
     return failed > 1;
 }
 
-void node_apply_probe_result(
-    struct group *g, struct group_effects *fx, const struct group_event *ev)
+void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
@@ -227,11 +223,11 @@ void node_apply_probe_result(
     enum group_outcome outcome;
     int needed;
 
-    track_replies_while_heartbeat_lost(n, rules, ev->u.observed.outcome);
+    track_replies(n, rules, ev->u.observed.outcome);
     if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
         n->heard_ms = g->now_ms;
     }
-    outcome = count_doubtful_ping_loss_as_unknown(n, rules, h, ev->u.observed.outcome);
+    outcome = effective_outcome(n, rules, h, ev->u.observed.outcome);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
     if (outcome == GROUP_FAIL && rules->response_timeout_ms > 0 && h->run < rules->fall &&
         ev->u.observed.latency_us >= rules->response_timeout_ms * 1000) {
@@ -242,8 +238,7 @@ void node_apply_probe_result(
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
-    if (rules->needed && !g->rules.stateless &&
-        is_probe_failing_everywhere(g, ev->u.observed.probe)) {
+    if (rules->needed && !g->rules.stateless && fails_everywhere(g, ev->u.observed.probe)) {
         g->recovery_ms = g->now_ms + RECOVERY_MS;
     }
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
@@ -266,7 +261,7 @@ void node_count_failed_start(struct group *g, int node)
 }
 
 /* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
-void node_exhaust_restart_attempts(struct group *g, int node)
+void node_exhaust_restarts(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_remediations; i++) {
         if (g->rules.remediation[i].restarts) {
@@ -284,10 +279,9 @@ bool node_runs_all_resources(const struct group *g, int node)
 }
 
 /* Returns true if all resources run on the node, and none of the service's own probes fails. */
-bool node_is_serving_clients(const struct group *g, int node)
+bool node_is_serving(const struct group *g, int node)
 {
-    return node_runs_all_resources(g, node) &&
-           facts_do_service_health_probes_pass(g, node) != GROUP_NO;
+    return node_runs_all_resources(g, node) && facts_service_health(g, node) != GROUP_NO;
 }
 
 /* Returns since when the node has been unreachable (or, in general, has had its current status). */
@@ -298,7 +292,7 @@ int64_t node_unreachable_since_ms(const struct group *g, int node)
     return n->running_seen_ms > 0 ? n->status_since_ms : g->born_ms;
 }
 
-const char *node_why_stop_is_unconfirmed(const struct group *g, int node)
+const char *node_unconfirmed_reason(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
@@ -310,15 +304,15 @@ const char *node_why_stop_is_unconfirmed(const struct group *g, int node)
 
 /* Handles a response to a status check. The node responded at some time after `requested_ms`. A
  * minute of healthy service resets the node's count of failed starts. */
-void node_clear_failures_if_responding(struct group *g, int node, int64_t requested_ms)
+void node_handle_response(struct group *g, int node, int64_t requested_ms)
 {
     struct group_node *n = &g->node[node];
 
     if (n->running == GROUP_UNSURE) {
         return;
     }
-    group_record_node_response(g, node, requested_ms);
-    if (facts_is_node_unresponsive(g, node)) {
+    group_record_response(g, node, requested_ms);
+    if (facts_is_unresponsive(g, node)) {
         return;
     }
     if (n->abandoned && node_runs_all_resources(g, node)) {
@@ -326,7 +320,7 @@ void node_clear_failures_if_responding(struct group *g, int node, int64_t reques
         node_reset_failed_probes(g, node);
     }
     n->abandoned = false;
-    if (g->owner == node && node_is_serving_clients(g, node) &&
+    if (g->owner == node && node_is_serving(g, node) &&
         g->now_ms - n->status_since_ms >= GROUP_KEEP_MS) {
         n->proven = true;
         n->given_up = false;
@@ -337,7 +331,7 @@ void node_clear_failures_if_responding(struct group *g, int node, int64_t reques
 /* Returns true if a probe is failing but has not reached its threshold, or has only just reached
  * it. The policy will soon restart or move the service. The wait is limited to GROUP_LEAVE_MS,
  * because a threshold can be very high. */
-bool node_has_probe_starting_to_fail(const struct group *g, int node)
+bool node_has_failing_probe(const struct group *g, int node)
 {
     if (g->now_ms - g->node[node].status_since_ms >= GROUP_LEAVE_MS) {
         return false;
@@ -359,9 +353,9 @@ static bool is_service_down(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
 
     return g->phase == GROUP_RUNNING && n->running != GROUP_UNSURE && !n->whole &&
-           !intent_move_involves_node(g, node) &&
+           !intent_involves_node(g, node) &&
            (n->failing_ms == 0 ||
-            (n->status_run >= g->rules.status_fall && !node_has_probe_starting_to_fail(g, node)));
+            (n->status_run >= g->rules.status_fall && !node_has_failing_probe(g, node)));
 }
 
 /* Computes the node's health from the policy's verdict. The engine adds two rules: an owner that
@@ -393,12 +387,12 @@ void node_update_health(struct group *g, int node)
     SET_TEXT(n->health_why, why);
 }
 
-static void update_owner_state_from_health(struct group *g, struct group_effects *fx, int node)
+static void update_owner_state(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
     if (n->state == FSM_UNKNOWN) {
-        node_adopt_as_owner(
+        node_adopt(
             g, fx, node,
             node_runs_all_resources(g, node) ? "the node serves, and is the recorded owner"
                                              : "the journal names the node as the owner");
@@ -412,7 +406,7 @@ static void update_owner_state_from_health(struct group *g, struct group_effects
     }
 }
 
-static void update_standby_state_from_health(struct group *g, struct group_effects *fx, int node)
+static void update_standby_state(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
@@ -424,14 +418,14 @@ static void update_standby_state_from_health(struct group *g, struct group_effec
 }
 
 /* Updates the node's state from its health. During a move, the move sets the owner's state. */
-void node_update_state_from_health(struct group *g, struct group_effects *fx, int node)
+void node_update_state(struct group *g, struct group_effects *fx, int node)
 {
     if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
         return;
     }
     if (g->owner != node) {
-        update_standby_state_from_health(g, fx, node);
-    } else if (!intent_move_involves_node(g, node)) {
-        update_owner_state_from_health(g, fx, node);
+        update_standby_state(g, fx, node);
+    } else if (!intent_involves_node(g, node)) {
+        update_owner_state(g, fx, node);
     }
 }

@@ -65,7 +65,7 @@ static bool can_start_independently(const struct group *g, int resource)
 }
 
 /* Returns the first resource that must be stopped before a start, or n_resources if none. */
-static int find_first_broken_resource(const struct group *g)
+static int find_broken_resource(const struct group *g)
 {
     int none = g->rules.n_resources, gap = none;
 
@@ -88,9 +88,8 @@ static void add_start_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     bool runs = g->node[op->node].running == GROUP_YES;
-    int broken = runs && !facts_is_in_failed_stop_backoff(g, op->node)
-                     ? find_first_broken_resource(g)
-                     : g->rules.n_resources;
+    int broken = runs && !facts_in_stop_backoff(g, op->node) ? find_broken_resource(g)
+                                                             : g->rules.n_resources;
 
     add_stop_steps(g, broken);
     for (int i = 0; i < g->rules.n_resources; i++) {
@@ -102,7 +101,7 @@ static void add_start_steps(struct group *g)
 
 /* Adds the steps of a repair. If only addresses are missing, they are restored without a restart,
  * because a lost address may be the reason why a probe fails. */
-static void add_address_or_start_steps(struct group *g)
+static void add_repair_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     int count = op->count;
@@ -126,10 +125,10 @@ static void add_full_stop_steps(struct group *g, bool serves)
     int target = g->intent.target;
 
     if (g->intent.kind != GROUP_MOVE_NONE && op->node == g->owner && op->node != target) {
-        if (intent_is_planned_move(g) && serves) {
+        if (intent_is_planned(g) && serves) {
             add_step(op, GROUP_STEP_ASK, target, 0);
         }
-        if (!g->node[target].managed && (intent_is_planned_move(g) || serves)) {
+        if (!g->node[target].managed && (intent_is_planned(g) || serves)) {
             add_step(op, GROUP_STEP_PREPARE, target, 0);
         }
     }
@@ -240,7 +239,7 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
     if (g->intent.kind == GROUP_MOVE_NONE) {
         move_end(g, fx, done, why);
     }
-    if (n->managed && !group_is_node_confirmed_stopped(n)) {
+    if (n->managed && !group_node_is_clear(n)) {
         effects_add_status_check(fx, op->node);
     }
     node_update_health(g, op->node);
@@ -279,8 +278,7 @@ static void end_failed_stop(struct group *g, struct group_effects *fx, const cha
 
 /* Ends a stop that got no reply. Only the second in a row counts as failed, which allows a
  * fence. */
-static void end_stop_operation_without_reply(
-    struct group *g, struct group_effects *fx, const char *why)
+static void end_unanswered_stop(struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
@@ -288,7 +286,7 @@ static void end_stop_operation_without_reply(
         n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_AGAIN_MS;
 
     n->stop_unanswered_ms = g->now_ms;
-    belief_invalidate_node_status(g, op->node, op->step.detail);
+    belief_invalidate_status(g, op->node, op->step.detail);
     if (again) {
         end_failed_stop(g, fx, why);
     } else {
@@ -301,14 +299,13 @@ static void end_failed_fence(struct group *g, struct group_effects *fx, const ch
     if (g->fence_fails++ == 0 && !g->shadow) {
         effects_add_notice(fx, GROUP_NOTICE_BLOCKED, g->operation.node, "no fence worked: %s", why);
     }
-    g->fence_ms = g->now_ms + compute_exponential_backoff_ms(
-                                  GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
+    g->fence_ms =
+        g->now_ms + group_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
     end_operation(g, fx, false, why);
 }
 
 /* Ends an operation that has run all its steps. `last` describes the result of the last step. */
-static void end_operation_after_last_step(
-    struct group *g, struct group_effects *fx, const char *last)
+static void finish_operation(struct group *g, struct group_effects *fx, const char *last)
 {
     const struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
@@ -323,16 +320,16 @@ static void end_operation_after_last_step(
     } else if (!operation_has_kind(g, DECISION_STOP)) {
         if (n->managed && op->step.kind != GROUP_STEP_GRANT &&
             op->step.kind != GROUP_STEP_RELEASE) {
-            node_clear_pre_start_probe_failures(
+            node_clear_stale_failures(
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
         }
         end_operation(g, fx, true, last);
     } else if (n->running == GROUP_YES) {
         end_failed_stop(g, fx, n->status_why);
     } else if (n->listener[0] != '\0' || n->stranger || fencing_token_is_unverified(g, op->node)) {
-        end_operation(g, fx, false, node_why_stop_is_unconfirmed(g, op->node));
+        end_operation(g, fx, false, node_unconfirmed_reason(g, op->node));
     } else {
-        belief_apply_stop_or_run_evidence(g, fx, op->node, EVIDENCE_STOPPED);
+        belief_apply(g, fx, op->node, EVIDENCE_STOPPED);
         end_operation(g, fx, true, last);
     }
 }
@@ -350,7 +347,7 @@ static void handle_stop_result(
         op->error[0] = '\0';
         op->cursor += !is_kill;
     } else if (outcome == GROUP_UNKNOWN) {
-        end_stop_operation_without_reply(g, fx, why);
+        end_unanswered_stop(g, fx, why);
     } else if (!g->rules.resource[step->action].exclusive) {
         op->cursor++;
     } else if (!is_kill) {
@@ -369,7 +366,7 @@ static void handle_start_result(
 
     if (outcome == GROUP_OK ||
         (slow && get_resource_state(g, step->action) == GROUP_RESOURCE_RUNNING &&
-         facts_do_service_health_probes_pass(g, step->node) == GROUP_YES)) {
+         facts_service_health(g, step->node) == GROUP_YES)) {
         belief_set_resource_state(
             g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;
@@ -378,15 +375,14 @@ static void handle_start_result(
         g, step->node, step->action,
         slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
     if (outcome == GROUP_UNKNOWN) {
-        belief_invalidate_node_status(g, step->node, step->detail);
+        belief_invalidate_status(g, step->node, step->detail);
     }
     g->node[step->node].start_timeouts += slow && g->operation.start_ms == 0;
     node_count_failed_start(g, step->node);
     fail_operation(g, fx, why);
 }
 
-static void continue_operation_after_status(
-    struct group *g, struct group_effects *fx, const char *why)
+static void handle_status_result(struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
@@ -396,19 +392,18 @@ static void continue_operation_after_status(
     }
     if (operation_has_kind(g, DECISION_STOP)) {
         if (n->running == GROUP_UNSURE) {
-            end_stop_operation_without_reply(g, fx, why);
+            end_unanswered_stop(g, fx, why);
         } else if (n->running == GROUP_NO && n->has_share) {
             add_step(op, GROUP_STEP_SYNC, op->node, 0);
         }
     } else if (n->running == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
         end_operation(g, fx, false, why);
     } else {
-        add_address_or_start_steps(g);
+        add_repair_steps(g);
     }
 }
 
-static void mark_fenced_node_stopped_and_finish(
-    struct group *g, struct group_effects *fx, const char *why)
+static void finish_fence(struct group *g, struct group_effects *fx, const char *why)
 {
     int node = g->operation.node;
 
@@ -416,16 +411,15 @@ static void mark_fenced_node_stopped_and_finish(
     for (int i = 0; i < g->rules.n_resources; i++) {
         belief_set_resource_state(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
     }
-    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_FENCED);
-    belief_invalidate_node_status(g, node, "fenced");
+    belief_apply(g, fx, node, EVIDENCE_FENCED);
+    belief_invalidate_status(g, node, "fenced");
     node_reset_probes(g, node);
     end_operation(g, fx, true, why);
 }
 
 /* In a fence test, judges the status of the fenced node: the test fails if the service still runs.
  * If all resources show as stopped, the move continues with an ordinary stop, to make sure. */
-static void judge_fence_test_by_node_status(
-    struct group *g, struct group_effects *fx, const char *why)
+static void judge_fence_test(struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_node *n = &g->node[g->operation.node];
     char text[GROUP_TEXT_MAX];
@@ -437,7 +431,7 @@ static void judge_fence_test_by_node_status(
         g->intent.fences = false;
         end_operation(g, fx, true, why);
     } else {
-        mark_fenced_node_stopped_and_finish(g, fx, why);
+        finish_fence(g, fx, why);
     }
 }
 
@@ -449,22 +443,21 @@ static void format_step_result(
     char words[GROUP_TEXT_MAX];
 
     if (step->kind == GROUP_STEP_ASK && !g->shadow) {
-        format_truncated_utf8(
-            why, GROUP_TEXT_MAX, "vetoed by a before-move hook: %s", step->detail);
+        effects_format_text(why, GROUP_TEXT_MAX, "vetoed by a before-move hook: %s", step->detail);
     } else if (step->kind == GROUP_STEP_PREPARE) {
-        format_truncated_utf8(
+        effects_format_text(
             why, GROUP_TEXT_MAX, "nothing was stopped, because %s %s to take over: %s%s", node,
             outcome == GROUP_UNKNOWN ? "did not agree" : "refused", step->detail,
             outcome == GROUP_UNKNOWN ? ". Check that batond runs there and reaches etcd" : "");
     } else {
-        format_truncated_utf8(
+        effects_format_text(
             why, GROUP_TEXT_MAX, "%s on %s: %s",
             group_format_step(g, step->kind, step->action, words, sizeof words), node,
             step->detail);
     }
 }
 
-void operation_on_step_ended(struct group *g, struct group_effects *fx, enum group_outcome outcome)
+void operation_handle_outcome(struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_operation *op = &g->operation;
     char why[GROUP_TEXT_MAX];
@@ -484,21 +477,21 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
         break;
     case GROUP_STEP_STATUS:
         if (is_fence_drill(g) && op->step.node == op->node) {
-            judge_fence_test_by_node_status(g, fx, why);
+            judge_fence_test(g, fx, why);
         } else {
-            continue_operation_after_status(g, fx, why);
+            handle_status_result(g, fx, why);
         }
         break;
     case GROUP_STEP_SYNC:
         if (outcome == GROUP_UNKNOWN) {
-            end_stop_operation_without_reply(g, fx, why);
+            end_unanswered_stop(g, fx, why);
         } else if (outcome == GROUP_FAIL) {
             end_failed_stop(g, fx, why);
         }
         break;
     case GROUP_STEP_ARM:
         if (outcome != GROUP_OK) {
-            belief_invalidate_node_status(g, op->node, op->step.detail);
+            belief_invalidate_status(g, op->node, op->step.detail);
             node_count_failed_start(g, op->node);
             fail_operation(g, fx, why);
         }
@@ -508,7 +501,7 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
         if (outcome == GROUP_OK && is_fence_drill(g) && facts_is_reachable(g, op->node)) {
             add_step(op, GROUP_STEP_STATUS, op->node, 0);
         } else if (outcome == GROUP_OK) {
-            mark_fenced_node_stopped_and_finish(g, fx, why);
+            finish_fence(g, fx, why);
         }
         break;
     default:
@@ -519,6 +512,6 @@ void operation_on_step_ended(struct group *g, struct group_effects *fx, enum gro
     if (op->row != NULL && ++op->cursor < op->count) {
         load_current_step(op);
     } else if (op->row != NULL) {
-        end_operation_after_last_step(g, fx, why);
+        finish_operation(g, fx, why);
     }
 }

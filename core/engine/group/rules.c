@@ -4,8 +4,7 @@
 
 #include <string.h>
 
-enum baton_err group_require_exclusive_resource(
-    const struct group_rules *rules, struct baton_error *error)
+enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error)
 {
     for (int i = 0; i < rules->n_resources; i++) {
         if (rules->resource[i].exclusive) {
@@ -18,7 +17,7 @@ enum baton_err group_require_exclusive_resource(
 }
 
 /* Allocates the move's step list, with room for a stop with kills, a fence and a start. */
-void rules_allocate_move_steps(struct group *g)
+void rules_allocate_steps(struct group *g)
 {
     g->steps_max = 3 * (g->rules.n_resources + g->rules.n_fences) + 8;
     memory_free(g->move.steps);
@@ -34,7 +33,7 @@ void rules_mark_inactive_probes(struct group *g)
     }
 }
 
-static void carry_probe_states_over_reload(
+static void remap_probes(
     const struct group *g, const struct group_rules *rules, const struct group_node *n,
     struct group_health *health)
 {
@@ -47,7 +46,7 @@ static void carry_probe_states_over_reload(
     }
 }
 
-enum baton_err group_check_reload_allowed(const struct group *group, struct baton_error *error)
+enum baton_err group_check_reload(const struct group *group, struct baton_error *error)
 {
     if (group->operation.row != NULL) {
         return baton_fail(
@@ -62,22 +61,22 @@ enum baton_err group_check_reload_allowed(const struct group *group, struct bato
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error)
 {
-    if (group_check_reload_allowed(group, error) != BATON_OK) {
+    if (group_check_reload(group, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     for (int i = 0; i < group->n_nodes; i++) {
         struct group_node *n = &group->node[i];
         struct group_health *health = memory_calloc((size_t)rules->n_probes + 1, sizeof *health);
 
-        carry_probe_states_over_reload(group, rules, n, health);
+        remap_probes(group, rules, n, health);
         memory_free(n->health);
         n->health = health;
-        belief_remap_resources_on_reload(group, i, rules);
+        belief_remap_resources(group, i, rules);
         memset(n->remediation_tries, 0, sizeof n->remediation_tries);
     }
-    override_remap_tolerated_probes(group, rules);
+    override_remap_probes(group, rules);
     group->rules = *rules;
-    rules_allocate_move_steps(group);
+    rules_allocate_steps(group);
     rules_mark_inactive_probes(group);
     group->rules_new = group->blocked == GROUP_BLOCKED_POLICY;
     return BATON_OK;

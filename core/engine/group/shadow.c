@@ -20,12 +20,12 @@ void shadow_init(struct group *g)
 
 /* Returns the bit for a kind of move in the set of reported moves. A first start shares the bit of
  * a failover, because the policy proposes the same move under that name. */
-static unsigned get_move_kind_bit(enum group_move_kind kind)
+static unsigned move_kind_bit(enum group_move_kind kind)
 {
     return 1u << (unsigned)(kind == GROUP_MOVE_START ? GROUP_MOVE_FAILOVER : kind);
 }
 
-void shadow_forget_reported_actions(struct group *g)
+void shadow_reset_reports(struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].would_moves = g->node[i].would_remediations = 0;
@@ -33,7 +33,7 @@ void shadow_forget_reported_actions(struct group *g)
 }
 
 /* Shadow mode: lets actions be reported again if the owner or a node's health has changed. */
-void shadow_rearm_reports_on_change(struct group *g)
+void shadow_rearm_reports(struct group *g)
 {
     bool changed;
 
@@ -51,20 +51,19 @@ void shadow_rearm_reports_on_change(struct group *g)
         if (n->running != GROUP_UNSURE && n->running != n->would_running) {
             n->would_running = n->running;
             n->would_moves &=
-                ~(get_move_kind_bit(GROUP_MOVE_EVICT) | get_move_kind_bit(GROUP_MOVE_RESTORE));
+                ~(move_kind_bit(GROUP_MOVE_EVICT) | move_kind_bit(GROUP_MOVE_RESTORE));
         }
     }
     if (changed) {
         g->would->owner = g->owner;
-        shadow_forget_reported_actions(g);
+        shadow_reset_reports(g);
     }
 }
 
 /* Returns true if shadow mode has already reported this action. A move that was reported for one
  * target is not reported for other targets, because the first move would have solved the
  * problem. */
-bool shadow_is_already_reported(
-    const struct group *g, enum group_move_kind kind, int node, int action)
+bool shadow_is_reported(const struct group *g, enum group_move_kind kind, int node, int action)
 {
     const struct group_node *n = &g->node[node];
     unsigned moves = 0;
@@ -75,10 +74,10 @@ bool shadow_is_already_reported(
     for (int i = 0; i < g->n_nodes && group_move_changes_owner(kind); i++) {
         moves |= g->node[i].would_moves;
     }
-    return ((n->would_moves | moves) & get_move_kind_bit(kind)) != 0;
+    return ((n->would_moves | moves) & move_kind_bit(kind)) != 0;
 }
 
-static void format_shadow_action(const struct group *g, const struct group_move *move, char *to)
+static void format_action(const struct group *g, const struct group_move *move, char *to)
 {
     const char *target = group_node_name(g, move->target);
     char what[GROUP_TEXT_MAX];
@@ -105,10 +104,10 @@ static void format_shadow_action(const struct group *g, const struct group_move 
                 target, (long long)g->epoch + 1);
         }
     }
-    format_truncated_utf8(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
+    effects_format_text(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
 }
 
-void shadow_report_suppressed_move(struct group *g, struct group_effects *fx, const char *end)
+void shadow_report_move(struct group *g, struct group_effects *fx, const char *end)
 {
     struct group_would *would = g->would;
     const struct group_move *move = &g->move;
@@ -119,18 +118,18 @@ void shadow_report_suppressed_move(struct group *g, struct group_effects *fx, co
     would->at_ms = move->began_ms;
     SET_TEXT(would->why, move->why);
     SET_TEXT(would->end, end);
-    format_shadow_action(g, move, would->text);
+    format_action(g, move, would->text);
     if (move->kind == GROUP_MOVE_REMEDIATION) {
         g->node[move->target].would_remediations |= 1u << (unsigned)move->remediation;
     } else {
-        g->node[move->target].would_moves |= get_move_kind_bit(move->kind);
+        g->node[move->target].would_moves |= move_kind_bit(move->kind);
     }
     effects_add_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
 
 /* Shadow mode stops nothing, so the status alone shows whether a node runs the service. Nodes are
  * not checked at the same moment, so a second instance counts only if seen repeatedly. */
-void shadow_infer_stopped_servers(const struct group *g, struct situation *now)
+void shadow_infer_stopped(const struct group *g, struct situation *now)
 {
     int run = g->rules.status_fall > BOTH_RUN_MIN ? g->rules.status_fall : BOTH_RUN_MIN;
     bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].running == GROUP_YES;

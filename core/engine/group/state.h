@@ -131,7 +131,7 @@ struct group_node {
         would_running; /* shadow mode: the node's last known health and running state */
 };
 
-static inline bool group_is_node_confirmed_stopped(const struct group_node *node)
+static inline bool group_node_is_clear(const struct group_node *node)
 {
     return node->belief == GROUP_CLEAR;
 }
@@ -369,7 +369,7 @@ struct group {
     int home;              /* the node that was last Active; a failed start does not count */
     int moved_to;          /* the most recent owner */
     int64_t moved_ms;      /* when `moved_to` became the owner; INT64_MIN: unknown */
-    int64_t checked_epoch; /* highest epoch that freeze_group_if_invariant_broken has seen */
+    int64_t checked_epoch; /* highest epoch that group_check_invariants has seen */
     bool shadow;
     struct group_would *would; /* NULL except in shadow mode */
     const struct ownership *ownership;

@@ -15,7 +15,7 @@
 #define FIRST_LOGIN_MS        35000 /* delay before fencing a node that was never reached */
 #define NO_STATUS_MS          10000 /* delay before fencing a node that answers only probes */
 
-static int64_t add_margin_to_resource_timeout(int64_t reported_ms)
+static int64_t add_margin(int64_t reported_ms)
 {
     return reported_ms > 0 ? reported_ms + OWN_TIMEOUT_MARGIN_MS : DEFAULT_TIMEOUT_MS;
 }
@@ -31,16 +31,13 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
         timeouts +=
             i == node || !g->rules.resource[resource].address ? g->node[i].start_timeouts : 0;
     }
-    ms = ms > 0 ? ms
-                : add_margin_to_resource_timeout(
-                      g->node[node].resource[resource].status.start_timeout_ms);
-    return compute_exponential_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
+    ms = ms > 0 ? ms : add_margin(g->node[node].resource[resource].status.start_timeout_ms);
+    return group_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
 
-static int64_t get_stop_timeout_ms(const struct group *g, int node, int resource)
+static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
 {
-    int64_t ms =
-        add_margin_to_resource_timeout(g->node[node].resource[resource].status.stop_timeout_ms);
+    int64_t ms = add_margin(g->node[node].resource[resource].status.stop_timeout_ms);
 
     if (g->operation.kill_after_ms > 0) {
         return g->operation.kill_after_ms;
@@ -48,12 +45,11 @@ static int64_t get_stop_timeout_ms(const struct group *g, int node, int resource
     if (g->rules.resource[resource].stop_timeout_ms > 0) {
         return g->rules.resource[resource].stop_timeout_ms;
     }
-    return ms < FAILOVER_STOP_MS || (intent_is_planned_move(g) && node == g->owner)
-               ? ms
-               : FAILOVER_STOP_MS;
+    return ms < FAILOVER_STOP_MS || (intent_is_planned(g) && node == g->owner) ? ms
+                                                                               : FAILOVER_STOP_MS;
 }
 
-static const struct group_action_rules *find_fence_or_remediation_rules(
+static const struct group_action_rules *find_action_rules(
     const struct group *g, enum group_step_kind kind, int action)
 {
     return kind == GROUP_STEP_FENCE         ? &g->rules.fence[action]
@@ -61,14 +57,14 @@ static const struct group_action_rules *find_fence_or_remediation_rules(
                                             : NULL;
 }
 
-static int64_t get_step_timeout_ms(const struct group *g, const struct group_step_state *step)
+static int64_t step_timeout_ms(const struct group *g, const struct group_step_state *step)
 {
     switch (step->kind) {
     case GROUP_STEP_START:
         return g->operation.start_ms > 0 ? g->operation.start_ms
                                          : step_start_timeout_ms(g, step->node, step->action);
     case GROUP_STEP_STOP:
-        return get_stop_timeout_ms(g, step->node, step->action);
+        return stop_timeout_ms(g, step->node, step->action);
     case GROUP_STEP_KILL:
         return KILL_MS;
     case GROUP_STEP_SYNC:
@@ -80,7 +76,7 @@ static int64_t get_step_timeout_ms(const struct group *g, const struct group_ste
         return GROUP_PREPARE_MS;
     case GROUP_STEP_FENCE:
     case GROUP_STEP_REMEDIATION:
-        return find_fence_or_remediation_rules(g, step->kind, step->action)->deadline_ms;
+        return find_action_rules(g, step->kind, step->action)->deadline_ms;
     default:
         return g->rules.status_deadline_ms;
     }
@@ -88,7 +84,7 @@ static int64_t get_step_timeout_ms(const struct group *g, const struct group_ste
 
 int group_step_max_attempts(const struct group *group, enum group_step_kind kind, int action)
 {
-    const struct group_action_rules *rules = find_fence_or_remediation_rules(group, kind, action);
+    const struct group_action_rules *rules = find_action_rules(group, kind, action);
 
     return rules != NULL              ? rules->attempts
            : kind == GROUP_STEP_START ? group->rules.start_attempts
@@ -102,7 +98,7 @@ bool step_has_timed_out(const struct group *g)
 
 /* Returns the earliest time to fence an unresponsive node. The delay tolerates a VM snapshot or
  * live migration, which takes a second or two. */
-static int64_t get_earliest_fence_ms(const struct group *g, int node)
+static int64_t earliest_fence_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     int64_t no_status_ms = node_unreachable_since_ms(g, node) + NO_STATUS_MS;
@@ -111,7 +107,7 @@ static int64_t get_earliest_fence_ms(const struct group *g, int node)
     if (n->belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
-    if (facts_is_in_failed_stop_backoff(g, node) || n->heard_ms == 0 || g->intent.fences) {
+    if (facts_in_stop_backoff(g, node) || n->heard_ms == 0 || g->intent.fences) {
         return 0;
     }
     return n->running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
@@ -125,18 +121,18 @@ int64_t step_next_wakeup_ms(const struct group *g)
         return GROUP_NEVER_MS;
     }
     if (step->status == GROUP_STEP_PENDING) {
-        return step->kind == GROUP_STEP_FENCE ? get_earliest_fence_ms(g, step->node) : 0;
+        return step->kind == GROUP_STEP_FENCE ? earliest_fence_ms(g, step->node) : 0;
     }
     return step->due_ms + (step->status == GROUP_STEP_RUNNING ? GROUP_LATE_MS : 0);
 }
 
-static struct group_record *add_step_journal_record(
+static struct group_record *add_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
     const struct group_step_state *step = &g->operation.step;
-    struct group_record *record = effects_add_journal_record(g, fx, kind, text);
+    struct group_record *record = effects_add_record(g, fx, kind, text);
 
-    record->step = move_store_current_step(g, kind == GROUP_REC_STEP_BEGIN && step->attempt == 1);
+    record->step = move_store_step(g, kind == GROUP_REC_STEP_BEGIN && step->attempt == 1);
     record->move_id = record->step >= 0 ? g->move.id : 0;
     record->move_kind = (int)g->move.kind;
     record->node = step->node;
@@ -146,7 +142,7 @@ static struct group_record *add_step_journal_record(
     return record;
 }
 
-bool step_is_starting_resource(const struct group *g)
+bool step_starts_resource(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
@@ -173,7 +169,7 @@ static bool must_wait_for_journal(const struct group *g, const struct group_step
     }
 }
 
-static void begin_step_attempt(struct group *g, struct group_effects *fx)
+static void begin_attempt(struct group *g, struct group_effects *fx)
 {
     struct group_operation *op = &g->operation;
     struct group_step_state *step = &op->step;
@@ -188,49 +184,48 @@ static void begin_step_attempt(struct group *g, struct group_effects *fx)
     }
     if (step->kind == GROUP_STEP_GRANT && g->ownership->grant_at_once(g, fx)) {
         step->status = GROUP_STEP_DONE;
-        move_store_current_step(g, true);
-        operation_on_step_ended(g, fx, GROUP_OK);
+        move_store_step(g, true);
+        operation_handle_outcome(g, fx, GROUP_OK);
         return;
     }
-    if (step_is_starting_resource(g) && !g->shadow) {
-        belief_apply_stop_or_run_evidence(g, fx, step->node, EVIDENCE_START);
+    if (step_starts_resource(g) && !g->shadow) {
+        belief_apply(g, fx, step->node, EVIDENCE_START);
     }
     step->status = GROUP_STEP_RECORDING;
-    add_step_journal_record(
+    add_record(
         g, fx, GROUP_REC_STEP_BEGIN, step->kind == GROUP_STEP_KILL ? op->error : op->row->why)
         ->row = op->row->id;
     step->record_seq = g->seq;
 }
 
-static void end_step_attempt(
+static void end_attempt(
     struct group *g, struct group_effects *fx, enum group_step_status status,
     enum group_outcome outcome, const char *detail)
 {
     struct group_step_state *step = &g->operation.step;
 
-    if (step_is_starting_resource(g)) {
-        belief_invalidate_shutdown_proof(g, step->node);
+    if (step_starts_resource(g)) {
+        belief_invalidate_shutdown(g, step->node);
     }
     step->status = status;
     step->ended_ms = g->now_ms;
     SET_TEXT(step->detail, detail);
-    add_step_journal_record(g, fx, GROUP_REC_STEP_END, detail)->outcome = (int)outcome;
+    add_record(g, fx, GROUP_REC_STEP_END, detail)->outcome = (int)outcome;
 }
 
-static void queue_step_run_or_cancel(
-    struct group *g, struct group_effects *fx, enum group_effect_kind kind)
+static void add_effect(struct group *g, struct group_effects *fx, enum group_effect_kind kind)
 {
     const struct group_step_state *step = &g->operation.step;
     struct group_step_ref ref = {
-        step->record_seq, g->epoch, move_store_current_step(g, false), step->attempt};
+        step->record_seq, g->epoch, move_store_step(g, false), step->attempt};
 
-    effects_add_step_request(fx, kind, &ref, step);
+    effects_add_step(fx, kind, &ref, step);
 }
 
 static void skip_step(struct group *g, struct group_effects *fx, const char *why)
 {
-    end_step_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
-    operation_on_step_ended(g, fx, GROUP_UNKNOWN);
+    end_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
+    operation_handle_outcome(g, fx, GROUP_UNKNOWN);
 }
 
 static void run_step(struct group *g, struct group_effects *fx)
@@ -244,13 +239,13 @@ static void run_step(struct group *g, struct group_effects *fx)
     }
     step->status = GROUP_STEP_RUNNING;
     step->began_ms = g->now_ms;
-    step->due_ms = g->now_ms + get_step_timeout_ms(g, step);
-    queue_step_run_or_cancel(g, fx, GROUP_DO_RUN);
+    step->due_ms = g->now_ms + step_timeout_ms(g, step);
+    add_effect(g, fx, GROUP_DO_RUN);
 }
 
 /* Returns true if the step gets another attempt. A node with an earlier failed start gets no
  * immediate retry, because its back-off applies instead. */
-static bool should_retry_step(const struct group *g, enum group_outcome outcome)
+static bool should_retry(const struct group *g, enum group_outcome outcome)
 {
     const struct group_step_state *step = &g->operation.step;
 
@@ -262,12 +257,11 @@ static bool should_retry_step(const struct group *g, enum group_outcome outcome)
 }
 
 /* Retries or ends the step. A timeout is a failure only if the node answers status checks. */
-static void handle_step_outcome(
+static void handle_outcome(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     struct group_step_state *step = &g->operation.step;
-    const struct group_action_rules *action =
-        find_fence_or_remediation_rules(g, step->kind, step->action);
+    const struct group_action_rules *action = find_action_rules(g, step->kind, step->action);
 
     if (outcome != GROUP_OK && step_has_timed_out(g) &&
         (step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_STOP ||
@@ -280,23 +274,22 @@ static void handle_step_outcome(
         outcome = GROUP_UNKNOWN;
         detail = "the answer came too late, or the etcd lease could not be renewed";
     }
-    if (should_retry_step(g, outcome)) {
+    if (should_retry(g, outcome)) {
         step->due_ms = g->now_ms + (action != NULL ? action->retry_ms : RETRY_MS);
-        end_step_attempt(g, fx, GROUP_STEP_RESTING, outcome, detail);
+        end_attempt(g, fx, GROUP_STEP_RESTING, outcome, detail);
     } else {
-        end_step_attempt(
+        end_attempt(
             g, fx, outcome == GROUP_OK ? GROUP_STEP_DONE : GROUP_STEP_FAILED, outcome, detail);
-        operation_on_step_ended(g, fx, outcome);
+        operation_handle_outcome(g, fx, outcome);
     }
 }
 
-static void apply_status_step_result(
+static void apply_status(
     struct group *g, struct group_effects *fx, const struct group_status *status,
     const char *detail)
 {
-    belief_apply_status_check(
-        g, fx, g->operation.step.node, status, g->operation.step.began_ms, detail);
-    handle_step_outcome(g, fx, status != NULL ? GROUP_OK : GROUP_UNKNOWN, detail);
+    belief_apply_status(g, fx, g->operation.step.node, status, g->operation.step.began_ms, detail);
+    handle_outcome(g, fx, status != NULL ? GROUP_OK : GROUP_UNKNOWN, detail);
 }
 
 void step_handle_result(struct group *g, struct group_effects *fx, const struct group_event *ev)
@@ -311,11 +304,11 @@ void step_handle_result(struct group *g, struct group_effects *fx, const struct 
             "the late result of a step of epoch %lld was dropped: %s",
             (long long)ev->u.step_ended.ref.epoch, detail);
     } else if (step->kind == GROUP_STEP_STATUS) {
-        apply_status_step_result(g, fx, ev->u.step_ended.status, detail);
+        apply_status(g, fx, ev->u.step_ended.status, detail);
     } else if (g->shadow && ev->u.step_ended.shadowed) {
         skip_step(g, fx, detail);
     } else {
-        handle_step_outcome(g, fx, ev->u.step_ended.outcome, detail);
+        handle_outcome(g, fx, ev->u.step_ended.outcome, detail);
     }
 }
 
@@ -324,28 +317,28 @@ void step_cancel(struct group *g, struct group_effects *fx, const char *why)
     enum group_step_status status = g->operation.step.status;
 
     if (status == GROUP_STEP_RUNNING) {
-        queue_step_run_or_cancel(g, fx, GROUP_DO_CANCEL);
+        add_effect(g, fx, GROUP_DO_CANCEL);
     }
     if (status == GROUP_STEP_RUNNING || status == GROUP_STEP_RECORDING) {
-        end_step_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
+        end_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
     }
 }
 
-static void handle_step_timeout(struct group *g, struct group_effects *fx)
+static void handle_timeout(struct group *g, struct group_effects *fx)
 {
     const struct group_step_state *step = &g->operation.step;
     char detail[GROUP_TEXT_MAX];
 
-    queue_step_run_or_cancel(g, fx, GROUP_DO_CANCEL);
+    add_effect(g, fx, GROUP_DO_CANCEL);
     FORMAT_TEXT(detail, "timed out after %lld ms", (long long)(step->due_ms - step->began_ms));
     if (step->kind == GROUP_STEP_STATUS) {
-        apply_status_step_result(g, fx, NULL, detail);
+        apply_status(g, fx, NULL, detail);
     } else {
-        handle_step_outcome(g, fx, GROUP_UNKNOWN, detail);
+        handle_outcome(g, fx, GROUP_UNKNOWN, detail);
     }
 }
 
-bool step_begin_run_or_time_out_if_due(struct group *g, struct group_effects *fx)
+bool step_advance(struct group *g, struct group_effects *fx)
 {
     const struct group_step_state *step = &g->operation.step;
 
@@ -360,9 +353,9 @@ bool step_begin_run_or_time_out_if_due(struct group *g, struct group_effects *fx
         return false;
     }
     if (step->status == GROUP_STEP_RUNNING) {
-        handle_step_timeout(g, fx);
+        handle_timeout(g, fx);
     } else {
-        begin_step_attempt(g, fx);
+        begin_attempt(g, fx);
     }
     return true;
 }

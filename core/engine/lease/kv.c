@@ -29,13 +29,13 @@ void kv_value_unref(struct kv_value *value)
     }
 }
 
-const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind)
+const void *kv_value_get(const struct kv_value *value, enum kv_kind kind)
 {
     return value != NULL && value->kind == kind ? value->bytes : NULL;
 }
 
 /* Appends `part` to `key`, a buffer of KV_KEY_MAX bytes, and returns the new length. */
-static size_t append_to_etcd_key_name(char *key, size_t used, const char *part)
+static size_t append_to_key(char *key, size_t used, const char *part)
 {
     size_t len = strnlen(part, KV_KEY_MAX - 1 - used);
 
@@ -53,7 +53,7 @@ struct kv_pair *kv_pair_new(
     pair->revision = revision;
     pair->lease = lease;
     pair->value = value;
-    append_to_etcd_key_name(pair->key, 0, key);
+    append_to_key(pair->key, 0, key);
     return pair;
 }
 
@@ -86,7 +86,7 @@ void kv_call_unref(struct kv_call *call)
     memory_free(call);
 }
 
-void kv_add_transaction_step(
+void kv_call_add_step(
     struct kv_call *call, enum kv_op op, int64_t number, struct kv_value *value,
     const char *const *parts)
 {
@@ -101,7 +101,7 @@ void kv_add_transaction_step(
     step->number = number;
     step->value = value;
     for (; *parts != NULL; parts++) {
-        used = append_to_etcd_key_name(step->key, used, *parts);
+        used = append_to_key(step->key, used, *parts);
     }
 }
 
@@ -110,7 +110,7 @@ bool kv_call_is_write(const struct kv_call *call)
     return call->kind != KV_READ && call->kind != KV_WATCH;
 }
 
-void kv_answer_append_pair(struct kv_answer *answer, struct kv_pair *pair)
+void kv_answer_add_pair(struct kv_answer *answer, struct kv_pair *pair)
 {
     if (answer->n_pairs % GROW_BY == 0) {
         answer->pair = memory_resize(

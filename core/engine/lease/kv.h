@@ -57,7 +57,7 @@ struct kv_value *kv_value_from_text(const char *text);
 void kv_value_unref(struct kv_value *value);
 
 /* Returns the value's content, or NULL if `value` is NULL or of another kind. */
-const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind);
+const void *kv_value_get(const struct kv_value *value, enum kv_kind kind);
 
 struct kv_pair {
     int refs;
@@ -119,8 +119,8 @@ void kv_call_unref(struct kv_call *call);
 /* Adds a condition, read or write to an etcd request. Its key is the concatenated arguments. Takes
  * over the reference to `value`. */
 #define kv_add(call, op, number, value, ...)                                                       \
-    kv_add_transaction_step(call, op, number, value, (const char *const[]){__VA_ARGS__, NULL})
-void kv_add_transaction_step(
+    kv_call_add_step(call, op, number, value, (const char *const[]){__VA_ARGS__, NULL})
+void kv_call_add_step(
     struct kv_call *call, enum kv_op op, int64_t number, struct kv_value *value,
     const char *const *parts);
 
@@ -138,7 +138,7 @@ struct kv_answer {
 };
 
 /* Appends a key-value pair to an etcd reply, which takes over the reference to it. */
-void kv_answer_append_pair(struct kv_answer *answer, struct kv_pair *pair);
+void kv_answer_add_pair(struct kv_answer *answer, struct kv_pair *pair);
 void kv_answer_fini(struct kv_answer *answer);
 
 /* Returns the rest of `key` after `prefix`, or NULL if `key` does not start with `prefix`. */

@@ -11,7 +11,7 @@
  *      |---------- serves ----------|- stop -|- guardian -|- margin -|
  *                                   |        |            from here on nothing may serve
  *                                   |        lease_guardian_deadline_ms: forced stop
- *                                   lease_service_stop_deadline_ms: the daemon begins to stop
+ *                                   lease_stop_deadline_ms: the daemon begins to stop
  *
  * The store counts from the arrival of the renewal, so the lease expires later there. The margin
  * covers clock drift during one ttl, and scheduling delays. Two renewals must fit in before the
@@ -43,17 +43,16 @@ struct lease_times lease_times_default(void);
 enum baton_err lease_check_times(const struct lease_times *times, struct baton_error *error);
 
 /* Return when batond or the guardian must stop the service, given the last renewal's send time. */
-int64_t lease_service_stop_deadline_ms(const struct lease_times *times, int64_t sent_ms);
+int64_t lease_stop_deadline_ms(const struct lease_times *times, int64_t sent_ms);
 int64_t lease_guardian_deadline_ms(const struct lease_times *times, int64_t sent_ms);
-/* Inverses of lease_service_stop_deadline_ms and lease_guardian_deadline_ms: return the time at
+/* Inverses of lease_stop_deadline_ms and lease_guardian_deadline_ms: return the time at
  * which the renewal for the given deadline was sent. */
-int64_t lease_last_renewal_from_stop_deadline(const struct lease_times *times, int64_t stop_at_ms);
-int64_t lease_last_renewal_from_guardian_deadline(
-    const struct lease_times *times, int64_t guard_at_ms);
+int64_t lease_renewal_from_stop(const struct lease_times *times, int64_t stop_at_ms);
+int64_t lease_renewal_from_guardian(const struct lease_times *times, int64_t guard_at_ms);
 
 /* Returns how long this node must not take over after it has let a peer serve without etcd for
  * `consent_ms`: that time plus the maximum clock drift. */
-int64_t lease_takeover_ban_duration_ms(int64_t consent_ms);
+int64_t lease_takeover_ban_ms(int64_t consent_ms);
 
 /* An operator's command that one node has received, and forwards through etcd to another node. */
 struct forwarded_command {

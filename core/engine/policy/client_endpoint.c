@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void set_client_facing_host_and_port(
+static void set_endpoint(
     struct policy_client_endpoint *endpoint, const char *host, size_t len, int port)
 {
     if (len < sizeof endpoint->host) {
@@ -17,7 +17,7 @@ static void set_client_facing_host_and_port(
 
 /* Takes the endpoint from a URL like "https://[fd00::9]:8443/x"; `connect_to` overrides its
  * host. */
-static void set_client_facing_address_from_url(
+static void parse_url(
     struct policy_client_endpoint *endpoint, const char *url, const char *connect_to)
 {
     const char *host = strstr(url, "://"), *end;
@@ -40,13 +40,13 @@ static void set_client_facing_address_from_url(
         port = (int)strtol(end + 1, NULL, 10);
     }
     if (connect_to != NULL) {
-        set_client_facing_host_and_port(endpoint, connect_to, strlen(connect_to), port);
+        set_endpoint(endpoint, connect_to, strlen(connect_to), port);
     } else {
-        set_client_facing_host_and_port(endpoint, host, len, port);
+        set_endpoint(endpoint, host, len, port);
     }
 }
 
-void client_endpoint_set_from_probe(lua_State *L, int index, const struct world_request *request)
+void client_endpoint_read(lua_State *L, int index, const struct world_request *request)
 {
     struct policy_client_endpoint *endpoint = &host_get_policy(L)->endpoint;
 
@@ -54,14 +54,13 @@ void client_endpoint_set_from_probe(lua_State *L, int index, const struct world_
     snprintf(endpoint->expect, sizeof endpoint->expect, "%s", luaL_optstring(L, -1, ""));
     lua_pop(L, 1);
     if (request->kind == WORLD_TCP) {
-        set_client_facing_host_and_port(
+        set_endpoint(
             endpoint, request->u.tcp.host, strlen(request->u.tcp.host), request->u.tcp.port);
     } else if (request->kind == WORLD_MAIL) {
-        set_client_facing_host_and_port(
+        set_endpoint(
             endpoint, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port);
     } else if (request->kind == WORLD_HTTP) {
-        set_client_facing_address_from_url(
-            endpoint, request->u.http.url, request->u.http.connect_to);
+        parse_url(endpoint, request->u.http.url, request->u.http.connect_to);
     }
 }
 

@@ -133,19 +133,19 @@ static const struct field *const fields_of[] = {
     [FACTS_GROUP] = group_fields,
 };
 
-static const struct group *get_group_or_raise_error(lua_State *L)
+static const struct group *require_group(lua_State *L)
 {
     const struct policy *policy = host_get_policy(L);
 
     if (policy->group == NULL) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "the state of the group can't be read while the policy is being loaded");
     }
     return policy->group;
 }
 
 /* Pushes true, false, or nil for GROUP_UNSURE. [-0, +1] */
-static void push_boolean_or_nil(lua_State *L, enum group_answer answer)
+static void push_answer(lua_State *L, enum group_answer answer)
 {
     if (answer == GROUP_UNSURE) {
         lua_pushnil(L);
@@ -161,7 +161,7 @@ static void push_age_seconds(lua_State *L, const struct group *group, int64_t si
 }
 
 /* Pushes whether the probe's status is `outcome`, and records that the policy read the probe. */
-static int push_probe_status_equals(lua_State *L, int node, int probe, enum group_outcome outcome)
+static int push_has_status(lua_State *L, int node, int probe, enum group_outcome outcome)
 {
     struct policy *policy = host_get_policy(L);
     const struct group_health *health = &policy->group->node[node].health[probe];
@@ -179,18 +179,18 @@ static int push_probe_status_equals(lua_State *L, int node, int probe, enum grou
 int facts_push_probe_field(lua_State *L, int node, int probe, int id)
 {
     static const char *const outcomes[] = {"unknown", "ok", "failed"};
-    const struct group *group = get_group_or_raise_error(L);
+    const struct group *group = require_group(L);
     const struct group_health *health = &group->node[node].health[probe];
 
     host_get_policy(L)->touched |= (uint32_t)1 << probe;
-    memo_record_field_read(host_get_policy(L), probe_fields[id].read, node, probe);
+    memo_record_read(host_get_policy(L), probe_fields[id].read, node, probe);
     switch (probe_fields[id].fact) {
     case F_OK:
-        return push_probe_status_equals(L, node, probe, GROUP_OK);
+        return push_has_status(L, node, probe, GROUP_OK);
     case F_FAILED:
-        return push_probe_status_equals(L, node, probe, GROUP_FAIL);
+        return push_has_status(L, node, probe, GROUP_FAIL);
     case F_UNKNOWN:
-        return push_probe_status_equals(L, node, probe, GROUP_UNKNOWN);
+        return push_has_status(L, node, probe, GROUP_UNKNOWN);
     case F_STATUS:
         host_get_policy(L)->read_unknown[node] |= (uint32_t)1 << probe;
         lua_pushstring(L, health->resting ? "resting" : outcomes[health->status]);
@@ -229,7 +229,7 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
 }
 
 /* Pushes a node's static field (name, address …) for Lua. Returns false for any other field. */
-static bool push_node_config_field(lua_State *L, int node, enum fact fact)
+static bool push_node_config(lua_State *L, int node, enum fact fact)
 {
     const struct policy *policy = host_get_policy(L);
     const struct site_node *site = &policy->site->node[node];
@@ -276,11 +276,11 @@ static bool push_node_config_field(lua_State *L, int node, enum fact fact)
 }
 
 /* Pushes the move to `node` that an alarm requests: "failover", "failback" or nil. [-0, +1] */
-static void push_move_kind_requested_by_alarm(lua_State *L, const struct group *group, int node)
+static void push_requested_move(lua_State *L, const struct group *group, int node)
 {
-    if (group_is_move_requested_by_alert(group, node, FSM_PROMOTE)) {
+    if (group_alert_requests_move(group, node, FSM_PROMOTE)) {
         lua_pushstring(L, "failover");
-    } else if (group_is_move_requested_by_alert(group, node, FSM_RECLAIM)) {
+    } else if (group_alert_requests_move(group, node, FSM_RECLAIM)) {
         lua_pushstring(L, "failback");
     } else {
         lua_pushnil(L);
@@ -290,7 +290,7 @@ static void push_move_kind_requested_by_alarm(lua_State *L, const struct group *
 /* Pushes a read-only list of the names of the node's failed probes. [-0, +1] */
 static void push_failed_probes(lua_State *L, const struct policy *policy, int node)
 {
-    uint32_t failed = memo_get_failed_probe_bitmask(policy->group, node);
+    uint32_t failed = memo_failed_probes(policy->group, node);
     int n = 0;
 
     if (failed == 0) { /* common case: reuse the shared empty list */
@@ -314,13 +314,12 @@ int facts_push_node_field(lua_State *L, int index, int id)
     const struct group *group;
     const struct group_node *node;
 
-    if (push_node_config_field(L, index, field->fact)) {
+    if (push_node_config(L, index, field->fact)) {
         return 1;
     }
-    group = get_group_or_raise_error(L);
+    group = require_group(L);
     node = &group->node[index];
-    memo_record_field_read(
-        host_get_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
+    memo_record_read(host_get_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
     switch (field->fact) {
     case F_STATE:
         lua_pushstring(L, fsm_state_name(node->state));
@@ -332,7 +331,7 @@ int facts_push_node_field(lua_State *L, int index, int id)
         push_age_seconds(L, group, node->state_since_ms);
         return 1;
     case F_HEALTHY:
-        push_boolean_or_nil(L, node->healthy);
+        push_answer(L, node->healthy);
         return 1;
     case F_HEALTH_WHY:
         lua_pushstring(L, node->health_why);
@@ -344,16 +343,16 @@ int facts_push_node_field(lua_State *L, int index, int id)
         lua_pushboolean(L, group->owner == index);
         return 1;
     case F_RUNNING:
-        push_boolean_or_nil(L, node->running);
+        push_answer(L, node->running);
         return 1;
     case F_STATUS_WHY:
         lua_pushstring(L, node->status_why);
         return 1;
     case F_CLEAR:
-        lua_pushboolean(L, group_is_node_confirmed_stopped(node));
+        lua_pushboolean(L, group_node_is_clear(node));
         return 1;
     case F_REQUESTED_MOVE:
-        push_move_kind_requested_by_alarm(L, group, index);
+        push_requested_move(L, group, index);
         return 1;
     case F_REQUEST_REASON:
         lua_pushstring(L, group->alerts.why);
@@ -367,42 +366,41 @@ int facts_push_node_field(lua_State *L, int index, int id)
 }
 
 /* Pushes the list of floating addresses, each as { cidr, interface, ip }. [-0, +1] MAY_THROW */
-static void push_floating_address_list(lua_State *L, const struct site *site)
+static void push_addresses(lua_State *L, const struct site *site)
 {
-    lua_createtable(L, site_count_group_floating_ips(site), 0);
-    for (int i = 0; i < site_count_group_floating_ips(site); i++) {
-        struct site_floating_ip address = site_get_floating_ip_by_index(site, i);
+    lua_createtable(L, site_count_floating_ips(site), 0);
+    for (int i = 0; i < site_count_floating_ips(site); i++) {
+        struct site_floating_ip address = site_get_floating_ip(site, i);
 
         lua_createtable(L, 0, 3);
-        table_set_string_field(L, "cidr", address.ip);
-        table_set_string_field(L, "interface", address.interface);
+        table_set_string(L, "cidr", address.ip);
+        table_set_string(L, "interface", address.interface);
         lua_pushlstring(L, address.ip, strcspn(address.ip, "/"));
         lua_setfield(L, -2, "ip");
         lua_rawseti(L, -2, i + 1);
     }
 }
 
-void facts_push_name_value_table(lua_State *L, const struct world_pair *pair, int count)
+void facts_push_pairs(lua_State *L, const struct world_pair *pair, int count)
 {
     lua_createtable(L, 0, count);
     for (int i = 0; i < count; i++) {
-        table_set_string_field(L, pair[i].name, pair[i].value);
+        table_set_string(L, pair[i].name, pair[i].value);
     }
 }
 
 /* Pushes a list with one table for each XML element of the configuration. [-0, +1] MAY_THROW */
-static void push_xml_elements_as_lua_list(
-    lua_State *L, const struct site_element *element, int count)
+static void push_elements(lua_State *L, const struct site_element *element, int count)
 {
     lua_createtable(L, count, 0);
     for (int i = 0; i < count; i++) {
         lua_createtable(L, 0, 5);
-        table_set_string_field(L, "tag", element[i].tag);
-        facts_push_name_value_table(L, element[i].attribute, element[i].n_attributes);
+        table_set_string(L, "tag", element[i].tag);
+        facts_push_pairs(L, element[i].attribute, element[i].n_attributes);
         lua_setfield(L, -2, "attributes");
-        facts_push_name_value_table(L, element[i].setting, element[i].n_settings);
+        facts_push_pairs(L, element[i].setting, element[i].n_settings);
         lua_setfield(L, -2, "settings");
-        facts_push_name_value_table(L, element[i].host, element[i].n_hosts);
+        facts_push_pairs(L, element[i].host, element[i].n_hosts);
         lua_setfield(L, -2, "hosts");
         lua_pushfstring(L, "%s:%d", element[i].file, element[i].line);
         lua_setfield(L, -2, "where");
@@ -411,7 +409,7 @@ static void push_xml_elements_as_lua_list(
 }
 
 /* Pushes a group's static field (name, nodes …) for Lua. Returns false for any other field. */
-static bool push_group_config_field(lua_State *L, enum fact fact)
+static bool push_group_config(lua_State *L, enum fact fact)
 {
     const struct policy *policy = host_get_policy(L);
     const struct site *site = policy->site;
@@ -424,16 +422,16 @@ static bool push_group_config_field(lua_State *L, enum fact fact)
         lua_pushstring(L, site->floating);
         return true;
     case F_ADDRESSES:
-        push_floating_address_list(L, site);
+        push_addresses(L, site);
         return true;
     case F_GROUP_RESOURCES:
-        push_xml_elements_as_lua_list(L, site->resource, site->n_resources);
+        push_elements(L, site->resource, site->n_resources);
         return true;
     case F_GROUP_REQUIRES:
-        push_xml_elements_as_lua_list(L, site->requirement, site->n_requirements);
+        push_elements(L, site->requirement, site->n_requirements);
         return true;
     case F_GROUP_FENCES:
-        push_xml_elements_as_lua_list(L, site->fence, site->n_fences);
+        push_elements(L, site->fence, site->n_fences);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);
@@ -471,11 +469,11 @@ int facts_push_group_field(lua_State *L, int id)
     struct policy *policy = host_get_policy(L);
     const struct group *group;
 
-    if (push_group_config_field(L, group_fields[id].fact)) {
+    if (push_group_config(L, group_fields[id].fact)) {
         return 1;
     }
-    group = get_group_or_raise_error(L);
-    memo_record_field_read(policy, group_fields[id].read, 0, 0);
+    group = require_group(L);
+    memo_record_read(policy, group_fields[id].read, 0, 0);
     switch (group_fields[id].fact) {
     case F_GROUP_OWNER:
         if (group->owner == GROUP_NOBODY) {
@@ -511,15 +509,15 @@ int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name
 
     text[0] = '\0';
     for (int i = 0; what == FACTS_NODE && i < rules->n_probes; i++) {
-        names_append_with_comma(text, sizeof text, rules->probe[i].name);
+        names_append(text, sizeof text, rules->probe[i].name);
     }
     for (const struct field *known = fields_of[what]; known->name != NULL; known++) {
-        names_append_with_comma(text, sizeof text, known->name);
+        names_append(text, sizeof text, known->name);
     }
-    return policy_raise_lua_error(L, "%s has no '%s'; there are: %s", whose[what], name, text);
+    return host_raise_error(L, "%s has no '%s'; there are: %s", whose[what], name, text);
 }
 
-void facts_push_field_name_to_id_map(lua_State *L, enum facts_of what)
+void facts_push_field_ids(lua_State *L, enum facts_of what)
 {
     lua_newtable(L);
     for (int id = 0; fields_of[what][id].name != NULL; id++) {

@@ -10,7 +10,7 @@
 int table_raise_error(lua_State *L, int index, const char *format, ...)
 {
     struct policy *policy = host_get_policy(L);
-    struct host_location place = limits_find_table_location(L, index);
+    struct host_location place = limits_table_location(L, index);
     int line = place.line > 0 ? place.line : policy->table_line;
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -22,7 +22,7 @@ int table_raise_error(lua_State *L, int index, const char *format, ...)
     return lua_error(L);
 }
 
-int table_find_index_in_c_string_array(const char *const *words, const char *word)
+int table_find_word(const char *const *words, const char *word)
 {
     for (int i = 0; words[i] != NULL; i++) {
         if (strcmp(words[i], word) == 0) {
@@ -32,17 +32,17 @@ int table_find_index_in_c_string_array(const char *const *words, const char *wor
     return -1;
 }
 
-void table_set_string_field(lua_State *L, const char *key, const char *value)
+void table_set_string(lua_State *L, const char *key, const char *value)
 {
     lua_pushstring(L, value);
     lua_setfield(L, -2, key);
 }
 
-static void join_c_strings_with_commas(const char *const *words, char *buffer, size_t size)
+static void join_words(const char *const *words, char *buffer, size_t size)
 {
     buffer[0] = '\0';
     for (int i = 0; words[i] != NULL; i++) {
-        names_append_with_comma(buffer, size, words[i]);
+        names_append(buffer, size, words[i]);
     }
 }
 
@@ -57,12 +57,12 @@ void table_check_no_metatable(lua_State *L, int index, const char *what)
             !table_has_metatable(L, index, policy->action_meta_ref) &&
             !table_has_metatable(L, index, policy->check_meta_ref) &&
             !table_has_metatable(L, index, policy->step_meta_ref)) {
-            policy_raise_lua_error(L, "%s must be given a plain table, without a metatable", what);
+            host_raise_error(L, "%s must be given a plain table, without a metatable", what);
         }
     }
 }
 
-const char *table_protect_string_from_gc(lua_State *L, int index)
+const char *table_anchor_string(lua_State *L, int index)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
         return NULL;
@@ -72,7 +72,7 @@ const char *table_protect_string_from_gc(lua_State *L, int index)
     return lua_tostring(L, index);
 }
 
-void table_reject_unknown_keys(lua_State *L, int index, const char *what, const char *const *keys)
+void table_check_keys(lua_State *L, int index, const char *what, const char *const *keys)
 {
     const char *wrong = NULL;
     char known[700];
@@ -82,13 +82,13 @@ void table_reject_unknown_keys(lua_State *L, int index, const char *what, const 
         if (lua_type(L, -2) != LUA_TSTRING) {
             table_raise_error(L, index, "%s has a value without a key; write name = value", what);
         }
-        if (table_find_index_in_c_string_array(keys, lua_tostring(L, -2)) < 0 &&
+        if (table_find_word(keys, lua_tostring(L, -2)) < 0 &&
             (wrong == NULL || strcmp(lua_tostring(L, -2), wrong) < 0)) {
             wrong = lua_tostring(L, -2); /* the table keeps the string alive */
         }
     }
     if (wrong != NULL) {
-        join_c_strings_with_commas(keys, known, sizeof known);
+        join_words(keys, known, sizeof known);
         table_raise_error(L, index, "%s has no key '%s'; there are: %s", what, wrong, known);
     }
 }
@@ -114,9 +114,9 @@ int64_t table_get_duration_ms(
     lua_pop(L, 1);
     ms = (int64_t)(seconds * 1000 + 0.5);
     if (type == LUA_TNUMBER && time_units_look_like_ms(key, ms)) {
-        struct host_location place = limits_find_table_location(L, index);
+        struct host_location place = limits_table_location(L, index);
 
-        time_units_record_if_likely_ms(
+        time_units_record(
             host_get_policy(L), key, ms,
             place.file == host_get_policy(L)->file[1] ? place.line : 0);
     }
@@ -136,7 +136,7 @@ bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise)
     return value;
 }
 
-bool table_has_function_field(lua_State *L, int index, const char *key, const char *signature)
+bool table_has_function(lua_State *L, int index, const char *key, const char *signature)
 {
     int type = lua_getfield(L, index, key);
 
@@ -170,10 +170,9 @@ int table_get_choice(
     char known[256];
 
     if (type != LUA_TNIL) {
-        found = type == LUA_TSTRING ? table_find_index_in_c_string_array(words, lua_tostring(L, -1))
-                                    : -1;
+        found = type == LUA_TSTRING ? table_find_word(words, lua_tostring(L, -1)) : -1;
         if (found < 0) {
-            join_c_strings_with_commas(words, known, sizeof known);
+            join_words(words, known, sizeof known);
             table_raise_error(
                 L, index, "%s = %s: there is no such choice; there are: %s", key,
                 sandbox_tostring(L, -1), known);
@@ -196,7 +195,7 @@ bool table_has_metatable(lua_State *L, int index, int meta_ref)
     return is;
 }
 
-static int get_metatable_ref_by_type_name(const struct policy *policy, const char *what)
+static int find_metatable(const struct policy *policy, const char *what)
 {
     return strcmp(what, "probe") == 0   ? policy->probe_meta_ref
            : strcmp(what, "check") == 0 ? policy->check_meta_ref
@@ -205,7 +204,7 @@ static int get_metatable_ref_by_type_name(const struct policy *policy, const cha
 }
 
 /* Adds the action's `effect` name ("address.add"), if any, to the policy's list of such names. */
-static void record_action_effect_name(lua_State *L, const struct policy *policy, int action)
+static void record_effect(lua_State *L, const struct policy *policy, int action)
 {
     if (lua_getfield(L, action, "effect") == LUA_TSTRING) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->declared_ref);
@@ -217,13 +216,13 @@ static void record_action_effect_name(lua_State *L, const struct policy *policy,
 
 /* Implements core.make(what, kind, table): returns a copy of the table with the same source line,
  * tagged as a probe of that kind, an action, a check or a step. */
-static int copy_table_with_type_metatable(lua_State *L)
+static int core_make(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     const char *what = luaL_checkstring(L, 1), *kind = luaL_optstring(L, 2, "");
 
     if (lua_type(L, 3) != LUA_TTABLE) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "%s%s%s must be given a table { … }, not a %s", what, kind[0] != '\0' ? "." : "",
             kind, luaL_typename(L, 3));
     }
@@ -234,7 +233,7 @@ static int copy_table_with_type_metatable(lua_State *L)
         lua_pushvalue(L, -2);
         lua_rawset(L, 4);
     }
-    limits_copy_table_source_line(L, 3, 4);
+    limits_copy_location(L, 3, 4);
     if (strcmp(what, "policy") == 0) {
         return 1;
     }
@@ -243,38 +242,36 @@ static int copy_table_with_type_metatable(lua_State *L)
         lua_setfield(L, 4, "kind");
     }
     if (strcmp(what, "action") == 0 && policy->declared_ref != LUA_NOREF) {
-        record_action_effect_name(L, policy, 4);
+        record_effect(L, policy, 4);
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, get_metatable_ref_by_type_name(policy, what));
+    lua_rawgeti(L, LUA_REGISTRYINDEX, find_metatable(policy, what));
     lua_setmetatable(L, 4);
     return 1;
 }
 
 /* Implements core.refuse(table, text): raises an error at the line that created the table. */
-static int raise_error_at_table_source_line(lua_State *L)
+static int core_refuse(lua_State *L)
 {
     return table_raise_error(L, 1, "%s", luaL_checkstring(L, 2));
 }
 
-static int create_metatable_ref(lua_State *L, const char *name)
+static int create_metatable(lua_State *L, const char *name)
 {
     lua_createtable(L, 0, 2);
-    table_set_string_field(L, "__name", name);
-    table_set_string_field(L, "__metatable", name);
+    table_set_string(L, "__name", name);
+    table_set_string(L, "__metatable", name);
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-void table_register_object_constructors(lua_State *L)
+void table_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"make", copy_table_with_type_metatable},
-        {"refuse", raise_error_at_table_source_line},
-        {NULL, NULL}};
+        {"make", core_make}, {"refuse", core_refuse}, {NULL, NULL}};
     struct policy *policy = host_get_policy(L);
 
-    policy->probe_meta_ref = create_metatable_ref(L, "probe");
-    policy->action_meta_ref = create_metatable_ref(L, "action");
-    policy->check_meta_ref = create_metatable_ref(L, "check");
-    policy->step_meta_ref = create_metatable_ref(L, "step");
+    policy->probe_meta_ref = create_metatable(L, "probe");
+    policy->action_meta_ref = create_metatable(L, "action");
+    policy->check_meta_ref = create_metatable(L, "check");
+    policy->step_meta_ref = create_metatable(L, "step");
     luaL_setfuncs(L, functions, 0);
 }

@@ -21,7 +21,7 @@
  *   memo.c                  caches verdicts while the facts that they read are unchanged
  *
  * Functions marked MAY_THROW may exit by longjmp. They are called only inside
- * resume_policy_coroutine or call_in_lua_protected_mode, and hold no C resource when they call Lua.
+ * host_resume or host_call_protected, and hold no C resource when they call Lua.
  * Stack effects are written as in the Lua manual: [-popped, +pushed]. */
 #ifndef BATON_ENGINE_POLICY_HOST_H
 #define BATON_ENGINE_POLICY_HOST_H
@@ -298,29 +298,29 @@ static inline struct policy *host_get_policy(lua_State *L)
 
 /* ---- limits.c ---------------------------------------------------------------------- */
 
-void *limits_alloc_capped_lua_memory(void *policy, void *block, size_t old_size, size_t new_size);
+void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
 /* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
 void limits_install_hook(lua_State *L);
 /* Shortens the count hook's interval if the Lua call is slow or long strings exist. */
-void limits_adjust_hook_interval(lua_State *L);
+void limits_adjust_hook(lua_State *L);
 /* Restores the full instruction and CPU budget for a new call into Lua. */
 void limits_reset_budget(struct policy *policy);
 /* Deducts `n` instructions from the script's CPU budget, for work done in C. [-0, +0] MAY_THROW */
-void limits_charge_instructions(lua_State *L, lua_Integer n);
+void limits_charge(lua_State *L, lua_Integer n);
 #define LIMITS_BYTES 16 /* bytes processed in C that count as one Lua instruction */
 /* Deducts the cost of reading the string arguments from the CPU budget. [-0, +0] MAY_THROW */
-void limits_charge_string_args(lua_State *L);
+void limits_charge_strings(lua_State *L);
 /* Throws again after a protected call if a limit was exceeded. [-0, +0] MAY_THROW */
-void limits_rethrow_if_exceeded(lua_State *L, int status);
+void limits_rethrow(lua_State *L, int status);
 /* Returns when a policy that exceeded a limit in this Lua call may run again, or else the current
  * time. The pause grows with the time used, so the policy gets little of the daemon's time. */
 int64_t limits_backoff_until_ms(const struct policy *policy);
 /* Formats the reason why the last allocation was refused. */
 void limits_format_memory_error(const struct host_limits *limits, char *text, size_t size);
 /* Returns where the table at `index` was created; if that is unknown, line 0 of the policy file. */
-struct host_location limits_find_table_location(lua_State *L, int index);
+struct host_location limits_table_location(lua_State *L, int index);
 /* Gives the table at `copy` the source location of the table at `index`. */
-void limits_copy_table_source_line(lua_State *L, int index, int copy);
+void limits_copy_location(lua_State *L, int index, int copy);
 
 /* ---- run.c -------------------------------------------------------------------------- */
 
@@ -338,59 +338,58 @@ struct run_failure {
 
 /* Starts or resumes the coroutine `co` with the `nargs` values on top of its stack, and leaves
  * `*nresults` results there. All scripts run through this function. Never throws. */
-enum run_end resume_policy_coroutine(
+enum run_end host_resume(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure);
 
 /* Calls a C function in protected mode on the main state, with `arg` as light userdata. Meant for
  * code that allocates Lua memory but runs no script. [-0, +0] */
-enum baton_err call_in_lua_protected_mode(
+enum baton_err host_call_protected(
     struct policy *policy, lua_CFunction function, void *arg, struct baton_error *error);
 
 /* Formats "file:line" of the innermost Lua function on L, skipping prelude.lua if `outside`. */
-void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t size);
+void host_format_location(lua_State *L, bool outside, char *buffer, size_t size);
 
 /* Returns the line of the innermost call in the policy file on L's stack, or 0. */
-int find_current_policy_file_line(lua_State *L);
+int host_current_line(lua_State *L);
 
 /* Returns the line at which the policy file defines Lua function `ref`, else that of policy { }. */
-int find_function_definition_line(const struct policy *policy, int ref);
+int host_function_line(const struct policy *policy, int ref);
 
 /* Raises an error like luaL_error, at the innermost script outside prelude.lua. MAY_THROW */
-int policy_raise_lua_error(lua_State *L, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+int host_raise_error(lua_State *L, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* ---- sandbox.c, string_library.c, table_library.c --------------------------------------- */
 
 /* Creates the restricted global environment. [-0, +0] MAY_THROW */
-void sandbox_create_lua_globals(lua_State *L);
-void string_library_install_sandboxed(lua_State *L);
-void table_library_install_sandboxed(lua_State *L);
+void sandbox_create_globals(lua_State *L);
+void string_library_install(lua_State *L);
+void table_library_install(lua_State *L);
 /* Calls the wrapped library function (the first upvalue) with all arguments. MAY_THROW */
-int sandbox_call_wrapped_builtin(lua_State *L);
+int sandbox_call_builtin(lua_State *L);
 /* Wraps the named functions of the table on top of the stack, so that their string arguments are
  * charged to the budget. [-0, +0] MAY_THROW */
-void sandbox_wrap_with_cpu_accounting(lua_State *L, const char *const *names);
+void sandbox_meter_functions(lua_State *L, const char *const *names);
 /* Lua functions that encode and decode base64. Decoding returns nil and a message for bad input. */
 int string_library_to_base64(lua_State *L);
 int string_library_from_base64(lua_State *L);
 /* Adds find, match, gmatch and gsub to the table on top of the stack. [-0, +0] MAY_THROW */
-void string_match_register_functions(lua_State *L);
+void string_match_install(lua_State *L);
 /* Adds the Lua error-handling helpers `deliberate`, `raise` and `keep_caller` to the table on top
  * of the stack. [-0, +0] MAY_THROW */
-void sandbox_register_lua_error_helpers(lua_State *L);
+void sandbox_register_functions(lua_State *L);
 /* Converts a value like tostring, but never prints an address. [-0, +1] MAY_THROW */
 const char *sandbox_tostring(lua_State *L, int index);
 /* Returns true if the current error of L was raised by error() or assert() at stack level `level`,
  * and false if it is a runtime error of Lua or of the host. */
-bool sandbox_is_from_error_or_assert(lua_State *L, int level);
+bool sandbox_is_deliberate(lua_State *L, int level);
 
 /* ---- module.c ------------------------------------------------------------------------- */
 
 /* Adds a source file to policy->digest, unless the built-in preflight checks are loading. */
-void module_add_to_policy_hash(struct policy *policy, const char *text, size_t len);
+void module_hash_source(struct policy *policy, const char *text, size_t len);
 
 /* Allocates the name buffer for one more source file. */
-void module_allocate_file_name_buffer(struct policy *policy);
+void module_allocate_name(struct policy *policy);
 
 /* Compiles `text`, the source of file `slot`, and pushes the function or the error. Bytecode is
  * accepted only from this function's own cache. Returns the status of lua_load. [-0, +1] */
@@ -402,19 +401,19 @@ void module_load(lua_State *L, const char *name, int slot);
 /* Implements require(name) for scripts. */
 int module_require(lua_State *L);
 /* Implements Lua's script_file(name): returns the text of a bundled shell script. MAY_THROW */
-int module_push_shell_script_text(lua_State *L);
+int module_script_file(lua_State *L);
 
 /* ---- task_slots.c ------------------------------------------------------------------------ */
 
 /* Returns an unused task struct whose coroutine has stack space for `room` values. It stays unused
- * until task_mark_slot_used. [-0, +0] MAY_THROW */
+ * until task_claim_slot. [-0, +0] MAY_THROW */
 struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int room);
-void task_mark_slot_used(struct policy *policy, struct policy_task *task);
+void task_claim_slot(struct policy *policy, struct policy_task *task);
 /* Add a task to the queue of tasks to resume, or remove it from the queue. */
-void task_mark_ready(struct policy_task *task);
-void task_remove_from_ready_queue(struct policy_task *task);
+void task_enqueue(struct policy_task *task);
+void task_dequeue(struct policy_task *task);
 /* Cancels the task's request and timer, frees its child tasks, and takes it off the ready queue. */
-void task_cancel_requests_and_children(struct policy_task *task);
+void task_cancel(struct policy_task *task);
 /* Marks the task struct as free for reuse. Never allocates memory. */
 void task_free(struct policy_task *task);
 
@@ -422,7 +421,7 @@ void task_free(struct policy_task *task);
 
 struct policy_task *task_find_root(struct policy_task *task);
 /* Pauses all of the policy's Lua code if its last call exceeded a limit. `why` is the error. */
-void task_pause_all_if_limit_exceeded(struct policy *policy, const char *why);
+void task_throttle_all(struct policy *policy, const char *why);
 /* Creates a child task of `parent` that will call the function below the top `nargs` values.
  * [-(nargs + 1), +0] MAY_THROW */
 struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, int nargs);
@@ -433,15 +432,14 @@ void task_start_request(struct policy_task *task, struct world_request *request)
 /* Adds the Lua functions wait, parallel, deadline and note to the top table. [-0, +0] MAY_THROW */
 void wait_register_functions(lua_State *L);
 /* Returns true if `function` is rethrowing a child task's error from error() or assert(). */
-bool wait_is_rethrowing_child_error(lua_State *L, lua_CFunction function);
+bool wait_is_rethrowing(lua_State *L, lua_CFunction function);
 
 /* ---- request.c ------------------------------------------------------------------------ */
 
 /* Parses the request table on top of the stack. `node` overrides the table's node unless it is
  * GROUP_NOBODY. Strings are borrowed from the table; the pushed value owns the arrays. [-0, +1]
  * MAY_THROW */
-void request_read_from_lua_table(
-    lua_State *L, enum world_kind kind, int node, struct world_request *request);
+void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request);
 enum world_kind request_parse_kind(lua_State *L, const char *name); /* MAY_THROW */
 /* Pushes a request's result as a Lua table. [-0, +1] MAY_THROW */
 void request_push_result(lua_State *L, const struct world_result *result);
@@ -449,7 +447,7 @@ void request_push_result(lua_State *L, const struct world_result *result);
 /* ---- setting.c -------------------------------------------------------------------------- */
 
 /* Returns where the configuration file sets policy parameter `index`; NULL if set elsewhere. */
-const struct site_origin *setting_source_location(const struct site *site, int index);
+const struct site_origin *setting_origin(const struct site *site, int index);
 /* Formats the error and returns true if `co` failed because lua/settings.lua rejected a setting.
  * Allocates no Lua memory. [-0, +0] */
 bool setting_format_error(lua_State *co, struct text_buffer *sentence);
@@ -460,24 +458,23 @@ bool setting_format_error(lua_State *co, struct text_buffer *sentence);
 bool time_units_look_like_ms(const char *key, int64_t ms);
 /* Records a duration for a lint warning if it looks like milliseconds instead of seconds.
  * `own_line` is its line in the policy file, or 0. */
-void time_units_record_if_likely_ms(
-    struct policy *policy, const char *key, int64_t ms, int own_line);
+void time_units_record(struct policy *policy, const char *key, int64_t ms, int own_line);
 /* Implements core.note_seconds(key, seconds): records for lint a duration that looks like ms. */
-int time_units_record_lua_arg_if_ms(lua_State *L);
+int time_units_note_seconds(lua_State *L);
 
 struct host_condition {
     int probe, line; /* a probe used as a boolean, and its policy line (0: in another file) */
     bool breaks;     /* the policy function returns the probe object, which is an error */
 };
 /* Finds a probe that a policy function uses as a boolean, except those in the mask `known`. */
-bool find_probe_used_as_boolean(
+bool probe_condition_find(
     struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
     struct host_condition *found);
 /* Records in policy->fetches that a script fetches a node's probe. Returns true if a substitute
  * value was pushed instead of the probe. [-0, +(0|1)] */
-bool probe_condition_log_probe_access(lua_State *L, int probe);
+bool probe_condition_record_fetch(lua_State *L, int probe);
 /* Records for lint that a script reads a field of a probe, and so does not use it as a boolean. */
-void probe_condition_mark_not_used_as_boolean(struct host_fetches *fetches, int probe);
+void probe_condition_record_read(struct host_fetches *fetches, int probe);
 
 #define HOST_DRY_TURNS_MAX 64 /* maximum number of results delivered in one dry run */
 struct host_dry {
@@ -498,20 +495,20 @@ void dry_run_task(struct policy *policy, enum policy_entry entry, int index, str
 
 /* Takes the clients' address and port from the request of a probe of the floating address. The
  * request's table is at `index`. [-0, +0] MAY_THROW */
-void client_endpoint_set_from_probe(lua_State *L, int index, const struct world_request *request);
+void client_endpoint_read(lua_State *L, int index, const struct world_request *request);
 
 /* ---- tripwire_request.c ----------------------------------------------------------------- */
 
 /* Reads a probe's option `tripwire`: watch the service for a sudden exit. [-0, +0] MAY_THROW */
-void tripwire_read_exit_watch_option(lua_State *L, int index, struct policy_probe *into);
+void tripwire_read_option(lua_State *L, int index, struct policy_probe *into);
 
 /* ---- fields.c, table.c, probes.c ------------------------------------------------------------- */
 
 /* Adds the Lua functions that tag and reject policy tables to the top table. [-0, +0] MAY_THROW */
-void table_register_object_constructors(lua_State *L);
+void table_register_functions(lua_State *L);
 /* Reads the table that the policy file returned, from the top of the stack. [-0, +0] MAY_THROW */
-void table_read_policy_definition(lua_State *L);
-void probes_read_from_policy_table(lua_State *L, int index);
+void table_read_policy(lua_State *L);
+void probes_read(lua_State *L, int index);
 /* Returns the flag `trait` of the type of the probe at stack index `index`. [-0, +0] MAY_THROW */
 bool probes_type_has_flag(lua_State *L, int index, const char *trait);
 
@@ -523,10 +520,10 @@ int table_raise_error(lua_State *L, int index, const char *format, ...)
 void table_check_no_metatable(lua_State *L, int index, const char *what);
 /* Returns the string at `index`, or NULL for another type. A registry reference keeps the string
  * alive as long as the policy. [-0, +0] MAY_THROW */
-const char *table_protect_string_from_gc(lua_State *L, int index);
+const char *table_anchor_string(lua_State *L, int index);
 /* Rejects the table at `index` if it has a key that is not in the NULL-terminated list `keys`, or a
  * metatable set by the script. MAY_THROW */
-void table_reject_unknown_keys(lua_State *L, int index, const char *what, const char *const *keys);
+void table_check_keys(lua_State *L, int index, const char *what, const char *const *keys);
 /* Read a field of the table at `index`, with `otherwise` as the default. [-0, +0] MAY_THROW */
 int64_t table_get_duration_ms(
     lua_State *L, int index, const char *key, double otherwise, double min);
@@ -534,11 +531,11 @@ int table_get_int(lua_State *L, int index, const char *key, int otherwise, int m
 bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise);
 /* Returns true if field `key` of the table at `index` is a function, false if it is nil. Any other
  * type raises an error that names the expected `signature`. [-0, +0] MAY_THROW */
-bool table_has_function_field(lua_State *L, int index, const char *key, const char *signature);
+bool table_has_function(lua_State *L, int index, const char *key, const char *signature);
 /* Returns the position of `word` in the NULL-terminated list `words`, or -1. */
-int table_find_index_in_c_string_array(const char *const *words, const char *word);
+int table_find_word(const char *const *words, const char *word);
 /* Sets a field of the table on top of the stack; NULL gives nil. [-0, +0] MAY_THROW */
-void table_set_string_field(lua_State *L, const char *key, const char *value);
+void table_set_string(lua_State *L, const char *key, const char *value);
 /* Returns the index of a table field's string value in the NULL-terminated list of choices. */
 int table_get_choice(
     lua_State *L, int index, const char *key, const char *const *words, int otherwise);
@@ -548,25 +545,24 @@ bool table_has_metatable(lua_State *L, int index, int meta_ref);
 /* ---- resources.c -------------------------------------------------------------------------- */
 
 /* Copies the list `resources` of the policy table at `index` into C. [-0, +0] MAY_THROW */
-void resources_read_from_policy_table(lua_State *L, int index);
+void resources_read(lua_State *L, int index);
 /* Parses the Lua table at `index`, the result of a status check of all resources. Returns false if
  * the value is not a table. Allocates no Lua memory. [-0, +0] */
-bool resources_parse_status_result(lua_State *L, int index, struct group_status *status);
+bool resources_parse_status(lua_State *L, int index, struct group_status *status);
 
 /* Adds the C functions that start_record.lua needs to the top Lua table. [-0, +0] MAY_THROW */
-void start_record_register_saved_commands_api(lua_State *L);
+void start_record_register_functions(lua_State *L);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 
 /* Implements core.memo(step, node or nil): returns the undo data that a setup step saved for that
  * node. The data of a step without a node is stored under the first node. */
-int setup_push_step_undo_data(lua_State *L);
+int setup_memo(lua_State *L);
 /* Reads the readiness checks, `baton cluster` columns and setup steps. [-0, +0] MAY_THROW */
-void setup_read_checks_and_steps(lua_State *L, int index);
+void setup_read(lua_State *L, int index);
 /* Returns the Lua registry reference of the readiness check, column or setup step that a task of
  * kind `entry` runs. */
-int setup_get_check_or_step_lua_ref(
-    const struct policy *policy, enum policy_entry entry, int index);
+int setup_entry_ref(const struct policy *policy, enum policy_entry entry, int index);
 
 /* ---- verdict.c ------------------------------------------------------------------------ */
 
@@ -576,7 +572,7 @@ int verdict_create_coroutine(lua_State *L);
  * Allocates nothing, because the reference is in a table's array part. [-0, +0] */
 void verdict_release_coroutine(struct policy *policy);
 /* Returns the result of a health, guard or `when` function: cached if still valid, else fresh. */
-enum baton_err verdict_evaluate_or_use_cache(
+enum baton_err verdict_evaluate(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error);
 
@@ -594,22 +590,21 @@ enum baton_err verdict_evaluate_or_use_cache(
  * that counts its own calls would miss the cached ones. */
 
 /* Allocates the cache for the results of a policy's health, guard and `when` functions. */
-void memo_init_cache(struct policy *policy);
-void memo_free_cache(struct policy *policy);
-struct host_memo *memo_find_cache_entry(
-    struct policy *policy, enum host_verdict verdict, int index, int node);
+void memo_init(struct policy *policy);
+void memo_fini(struct policy *policy);
+struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, int index, int node);
 /* Copies a policy function's cached result to `*verdict` and returns true, if still valid. */
-bool memo_get_cached_verdict(
+bool memo_get_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict);
 /* Starts recording which fields a policy function reads. memo_store_verdict ends the recording; its
  * `verdict` is NULL if the evaluation failed. */
-void memo_begin_recording_field_reads(struct policy *policy);
+void memo_begin_recording(struct policy *policy);
 void memo_store_verdict(
     struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
 /* Returns a bit mask of the probes that have failed on `node`. */
-uint32_t memo_get_failed_probe_bitmask(const struct group *group, int node);
+uint32_t memo_failed_probes(const struct group *group, int node);
 /* Records that the running policy function read a field, so its cached result depends on that. */
-void memo_record_field_read(struct policy *policy, enum host_read_kind what, int node, int probe);
+void memo_record_read(struct policy *policy, enum host_read_kind what, int node, int probe);
 /* Prevents the result of the running policy function from being cached. */
 void memo_mark_uncacheable(struct policy *policy);
 
@@ -622,13 +617,13 @@ enum facts_of {
 };
 
 /* Pushes a table from field names of a group, node or probe to their IDs. [-0, +1] MAY_THROW */
-void facts_push_field_name_to_id_map(lua_State *L, enum facts_of what);
+void facts_push_field_ids(lua_State *L, enum facts_of what);
 /* Push a field's current value, and record the read for the result cache. [-0, +1] MAY_THROW */
 int facts_push_probe_field(lua_State *L, int node, int probe, int id);
 int facts_push_node_field(lua_State *L, int node, int id);
 int facts_push_group_field(lua_State *L, int id);
 /* Pushes name-value pairs as a table. [-0, +1] MAY_THROW */
-void facts_push_name_value_table(lua_State *L, const struct world_pair *pair, int count);
+void facts_push_pairs(lua_State *L, const struct world_pair *pair, int count);
 /* Raises an error for an unknown field name, listing the valid names. MAY_THROW, never returns */
 int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name);
 
@@ -636,12 +631,12 @@ int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name
 
 /* Creates the Lua objects (views) of the group and its nodes, and adds core.group and core.method
  * to the table on top of the stack. [-0, +0] MAY_THROW */
-void view_create_group_and_node_objects(lua_State *L);
+void view_create_objects(lua_State *L);
 /* Makes `probe` a field of each node's Lua object; its name is on the stack. [-0, +0] MAY_THROW */
-void view_add_probe_to_nodes(lua_State *L, int probe);
+void view_add_probe(lua_State *L, int probe);
 /* Returns true if nodes have a field or method with the name on top of the stack. [-0, +0] */
 bool view_node_has_field(lua_State *L);
 /* Returns the index of the node whose Lua object is at `index`, or else GROUP_NOBODY. */
-int view_get_node_index(lua_State *L, int index);
+int view_to_node(lua_State *L, int index);
 
 #endif

@@ -26,7 +26,7 @@ static uint64_t hash_move_times(const struct group *group)
     return hash;
 }
 
-static uint64_t get_probe_field_as_uint64(const struct group *group, const struct host_read *read)
+static uint64_t probe_field_value(const struct group *group, const struct host_read *read)
 {
     const struct group_health *health = &group->node[read->node].health[read->probe];
 
@@ -53,7 +53,7 @@ static uint64_t get_probe_field_as_uint64(const struct group *group, const struc
     }
 }
 
-uint32_t memo_get_failed_probe_bitmask(const struct group *group, int node)
+uint32_t memo_failed_probes(const struct group *group, int node)
 {
     uint32_t failed = 0;
 
@@ -65,7 +65,7 @@ uint32_t memo_get_failed_probe_bitmask(const struct group *group, int node)
     return failed;
 }
 
-static uint64_t get_field_value_as_uint64(const struct group *group, const struct host_read *read)
+static uint64_t field_value(const struct group *group, const struct host_read *read)
 {
     const struct group_node *node = &group->node[read->node];
 
@@ -95,28 +95,28 @@ static uint64_t get_field_value_as_uint64(const struct group *group, const struc
     case READ_STATUS_WHY:
         return text_hash(TEXT_HASH, node->status_why);
     case READ_CLEAR:
-        return group_is_node_confirmed_stopped(node);
+        return group_node_is_clear(node);
     case READ_REQUESTED_MOVE: /* hashes the reason for the move, which changes with every alarm */
-        return group_is_move_requested_by_alert(group, read->node, FSM_PROMOTE) ||
-                       group_is_move_requested_by_alert(group, read->node, FSM_RECLAIM)
+        return group_alert_requests_move(group, read->node, FSM_PROMOTE) ||
+                       group_alert_requests_move(group, read->node, FSM_RECLAIM)
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
     case READ_FAILED:
-        return memo_get_failed_probe_bitmask(group, read->node);
+        return memo_failed_probes(group, read->node);
     default:
-        return get_probe_field_as_uint64(group, read);
+        return probe_field_value(group, read);
     }
 }
 
 /* ---- Recording the reads of the running verdict ------------------------------------------- */
 
-static bool is_time_dependent_field(const struct policy *policy, enum host_read_kind what)
+static bool is_time_dependent(const struct policy *policy, enum host_read_kind what)
 {
     return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
            what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0);
 }
 
-void memo_record_field_read(struct policy *policy, enum host_read_kind what, int node, int probe)
+void memo_record_read(struct policy *policy, enum host_read_kind what, int node, int probe)
 {
     struct host_read_log *read_log = &policy->read_log;
     struct host_read read = {.what = (uint8_t)what, .node = (uint8_t)node, .probe = (uint8_t)probe};
@@ -124,7 +124,7 @@ void memo_record_field_read(struct policy *policy, enum host_read_kind what, int
     if (!read_log->open || what == READ_CONSTANT) {
         return;
     }
-    read_log->read_age = read_log->read_age || is_time_dependent_field(policy, what);
+    read_log->read_age = read_log->read_age || is_time_dependent(policy, what);
     for (int i = 0; i < read_log->count; i++) {
         const struct host_read *old = &read_log->read[i];
 
@@ -136,7 +136,7 @@ void memo_record_field_read(struct policy *policy, enum host_read_kind what, int
         read_log->cacheable = false;
         return;
     }
-    read.value = get_field_value_as_uint64(policy->group, &read);
+    read.value = field_value(policy->group, &read);
     read_log->read[read_log->count++] = read;
 }
 
@@ -147,7 +147,7 @@ void memo_mark_uncacheable(struct policy *policy)
 
 /* ---- Cache entries ------------------------------------------------------------------------ */
 
-void memo_init_cache(struct policy *policy)
+void memo_init(struct policy *policy)
 {
     int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
@@ -155,7 +155,7 @@ void memo_init_cache(struct policy *policy)
         memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
 }
 
-void memo_free_cache(struct policy *policy)
+void memo_fini(struct policy *policy)
 {
     int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
@@ -165,8 +165,7 @@ void memo_free_cache(struct policy *policy)
     memory_free(policy->memo);
 }
 
-struct host_memo *memo_find_cache_entry(
-    struct policy *policy, enum host_verdict verdict, int index, int node)
+struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, int index, int node)
 {
     int row = 0;
 
@@ -183,7 +182,7 @@ struct host_memo *memo_find_cache_entry(
     return &policy->memo[row * policy->site->n_nodes + node];
 }
 
-bool memo_get_cached_verdict(
+bool memo_get_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict)
 {
     if (!memo->valid || memo->generation != policy->memo_generation ||
@@ -191,7 +190,7 @@ bool memo_get_cached_verdict(
         return false;
     }
     for (int i = 0; i < memo->count; i++) {
-        if (get_field_value_as_uint64(policy->group, &memo->read[i]) != memo->read[i].value) {
+        if (field_value(policy->group, &memo->read[i]) != memo->read[i].value) {
             return false;
         }
     }
@@ -202,7 +201,7 @@ bool memo_get_cached_verdict(
     return true;
 }
 
-void memo_begin_recording_field_reads(struct policy *policy)
+void memo_begin_recording(struct policy *policy)
 {
     policy->read_log.open = policy->read_log.cacheable = true;
     policy->read_log.read_age = false;
@@ -210,8 +209,7 @@ void memo_begin_recording_field_reads(struct policy *policy)
 }
 
 /* Returns when a cached policy result expires; in 1 ms if it read an age and set no wake time. */
-static int64_t compute_cache_expiry_ms(
-    const struct policy *policy, const struct policy_verdict *verdict)
+static int64_t compute_expiry_ms(const struct policy *policy, const struct policy_verdict *verdict)
 {
     int64_t now_ms = policy->group->now_ms;
 
@@ -242,7 +240,7 @@ void memo_store_verdict(
     }
     memo->count = read_log->count;
     memo->generation = policy->memo_generation;
-    memo->until_ms = compute_cache_expiry_ms(policy, verdict);
+    memo->until_ms = compute_expiry_ms(policy, verdict);
     memo->verdict = *verdict;
     memo->valid = true;
 }

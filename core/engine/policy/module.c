@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void module_add_to_policy_hash(struct policy *policy, const char *text, size_t len)
+void module_hash_source(struct policy *policy, const char *text, size_t len)
 {
     if (policy->generic) {
         return;
@@ -20,7 +20,7 @@ void module_add_to_policy_hash(struct policy *policy, const char *text, size_t l
     policy->digest = (policy->digest ^ len) * 0x100000001b3u;
 }
 
-void module_allocate_file_name_buffer(struct policy *policy)
+void module_allocate_name(struct policy *policy)
 {
     policy->file[policy->n_files++] = memory_calloc(1, HOST_FILE_MAX);
 }
@@ -69,7 +69,7 @@ int module_compile(lua_State *L, int slot, const char *text, size_t len)
     text = bom_skip(text, &len);
     status = luaL_loadbufferx(L, text, len, made.name, "t");
     if (status == LUA_ERRSYNTAX) {
-        hint_rewrite_syntax_error(L, text, len);
+        hint_explain_syntax_error(L, text, len);
     }
     if (status == LUA_OK && cache != NULL) {
         lua_dump(L, append_bytecode, &made, 0);
@@ -91,19 +91,19 @@ void module_load(lua_State *L, const char *name, int slot)
     if (source->read(
             source->read_arg, name, &text, &len, policy->file[slot], HOST_FILE_MAX, &error) !=
         BATON_OK) {
-        policy_raise_lua_error(L, "module \"%s\": %s", name, error.text);
+        host_raise_error(L, "module \"%s\": %s", name, error.text);
     }
-    module_add_to_policy_hash(policy, text, len);
+    module_hash_source(policy, text, len);
     status = module_compile(L, slot, text, len);
     free(text);
     if (status != LUA_OK) {
-        limits_rethrow_if_exceeded(L, status);
+        limits_rethrow(L, status);
         lua_error(L);
     }
 }
 
 /* Accepts names like "dovecot/status.sh". Only the suffix has a dot, which rules out "..". */
-static bool is_valid_shell_script_file_name(const char *name)
+static bool is_valid_script_name(const char *name)
 {
     const char *suffix = name + strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_/");
 
@@ -117,7 +117,7 @@ static int push_script_text(lua_State *L)
     return 1;
 }
 
-int module_push_shell_script_text(lua_State *L)
+int module_script_file(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     const struct policy_source *source = policy->source;
@@ -127,19 +127,19 @@ int module_push_shell_script_text(lua_State *L)
     size_t len = 0;
     int status;
 
-    if (!is_valid_shell_script_file_name(name)) {
-        return policy_raise_lua_error(
+    if (!is_valid_script_name(name)) {
+        return host_raise_error(
             L, "script_file: \"%.100s\" is not a name like \"mail/start.sh\"", name);
     }
     if (source == NULL) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "script_file \"%.100s\": allowed only while the policy is being loaded", name);
     }
     name = lua_pushfstring(L, POLICY_SCRIPTS "%s", name);
     if (source->read(source->read_arg, name, &text, &len, file, sizeof file, &error) != BATON_OK) {
-        return policy_raise_lua_error(L, "script_file: %s", error.text);
+        return host_raise_error(L, "script_file: %s", error.text);
     }
-    module_add_to_policy_hash(policy, text, len);
+    module_hash_source(policy, text, len);
     begin = bom_skip(text, &len);
     end = begin + len - (len > 0 && begin[len - 1] == '\n');
     while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
@@ -152,7 +152,7 @@ int module_push_shell_script_text(lua_State *L)
     status = lua_pcall(L, 2, 1, 0);
     free(text);
     if (status != LUA_OK) {
-        limits_rethrow_if_exceeded(L, status);
+        limits_rethrow(L, status);
         lua_error(L);
     }
     return 1;
@@ -166,7 +166,7 @@ int module_require(lua_State *L)
 
     if (len == 0 || len >= GROUP_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
-        return policy_raise_lua_error(L, "require: \"%.100s\" is not a module name", name);
+        return host_raise_error(L, "require: \"%.100s\" is not a module name", name);
     }
     lua_settop(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->modules_ref);
@@ -174,21 +174,21 @@ int module_require(lua_State *L)
     case LUA_TNIL:
         break;
     case LUA_TLIGHTUSERDATA:
-        return policy_raise_lua_error(L, "require: module \"%s\" requires itself", name);
+        return host_raise_error(L, "require: module \"%s\" requires itself", name);
     default:
         return 1;
     }
     if (policy->source == NULL) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "require \"%s\": allowed only while the policy is being loaded", name);
     }
     if (policy->n_files == HOST_FILES_MAX) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
     }
     lua_pushlightuserdata(L, policy);
     lua_setfield(L, 2, name);
-    module_allocate_file_name_buffer(policy);
+    module_allocate_name(policy);
     module_load(L, name, policy->n_files - 1);
     lua_pushvalue(L, 1);
     lua_call(L, 1, 1);

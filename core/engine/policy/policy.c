@@ -8,14 +8,14 @@
 
 /* ---- Site, time and log primitives ------------------------------------------------------- */
 
-static int push_monotonic_time(lua_State *L)
+static int core_now(lua_State *L)
 {
     memo_mark_uncacheable(host_get_policy(L));
     lua_pushnumber(L, (lua_Number)world_now_ms(host_get_policy(L)->world) / 1000);
     return 1;
 }
 
-static int push_wall_time(lua_State *L)
+static int core_wall(lua_State *L)
 {
     struct world *world = host_get_policy(L)->world;
 
@@ -25,7 +25,7 @@ static int push_wall_time(lua_State *L)
 }
 
 /* Implements math.random: random() in [0, 1), random(n) in 1…n, random(m, n) in m…n. */
-static int push_random_number(lua_State *L)
+static int core_random(lua_State *L)
 {
     struct world *world = host_get_policy(L)->world;
     uint64_t bits = world->ops->random(world), span;
@@ -51,7 +51,7 @@ static int push_random_number(lua_State *L)
 }
 
 /* Implements Lua's core.log(level, text): writes one line to the daemon's log. */
-static int log_message_from_lua(lua_State *L)
+static int core_log(lua_State *L)
 {
     static const char *const levels[] = {"debug", "info", "warning", "alert", NULL};
     struct policy *policy = host_get_policy(L);
@@ -62,13 +62,13 @@ static int log_message_from_lua(lua_State *L)
     if (policy->current != NULL) {
         line.node = policy->site->node[policy->current->node].name;
     }
-    limits_charge_instructions(L, HOST_LINE_COST + (lua_Integer)(lua_rawlen(L, 2) / LIMITS_BYTES));
+    limits_charge(L, HOST_LINE_COST + (lua_Integer)(lua_rawlen(L, 2) / LIMITS_BYTES));
     memo_mark_uncacheable(policy);
     policy->world->ops->log(policy->world, &line);
     return 0;
 }
 
-static int secret_exists(lua_State *L)
+static int core_secret_exists(lua_State *L)
 {
     const struct site *site = host_get_policy(L)->site;
     const char *name = luaL_checkstring(L, 1);
@@ -82,7 +82,7 @@ static int secret_exists(lua_State *L)
 }
 
 /* Pushes a Lua table with the group's floating IP, its shared storage and its policy parameters. */
-static void push_floating_ip_share_and_params(lua_State *L)
+static void push_site(lua_State *L)
 {
     const struct site *site = host_get_policy(L)->site;
 
@@ -91,43 +91,43 @@ static void push_floating_ip_share_and_params(lua_State *L)
         lua_pushlstring(L, site->floating, strcspn(site->floating, "/"));
         lua_setfield(L, -2, "floating_host");
     }
-    table_set_string_field(L, "share", site->share);
-    facts_push_name_value_table(L, site->param, site->n_params);
+    table_set_string(L, "share", site->share);
+    facts_push_pairs(L, site->param, site->n_params);
     lua_setfield(L, -2, "params");
 }
 
-static int push_policy_hash(lua_State *L)
+static int core_digest(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)(host_get_policy(L)->digest >> 1));
     return 1;
 }
 
 /* Implements core.changed(), by which a script invalidates the cached health and guard results. */
-static int invalidate_cached_verdicts(lua_State *L)
+static int core_changed(lua_State *L)
 {
     host_get_policy(L)->memo_generation++;
     return 0;
 }
 
-static void register_core_lua_functions(lua_State *L)
+static void register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"now", push_monotonic_time},
-        {"changed", invalidate_cached_verdicts},
-        {"wall", push_wall_time},
-        {"digest", push_policy_hash},
-        {"random", push_random_number},
-        {"log", log_message_from_lua},
-        {"secret_exists", secret_exists},
-        {"memo", setup_push_step_undo_data},
+        {"now", core_now},
+        {"changed", core_changed},
+        {"wall", core_wall},
+        {"digest", core_digest},
+        {"random", core_random},
+        {"log", core_log},
+        {"secret_exists", core_secret_exists},
+        {"memo", setup_memo},
         {"to_base64", string_library_to_base64},
         {"from_base64", string_library_from_base64},
-        {"note_seconds", time_units_record_lua_arg_if_ms},
+        {"note_seconds", time_units_note_seconds},
         {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);
-    push_floating_ip_share_and_params(L);
+    push_site(L);
     lua_setfield(L, -2, "site");
 }
 
@@ -135,10 +135,10 @@ static void register_core_lua_functions(lua_State *L)
 
 static int raise_undefined_global(lua_State *L)
 {
-    return policy_raise_lua_error(L, "undefined global variable \"%s\"", sandbox_tostring(L, 2));
+    return host_raise_error(L, "undefined global variable \"%s\"", sandbox_tostring(L, 2));
 }
 
-static void run_lua_prelude(lua_State *L)
+static void run_prelude(lua_State *L)
 {
     static const char *const names[HOST_FUNCTIONS] = {
         [POLICY_PROBE] = "probe",
@@ -167,11 +167,11 @@ static void run_lua_prelude(lua_State *L)
     module_load(L, "prelude", 0);
     lua_newtable(L);
     wait_register_functions(L);
-    view_create_group_and_node_objects(L);
-    table_register_object_constructors(L);
-    start_record_register_saved_commands_api(L);
-    sandbox_register_lua_error_helpers(L);
-    register_core_lua_functions(L);
+    view_create_objects(L);
+    table_register_functions(L);
+    start_record_register_functions(L);
+    sandbox_register_functions(L);
+    register_functions(L);
     lua_call(L, 1, 1);
     luaL_checktype(L, -1, LUA_TTABLE);
     for (int i = 0; i < HOST_FUNCTIONS; i++) {
@@ -197,9 +197,9 @@ static int load_policy_file(lua_State *L)
     }
     lua_pushcfunction(L, module_require);
     lua_setglobal(L, "require");
-    lua_pushcfunction(L, module_push_shell_script_text);
+    lua_pushcfunction(L, module_script_file);
     lua_setglobal(L, "script_file");
-    run_lua_prelude(L);
+    run_prelude(L);
     if (policy->source->add_globals != NULL) {
         policy->source->add_globals(L);
     }
@@ -212,20 +212,20 @@ static int load_policy_file(lua_State *L)
 
     status = module_compile(L, 1, policy->source->text, policy->source->len);
     if (status != LUA_OK) {
-        limits_rethrow_if_exceeded(L, status);
+        limits_rethrow(L, status);
         return lua_error(L);
     }
     lua_call(L, 0, 1);
-    table_read_policy_definition(L);
+    table_read_policy(L);
     return 0;
 }
 
 /* Creates the sandbox, the task table and the loading coroutine. [-0, +0] MAY_THROW */
-static int create_sandbox_and_task_table(lua_State *L)
+static int init_state(lua_State *L)
 {
     struct policy *policy = lua_touserdata(L, 1);
 
-    sandbox_create_lua_globals(L);
+    sandbox_create_globals(L);
     lua_createtable(L, POLICY_TASKS_MAX + 1, 0);
     for (int i = 1; i <= POLICY_TASKS_MAX + 1; i++) {
         lua_pushboolean(L, 0);
@@ -237,7 +237,7 @@ static int create_sandbox_and_task_table(lua_State *L)
     return 0;
 }
 
-static void set_memory_and_cpu_limits(struct policy *policy, const struct policy_limits *limits)
+static void set_limits(struct policy *policy, const struct policy_limits *limits)
 {
     size_t memory_max = limits != NULL ? limits->memory_max : 0;
     int instructions_max = limits != NULL ? limits->instructions_max : 0;
@@ -256,8 +256,7 @@ static int on_lua_panic(lua_State *L)
     return 0;
 }
 
-static enum baton_err create_lua_state_and_load_policy(
-    struct policy *policy, struct baton_error *error)
+static enum baton_err load_policy(struct policy *policy, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
     int nresults;
@@ -265,7 +264,7 @@ static enum baton_err create_lua_state_and_load_policy(
 
     limits_reset_budget(policy);
     policy->loading = true;
-    policy->L = lua_newstate(limits_alloc_capped_lua_memory, policy);
+    policy->L = lua_newstate(limits_alloc, policy);
     if (policy->L == NULL) {
         return baton_fail(
             error, BATON_LIMIT, "%s:1: the policy reached its memory cap of %zu bytes",
@@ -274,11 +273,11 @@ static enum baton_err create_lua_state_and_load_policy(
     lua_atpanic(policy->L, on_lua_panic);
     *(struct policy **)lua_getextraspace(policy->L) = policy;
     limits_install_hook(policy->L);
-    err = call_in_lua_protected_mode(policy, create_sandbox_and_task_table, policy, error);
+    err = host_call_protected(policy, init_state, policy, error);
     if (err != BATON_OK) {
         return err;
     }
-    if (resume_policy_coroutine(policy, policy->verdict_co, 0, &nresults, &failure) != RUN_DONE) {
+    if (host_resume(policy, policy->verdict_co, 0, &nresults, &failure) != RUN_DONE) {
         return baton_fail(error, failure.code, "%s", failure.text);
     }
     policy->loading = false;
@@ -299,8 +298,8 @@ enum baton_err policy_new(
     assert(site->n_nodes > 0);
     assert(site->n_nodes <= GROUP_NODES_MAX);
     *out = NULL;
-    module_allocate_file_name_buffer(policy);
-    module_allocate_file_name_buffer(policy);
+    module_allocate_name(policy);
+    module_allocate_name(policy);
     policy->source = source;
     policy->site = site;
     policy->world = world;
@@ -309,16 +308,15 @@ enum baton_err policy_new(
     policy->text = memcpy(memory_calloc(1, source->len + 1), source->text, source->len);
     policy->len = source->len;
     policy->digest = TEXT_HASH;
-    module_add_to_policy_hash(policy, source->text, source->len);
-    set_memory_and_cpu_limits(policy, limits);
-    err = create_lua_state_and_load_policy(policy, error);
+    module_hash_source(policy, source->text, source->len);
+    set_limits(policy, limits);
+    err = load_policy(policy, error);
     policy->table.rules.ask = site->ask;
-    if (err == BATON_OK &&
-        group_require_exclusive_resource(&policy->table.rules, &wrong) != BATON_OK) {
+    if (err == BATON_OK && group_check_exclusive(&policy->table.rules, &wrong) != BATON_OK) {
         err = baton_fail(error, wrong.code, "%s: %s", source->file, wrong.text);
     }
     if (err == BATON_OK) {
-        memo_init_cache(policy);
+        memo_init(policy);
     }
     policy->source = NULL;
     memory_free(policy->origins);
@@ -348,13 +346,13 @@ void policy_free(struct policy *policy)
     }
     assert(policy->n_tasks == 0);
     if (policy->resume_timer != 0) {
-        world_cancel_io_request(policy->world, policy->resume_timer);
+        world_cancel(policy->world, policy->resume_timer);
     }
     if (policy->L != NULL) {
         lua_close(policy->L);
     }
     memory_free(policy->limits.text);
-    memo_free_cache(policy);
+    memo_fini(policy);
     for (int i = 0; i < policy->n_files; i++) {
         memory_free(policy->file[i]);
     }
@@ -364,12 +362,12 @@ void policy_free(struct policy *policy)
     memory_free(policy);
 }
 
-const struct policy_table *policy_get_parsed_definition(const struct policy *policy)
+const struct policy_table *policy_definition(const struct policy *policy)
 {
     return &policy->table;
 }
 
-const struct site *policy_get_group_config(const struct policy *policy)
+const struct site *policy_site(const struct policy *policy)
 {
     return policy->site;
 }
@@ -379,7 +377,7 @@ const char *policy_file(const struct policy *policy)
     return policy->file[1];
 }
 
-int policy_get_top_level_table_line(const struct policy *policy)
+int policy_definition_line(const struct policy *policy)
 {
     return policy->table_line;
 }
@@ -389,7 +387,7 @@ uint64_t policy_digest(const struct policy *policy)
     return policy->digest;
 }
 
-int64_t policy_max_move_duration_ms(const struct policy_table *table)
+int64_t policy_max_move_ms(const struct policy_table *table)
 {
     const int64_t address_ms = 10000, start_ms = 300000, stop_ms = 60000;
     const int64_t kill_ms = 10000, sync_ms = 30000;
@@ -410,7 +408,7 @@ int64_t policy_max_move_duration_ms(const struct policy_table *table)
     return sum_ms;
 }
 
-const char *policy_get_action_effect_name(const struct policy *policy, int index)
+const char *policy_effect_name(const struct policy *policy, int index)
 {
     const char *effect;
 
@@ -431,7 +429,7 @@ void policy_bind_group(struct policy *policy, const struct group *group)
     policy->memo_generation++;
 }
 
-struct world_request policy_get_probe_request(const struct policy *policy, int probe, int node)
+struct world_request policy_probe_request(const struct policy *policy, int probe, int node)
 {
     assert(probe >= 0 && probe < policy->table.rules.n_probes);
     assert(node >= 0 && node < policy->site->n_nodes);
@@ -439,7 +437,7 @@ struct world_request policy_get_probe_request(const struct policy *policy, int p
     return policy->request[probe * policy->site->n_nodes + node];
 }
 
-struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy)
+struct policy_usage policy_get_usage(const struct policy *policy)
 {
     return (struct policy_usage){
         .memory = policy->limits.memory,

@@ -8,7 +8,7 @@
  *  - a task (a scripted probe, a status check, an action), which is a coroutine that may wait,
  *  - the resumption of a task whose request has completed.
  *
- * All three go through resume_policy_coroutine, which catches every error and adds the traceback.
+ * All three go through host_resume, which catches every error and adds the traceback.
  *
  * The host makes no system call: the caller reads the files (`policy_source.read`), and all I/O of
  * a policy goes through the world.
@@ -80,7 +80,7 @@ struct policy_probe {
     bool tripwire;        /* between probes, also watch the active service for a sudden exit */
     const char *pid_file; /* pid file of the watched service; NULL: watch a connection instead */
     int64_t expires_ms;   /* age at which a monitoring system's report becomes unknown */
-    /* Request for the first node; policy_get_probe_request returns the request for any node. */
+    /* Request for the first node; policy_probe_request returns the request for any node. */
     struct world_request request;
 };
 
@@ -116,10 +116,10 @@ enum baton_err policy_new(
 /* Cancels all tasks, without calling their `done` callbacks, and frees the policy. */
 void policy_free(struct policy *policy);
 
-const struct policy_table *policy_get_parsed_definition(const struct policy *policy);
-const struct site *policy_get_group_config(const struct policy *policy);
+const struct policy_table *policy_definition(const struct policy *policy);
+const struct site *policy_site(const struct policy *policy);
 const char *policy_file(const struct policy *policy);
-int policy_get_top_level_table_line(const struct policy *policy);
+int policy_definition_line(const struct policy *policy);
 
 /* Returns a hash of the policy file and of the modules and scripts that it loaded. */
 uint64_t policy_digest(const struct policy *policy);
@@ -141,7 +141,7 @@ struct policy_start_record {
 
 /* Sets the saved start commands (borrowed), before any policy function runs. Without them the
  * policy knows only the configured resources, and a start does not wait for the journal. */
-void policy_bind_saved_start_commands(struct policy *policy, struct policy_start_record *record);
+void policy_bind_start_record(struct policy *policy, struct policy_start_record *record);
 
 /* ---- Verdicts --------------------------------------------------------------------- */
 
@@ -155,7 +155,7 @@ struct policy_verdict {
 
 /* Begins or ends a batch in which all policy evaluations share one CPU budget. Many in a row can
  * then block the caller no longer than a single one. */
-void policy_set_shared_cpu_budget(struct policy *policy, bool begins);
+void policy_share_budget(struct policy *policy, bool begins);
 
 /* Evaluates whether `node` is healthy. A "no" becomes GROUP_UNSURE if the policy read an unknown
  * probe and no failed one. If the policy gives no reason, the reason describes the probes that it
@@ -170,14 +170,14 @@ enum baton_err policy_evaluate_guard(
     struct baton_error *error);
 
 /* Evaluates whether remediation `index` should be tried on `node`. */
-enum baton_err policy_evaluate_repair_condition(
+enum baton_err policy_evaluate_remediation(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
 
 /* In peer mode, returns the guardian's stop commands (base/stop_list.h) for every resource that may
  * have been started on `node`. The list never grows during the policy's lifetime. `*text` is valid
  * until the next policy evaluation. */
-enum baton_err policy_get_guardian_stop_commands(
+enum baton_err policy_get_stop_list(
     struct policy *policy, int node, const char **text, struct baton_error *error);
 
 /* ---- Checks and set-up steps, which run outside the state machine ------------------ */
@@ -230,7 +230,7 @@ const struct policy_step *policy_setup_steps(
 #define POLICY_STEP_INDEX(setup, step) ((int)(setup) * POLICY_STEPS_MAX + (step))
 /* Stores a copy of the undo data that a setup step returned for `node` (policy_result.more), for
  * the step's `undo` or a later run. `memo` may be NULL. Fails with BATON_LIMIT. */
-enum baton_err policy_pass_step_undo_data_to_lua(
+enum baton_err policy_set_undo_data(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error);
 
 /* ---- Tasks ------------------------------------------------------------------------ */
@@ -285,16 +285,16 @@ void policy_cancel_task(struct policy_task *task);
 
 /* Returns when `node` last answered a script's command, with any result; 0: never. This shows that
  * the node is reachable while a status check is still in progress. */
-int64_t policy_last_node_reply_ms(const struct policy *policy, int node);
+int64_t policy_last_reply_ms(const struct policy *policy, int node);
 
 /* Builds a request that fails as soon as the probed service exits on `node`. Strings are borrowed.
  * Returns false if the service can't be watched. */
-bool policy_build_service_exit_watch(
+bool policy_tripwire_request(
     const struct policy *policy, int probe, int node, struct world_request *request);
 
 /* Returns the request that a non-scripted probe sends for `node`. Its strings are borrowed from the
  * policy and the site. */
-struct world_request policy_get_probe_request(const struct policy *policy, int probe, int node);
+struct world_request policy_probe_request(const struct policy *policy, int probe, int node);
 
 /* The address and port to which clients connect, taken from the first probe of the floating
  * address. policy_client_endpoint returns a borrowed pointer, or NULL without such a probe. */
@@ -307,11 +307,11 @@ const struct policy_client_endpoint *policy_client_endpoint(const struct policy 
 
 /* Returns an upper bound for stopping all resources on one node and starting them on another. The
  * bound excludes fencing, and timeouts that only the nodes report. */
-int64_t policy_max_move_duration_ms(const struct policy_table *table);
+int64_t policy_max_move_ms(const struct policy_table *table);
 
 /* Returns the name of the change, such as "address.add", that the policy's action number `index`
  * declares; NULL after the last action. Needs policy_source.declares. The string is borrowed. */
-const char *policy_get_action_effect_name(const struct policy *policy, int index);
+const char *policy_effect_name(const struct policy *policy, int index);
 
 /* Resource usage of a policy, for `baton status` and metrics. */
 struct policy_usage {
@@ -320,6 +320,6 @@ struct policy_usage {
     int64_t ran_ns;                /* sampled CPU time in Lua; 0 if CPU time can't be measured */
     int tasks;
 };
-struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy);
+struct policy_usage policy_get_usage(const struct policy *policy);
 
 #endif

@@ -12,7 +12,7 @@
 #define PROBES_KEYS_MAX   40
 
 /* Pushes the definition of the probe's type from `kinds` in prelude.lua. [-0, +1] MAY_THROW */
-static void push_probe_type_definition(lua_State *L, int index)
+static void push_probe_type(lua_State *L, int index)
 {
     luaL_checkstack(L, 3, NULL);
     lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->function_ref[HOST_KIND]);
@@ -28,7 +28,7 @@ static void check_probe_keys(lua_State *L, int index)
     char what[GROUP_NAME_MAX];
     const char *keys[PROBES_KEYS_MAX + 1] = {NULL};
 
-    push_probe_type_definition(L, index);
+    push_probe_type(L, index);
     lua_getfield(L, -1, "keys");
     for (int i = 0; lua_rawgeti(L, -1, i + 1) == LUA_TSTRING; i++) {
         assert(i < PROBES_KEYS_MAX);
@@ -38,7 +38,7 @@ static void check_probe_keys(lua_State *L, int index)
     lua_getfield(L, index, "kind");
     snprintf(what, sizeof what, "probe.%s", lua_tostring(L, -1));
     lua_pop(L, 4);
-    table_reject_unknown_keys(L, index, what, keys);
+    table_check_keys(L, index, what, keys);
 }
 
 static void check_probe_name(lua_State *L, int index, const char *name)
@@ -60,7 +60,7 @@ static void check_probe_name(lua_State *L, int index, const char *name)
 }
 
 /* Builds a probe's request for each node. Returns false if it is scripted. [-0, +0] MAY_THROW */
-static bool build_probe_requests(lua_State *L, int index, int probe)
+static bool build_requests(lua_State *L, int index, int probe)
 {
     struct policy *policy = host_get_policy(L);
     int n_nodes = policy->site->n_nodes;
@@ -85,10 +85,10 @@ static bool build_probe_requests(lua_State *L, int index, int probe)
         lua_getfield(L, -1, "kind");
         kind = request_parse_kind(L, luaL_checkstring(L, -1));
         lua_pop(L, 1);
-        request_read_from_lua_table(L, kind, GROUP_NOBODY, request);
+        request_read(L, kind, GROUP_NOBODY, request);
         request->timeout_ms = policy->table.probe[probe].timeout_ms;
         if (node == 0 && policy->table.probe[probe].floating && policy->endpoint.port == 0) {
-            client_endpoint_set_from_probe(L, -2, request);
+            client_endpoint_read(L, -2, request);
         }
         luaL_ref(L, LUA_REGISTRYINDEX); /* keep the request's arrays from garbage collection */
         luaL_ref(L, LUA_REGISTRYINDEX); /* likewise the table with the request's strings */
@@ -98,7 +98,7 @@ static bool build_probe_requests(lua_State *L, int index, int probe)
 }
 
 /* Returns true if the probe at `index` changes no Lua state. [-0, +0] MAY_THROW */
-static bool does_probe_leave_lua_state_unchanged(lua_State *L, int index)
+static bool is_stateless(lua_State *L, int index)
 {
     bool scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION;
 
@@ -111,7 +111,7 @@ bool probes_type_has_flag(lua_State *L, int index, const char *trait)
 {
     bool is;
 
-    push_probe_type_definition(L, index);
+    push_probe_type(L, index);
     lua_getfield(L, -1, trait);
     is = lua_toboolean(L, -1);
     lua_pop(L, 2);
@@ -119,7 +119,7 @@ bool probes_type_has_flag(lua_State *L, int index, const char *trait)
 }
 
 /* Reads the settings of a probe fed by an external monitor, whose every report counts at once. */
-static void read_external_probe_settings(lua_State *L, int index, int probe)
+static void read_external_probe(lua_State *L, int index, int probe)
 {
     struct policy *policy = host_get_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
@@ -134,8 +134,7 @@ static void read_external_probe_settings(lua_State *L, int index, int probe)
 }
 
 /* Returns true if the probe connects to the node's own address. */
-static bool does_probe_use_node_address(
-    const struct policy *policy, const struct policy_probe *probe)
+static bool uses_node_address(const struct policy *policy, const struct policy_probe *probe)
 {
     const struct world_request *request = &probe->request;
     const char *host = request->kind == WORLD_TCP    ? request->u.tcp.host
@@ -146,7 +145,7 @@ static bool does_probe_use_node_address(
                                 (host != NULL && strcmp(host, policy->site->node[0].address) == 0));
 }
 
-static void read_probe_definition(lua_State *L, int index, const char *name, int probe)
+static void read_probe(lua_State *L, int index, const char *name, int probe)
 {
     static const char *const on[] = {"all", "active", "others", NULL};
     static const char *const via[] = {"node", "floating", NULL};
@@ -164,23 +163,23 @@ static void read_probe_definition(lua_State *L, int index, const char *name, int
     into->timeout_ms = table_get_duration_ms(
         L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_get_choice(L, index, "via", via, 0) == 1;
-    tripwire_read_exit_watch_option(L, index, into);
-    read_external_probe_settings(L, index, probe);
+    tripwire_read_option(L, index, into);
+    read_external_probe(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
         table_raise_error(
             L, index, "probe %s: via = \"floating\", but the configuration has no floating address",
             name);
     }
-    policy->probe_place[probe] = limits_find_table_location(L, index);
-    into->scripted = !build_probe_requests(L, index, probe);
-    policy->pure_probes |= (uint32_t)does_probe_leave_lua_state_unchanged(L, index) << probe;
+    policy->probe_place[probe] = limits_table_location(L, index);
+    into->scripted = !build_requests(L, index, probe);
+    policy->pure_probes |= (uint32_t)is_stateless(L, index) << probe;
     if (!into->scripted) {
         into->request = policy->request[probe * policy->site->n_nodes];
     }
     rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
-    rules->answers = does_probe_use_node_address(policy, into);
+    rules->answers = uses_node_address(policy, into);
     lua_pushstring(L, name);
-    view_add_probe_to_nodes(L, probe);
+    view_add_probe(L, probe);
     lua_pop(L, 1);
     lua_pushvalue(L, index);
     policy->probe_ref[probe] = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -188,7 +187,7 @@ static void read_probe_definition(lua_State *L, int index, const char *name, int
 }
 
 /* Limits how many scripts and programs the probes start, since all groups share one event loop. */
-static void check_total_probe_script_rate(lua_State *L, int index)
+static void check_script_rate(lua_State *L, int index)
 {
     const struct policy *policy = host_get_policy(L);
     double rate = 0;
@@ -216,7 +215,7 @@ static int compare_names(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-void probes_read_from_policy_table(lua_State *L, int index)
+void probes_read(lua_State *L, int index)
 {
     struct policy *policy = host_get_policy(L);
     int type = lua_getfield(L, index, "probes"), at = lua_gettop(L), count = 0;
@@ -251,9 +250,9 @@ void probes_read_from_policy_table(lua_State *L, int index)
     for (int i = 0; i < count; i++) {
         lua_getfield(L, at + 1, names[i]);
         check_probe_name(L, lua_gettop(L), names[i]);
-        read_probe_definition(L, lua_gettop(L), names[i], i);
+        read_probe(L, lua_gettop(L), names[i], i);
         lua_pop(L, 1);
     }
     lua_pop(L, 2);
-    check_total_probe_script_rate(L, index);
+    check_script_rate(L, index);
 }

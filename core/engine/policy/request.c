@@ -10,7 +10,7 @@ static const char *get_bytes_field(lua_State *L, int index, const char *key, siz
     const char *value;
 
     if (type != LUA_TNIL && type != LUA_TSTRING) {
-        policy_raise_lua_error(L, "%s must be a string, not a %s", key, lua_typename(L, type));
+        host_raise_error(L, "%s must be a string, not a %s", key, lua_typename(L, type));
     }
     value = lua_tolstring(L, -1, len); /* NULL and length 0 for nil */
     lua_pop(L, 1);                     /* the table keeps the string alive */
@@ -23,7 +23,7 @@ static const char *get_string_field(lua_State *L, int index, const char *key, co
     const char *value = get_bytes_field(L, index, key, &len);
 
     if (value != NULL && strlen(value) != len) {
-        policy_raise_lua_error(L, "%s has a zero byte in it", key);
+        host_raise_error(L, "%s has a zero byte in it", key);
     }
     return value != NULL ? value : otherwise;
 }
@@ -33,14 +33,14 @@ static const char *get_required_string(lua_State *L, int index, const char *key,
     const char *value = get_string_field(L, index, key, NULL);
 
     if (value == NULL || value[0] == '\0') {
-        policy_raise_lua_error(L, "%s must be given %s = \"…\"", what, key);
+        host_raise_error(L, "%s must be given %s = \"…\"", what, key);
     }
     return value;
 }
 
 /* Describes the rejected value on top of the stack for an error message. Strings are marked, so
  * that "25" is not mistaken for a number. [-0, +1] MAY_THROW */
-static const char *describe_lua_value_for_error(lua_State *L)
+static const char *describe_value(lua_State *L)
 {
     return lua_type(L, -1) == LUA_TSTRING
                ? lua_pushfstring(L, "the text \"%s\"", lua_tostring(L, -1))
@@ -56,9 +56,9 @@ static int64_t get_integer_field(
     if (type != LUA_TNIL) {
         value = type == LUA_TNUMBER ? lua_tointegerx(L, -1, &is_integer) : 0;
         if (!is_integer || value < min || value > max) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "%s must be a whole number from %lld to %lld, not %s", key, (long long)min,
-                (long long)max, describe_lua_value_for_error(L));
+                (long long)max, describe_value(L));
         }
     }
     lua_pop(L, 1);
@@ -73,7 +73,7 @@ static bool get_boolean_field(lua_State *L, int index, const char *key, bool oth
     if (type == LUA_TBOOLEAN) {
         value = lua_toboolean(L, -1);
     } else if (type != LUA_TNIL) {
-        policy_raise_lua_error(L, "%s must be true or false, not a %s", key, lua_typename(L, type));
+        host_raise_error(L, "%s must be true or false, not a %s", key, lua_typename(L, type));
     }
     lua_pop(L, 1);
     return value;
@@ -81,10 +81,9 @@ static bool get_boolean_field(lua_State *L, int index, const char *key, bool oth
 
 static int parse_choice(lua_State *L, const char *key, const char *const *words, const char *value)
 {
-    int i = table_find_index_in_c_string_array(words, value);
+    int i = table_find_word(words, value);
 
-    return i >= 0 ? i
-                  : policy_raise_lua_error(L, "%s = \"%s\": there is no such choice", key, value);
+    return i >= 0 ? i : host_raise_error(L, "%s = \"%s\": there is no such choice", key, value);
 }
 
 static int get_choice_field(
@@ -95,7 +94,7 @@ static int get_choice_field(
     return value != NULL ? parse_choice(L, key, words, value) : otherwise;
 }
 
-static int64_t get_seconds_field_as_ms(lua_State *L, int index, const char *key, double otherwise)
+static int64_t get_duration_field(lua_State *L, int index, const char *key, double otherwise)
 {
     double seconds = otherwise;
     int type = lua_getfield(L, index, key);
@@ -104,9 +103,8 @@ static int64_t get_seconds_field_as_ms(lua_State *L, int index, const char *key,
         seconds = lua_tonumber(L, -1);
     }
     if ((type != LUA_TNIL && type != LUA_TNUMBER) || !(seconds >= 0 && seconds <= 86400 * 7)) {
-        policy_raise_lua_error(
-            L, "%s must be a number of seconds from 0 to a week, not %s", key,
-            describe_lua_value_for_error(L));
+        host_raise_error(
+            L, "%s must be a number of seconds from 0 to a week, not %s", key, describe_value(L));
     }
     lua_pop(L, 1);
     /* Return at least 1 ms: a loop of zero-length sleeps would never let time advance. */
@@ -115,7 +113,7 @@ static int64_t get_seconds_field_as_ms(lua_State *L, int index, const char *key,
 
 /* Allocates an array for an I/O request as Lua userdata, which the value at stack index `index` + 1
  * keeps from garbage collection. [-0, +0] MAY_THROW */
-static void *alloc_request_array(lua_State *L, int index, size_t size)
+static void *allocate_array(lua_State *L, int index, size_t size)
 {
     void *memory = lua_newuserdatauv(L, size, 1);
 
@@ -126,30 +124,29 @@ static void *alloc_request_array(lua_State *L, int index, size_t size)
 }
 
 /* Returns the Lua string at `index`. During loading it is protected from garbage collection. */
-static const char *get_gc_protected_string(lua_State *L, int index)
+static const char *anchor_string(lua_State *L, int index)
 {
-    return host_get_policy(L)->loading ? table_protect_string_from_gc(L, index)
-                                       : lua_tostring(L, index);
+    return host_get_policy(L)->loading ? table_anchor_string(L, index) : lua_tostring(L, index);
 }
 
 /* ---- Readers for each kind of request ---------------------------------------------------- */
 
 static void read_tcp_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
-    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 5);
+    request->response_timeout_ms = get_duration_field(L, index, "response_timeout", 0);
     request->u.tcp.host = get_required_string(L, index, "host", "tcp");
     request->u.tcp.port = (int)get_integer_field(L, index, "port", 0, 1, 65535);
     request->u.tcp.send = get_bytes_field(L, index, "send", &request->u.tcp.send_len);
     request->u.tcp.expect = get_string_field(L, index, "expect", NULL);
     if (request->u.tcp.port == 0) {
-        policy_raise_lua_error(L, "tcp must be given port = 1 to 65535");
+        host_raise_error(L, "tcp must be given port = 1 to 65535");
     }
 }
 
 static void read_ping_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 1);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 1);
     request->u.ping.host = get_required_string(L, index, "host", "ping");
 }
 
@@ -159,8 +156,8 @@ static void read_mail_request(lua_State *L, int index, struct world_request *req
     static const char *const tls[] = {"none", "starttls", "tls", NULL};
     static const int ports[][3] = {{25, 25, 465}, {143, 143, 993}, {110, 110, 995}};
 
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
-    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 5);
+    request->response_timeout_ms = get_duration_field(L, index, "response_timeout", 0);
     request->u.mail.proto =
         (enum world_mail_proto)get_choice_field(L, index, "proto", protos, WORLD_SMTP);
     request->u.mail.tls = (enum world_tls)get_choice_field(L, index, "tls", tls, WORLD_PLAIN);
@@ -172,7 +169,7 @@ static void read_mail_request(lua_State *L, int index, struct world_request *req
 }
 
 /* Reads the Lua table in field `key` as name-value pairs sorted by name. `*count` must be zero. */
-static void read_sorted_name_value_pairs(
+static void read_pairs(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
     struct world_pair *pair;
@@ -183,22 +180,21 @@ static void read_sorted_name_value_pairs(
         return;
     }
     if (type != LUA_TTABLE) {
-        policy_raise_lua_error(L, "%s must be a table with string keys and string values", key);
+        host_raise_error(L, "%s must be a table with string keys and string values", key);
     }
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
-            policy_raise_lua_error(L, "%s must be a table with string keys and string values", key);
+            host_raise_error(L, "%s must be a table with string keys and string values", key);
         }
         if (strlen(lua_tostring(L, -1)) != lua_rawlen(L, -1)) {
-            policy_raise_lua_error(L, "%s: %.64s has a zero byte in it", key, lua_tostring(L, -2));
+            host_raise_error(L, "%s: %.64s has a zero byte in it", key, lua_tostring(L, -2));
         }
         n++;
     }
-    pair = alloc_request_array(L, index, (size_t)(n + 1) * sizeof *pair);
+    pair = allocate_array(L, index, (size_t)(n + 1) * sizeof *pair);
     *pairs = pair;
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
-        struct world_pair item = {
-            .name = get_gc_protected_string(L, -2), .value = get_gc_protected_string(L, -1)};
+        struct world_pair item = {.name = anchor_string(L, -2), .value = anchor_string(L, -1)};
         int at = (*count)++;
 
         for (; at > 0 && strcmp(pair[at - 1].name, item.name) > 0; at--) {
@@ -211,8 +207,8 @@ static void read_sorted_name_value_pairs(
 
 static void read_http_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
-    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 10);
+    request->response_timeout_ms = get_duration_field(L, index, "response_timeout", 0);
     request->u.http.method = get_string_field(L, index, "method", "GET");
     request->u.http.url = get_required_string(L, index, "url", "http");
     request->u.http.connect_to = get_string_field(L, index, "connect_to", NULL);
@@ -226,8 +222,7 @@ static void read_http_request(lua_State *L, int index, struct world_request *req
     request->u.http.effect = get_string_field(L, index, "effect", NULL);
     request->u.http.query = get_string_field(L, index, "query", NULL);
     request->u.http.body_max = (size_t)get_integer_field(L, index, "body_max", 65536, 0, 1 << 20);
-    read_sorted_name_value_pairs(
-        L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
+    read_pairs(L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
 }
 
 static void read_argv(lua_State *L, int index, struct world_request *request)
@@ -237,12 +232,12 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
     lua_Integer count = table ? (lua_Integer)lua_rawlen(L, -1) : 0;
 
     if (count < 1) {
-        policy_raise_lua_error(L, "exec must be given command = { \"program\", \"argument\", … }");
+        host_raise_error(L, "exec must be given command = { \"program\", \"argument\", … }");
     }
     if (count > 1024) {
-        policy_raise_lua_error(L, "exec: the command has more than 1024 arguments");
+        host_raise_error(L, "exec: the command has more than 1024 arguments");
     }
-    argv = alloc_request_array(L, index, (size_t)(count + 1) * sizeof *argv);
+    argv = allocate_array(L, index, (size_t)(count + 1) * sizeof *argv);
     for (lua_Integer i = 0; i < count; i++) {
         int type = lua_rawgeti(L, -1, i + 1);
 
@@ -252,12 +247,12 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
             lua_pushvalue(L, -1);
             lua_rawseti(L, -3, i + 1);
         } else if (type != LUA_TSTRING) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "exec: argument %d of the command is a %s", (int)i + 1, lua_typename(L, type));
         }
-        argv[i] = get_gc_protected_string(L, -1);
+        argv[i] = anchor_string(L, -1);
         if (strlen(argv[i]) != lua_rawlen(L, -1)) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "exec: argument %d of the command has a zero byte in it", (int)i + 1);
         }
         lua_pop(L, 1);
@@ -276,17 +271,17 @@ static const char *read_node_name(lua_State *L, int index)
     if (type == LUA_TSTRING) {
         node = names_find(NODES_OF(site), lua_tostring(L, -1));
     } else if (type != LUA_TNIL) {
-        node = view_get_node_index(L, -1);
+        node = view_to_node(L, -1);
     }
     if (type != LUA_TNIL && node == GROUP_NOBODY) {
-        policy_raise_lua_error(L, "there is no node \"%s\" in this group", sandbox_tostring(L, -1));
+        host_raise_error(L, "there is no node \"%s\" in this group", sandbox_tostring(L, -1));
     }
     lua_pop(L, 1);
     return node != GROUP_NOBODY ? site->node[node].name : NULL;
 }
 
 /* Returns a request's option `host`, which must name a fencing device's <host>; NULL if not set. */
-static const char *read_fence_host_name(lua_State *L, int index)
+static const char *read_fence_host(lua_State *L, int index)
 {
     const struct site *site = host_get_policy(L)->site;
     const char *name = get_string_field(L, index, "host", NULL);
@@ -297,28 +292,28 @@ static const char *read_fence_host_name(lua_State *L, int index)
         }
     }
     if (name != NULL) {
-        policy_raise_lua_error(L, "no fence of this group has a <host> \"%s\"", name);
+        host_raise_error(L, "no fence of this group has a <host> \"%s\"", name);
     }
     return NULL;
 }
 
-static void read_env_variables(
+static void read_environment(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
     static const char letters[] = "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-    read_sorted_name_value_pairs(L, index, key, pairs, count);
+    read_pairs(L, index, key, pairs, count);
     for (int i = 0; i < *count; i++) {
         const char *name = (*pairs)[i].name;
 
         if (name[0] <= '9' || name[strspn(name, letters)] != '\0') {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "%s: \"%.64s\" is not a variable's name: use letters, digits and _", key, name);
         }
     }
 }
 
-static void read_login_user_and_sudo(lua_State *L, int index, struct world_request *request)
+static void read_login(lua_State *L, int index, struct world_request *request)
 {
     if (lua_getfield(L, index, "login") == LUA_TTABLE) {
         table_check_no_metatable(L, lua_gettop(L), "login");
@@ -333,13 +328,13 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     static const char *const tools[] = {"rsync", "robocopy", NULL};
     int tool = get_choice_field(L, index, "progress", tools, -1);
 
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 10);
     request->u.exec.node = read_node_name(L, index);
-    request->u.exec.host = read_fence_host_name(L, index);
+    request->u.exec.host = read_fence_host(L, index);
     read_argv(L, index, request);
-    read_login_user_and_sudo(L, index, request);
-    read_env_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
-    read_env_variables(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
+    read_login(L, index, request);
+    read_environment(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
+    read_environment(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
     request->u.exec.input = get_bytes_field(L, index, "input", &request->u.exec.input_len);
     request->u.exec.output_max =
         (size_t)get_integer_field(L, index, "output_max", 65536, 0, 1 << 20);
@@ -353,24 +348,24 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     request->u.exec.progress = tool >= 0 ? tools[tool] : NULL;
 }
 
-static void read_floating_address_request(lua_State *L, int index, struct world_request *request)
+static void read_address_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const ops[] = {"add", "delete", "present", "announce", "unique", NULL};
     const struct site *site = host_get_policy(L)->site;
 
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 5);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 5);
     request->u.address.op =
         (enum world_address_op)get_choice_field(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
     request->u.address.node = read_node_name(L, index);
-    read_login_user_and_sudo(L, index, request);
+    read_login(L, index, request);
     request->u.address.interface = get_string_field(L, index, "interface", site->interface);
     request->u.address.label = get_string_field(L, index, "label", NULL);
     request->u.address.address = get_string_field(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {
-        policy_raise_lua_error(L, "an address request must name a node");
+        host_raise_error(L, "an address request must name a node");
     }
     if (request->u.address.interface == NULL || request->u.address.address == NULL) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "address must be given %s = \"…\"",
             request->u.address.interface == NULL ? "interface" : "address");
     }
@@ -378,21 +373,20 @@ static void read_floating_address_request(lua_State *L, int index, struct world_
 
 static void read_hook_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 10);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 10);
     request->u.hook.event = get_required_string(L, index, "event", "hook");
     request->u.hook.wall_ms = host_get_policy(L)->world->ops->wall_ms(host_get_policy(L)->world);
-    read_sorted_name_value_pairs(
-        L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
+    read_pairs(L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
     request->u.hook.json = get_string_field(L, index, "json", NULL);
 }
 
-static void read_sshd_liveness_check_request(lua_State *L, int index, struct world_request *request)
+static void read_ssh_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 1);
-    request->response_timeout_ms = get_seconds_field_as_ms(L, index, "response_timeout", 0);
+    request->timeout_ms = get_duration_field(L, index, "timeout", 1);
+    request->response_timeout_ms = get_duration_field(L, index, "response_timeout", 0);
     request->u.ssh.node = read_node_name(L, index);
     if (request->u.ssh.node == NULL) {
-        policy_raise_lua_error(L, "an ssh request must name a node");
+        host_raise_error(L, "an ssh request must name a node");
     }
 }
 
@@ -404,8 +398,7 @@ enum world_kind request_parse_kind(lua_State *L, const char *name)
     return (enum world_kind)parse_choice(L, "kind", kinds, name);
 }
 
-void request_read_from_lua_table(
-    lua_State *L, enum world_kind kind, int node, struct world_request *request)
+void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request)
 {
     static void (*const readers[])(lua_State *, int, struct world_request *) = {
         NULL,
@@ -414,14 +407,14 @@ void request_read_from_lua_table(
         read_mail_request,
         read_http_request,
         read_exec_request,
-        read_floating_address_request,
+        read_address_request,
         read_hook_request,
-        read_sshd_liveness_check_request,
+        read_ssh_request,
     };
     int index = lua_gettop(L);
 
     if (lua_type(L, index) != LUA_TTABLE) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "%s must be given a table { … }, not a %s", kinds[kind], luaL_typename(L, index));
     }
     luaL_checkstack(L, 8, NULL);
@@ -431,7 +424,7 @@ void request_read_from_lua_table(
     request->group = host_get_policy(L)->site->group;
     request->kind = kind;
     if (kind == WORLD_SLEEP) {
-        request->timeout_ms = get_seconds_field_as_ms(L, index, "timeout", 0);
+        request->timeout_ms = get_duration_field(L, index, "timeout", 0);
     } else {
         readers[kind](L, index, request);
     }
@@ -439,7 +432,7 @@ void request_read_from_lua_table(
         request->u.exec.node = host_get_policy(L)->site->node[node].name;
     }
     if (kind == WORLD_EXEC && request->u.exec.node != NULL && request->u.exec.host != NULL) {
-        policy_raise_lua_error(L, "a call of exec must name either a node or a host, not both");
+        host_raise_error(L, "a call of exec must name either a node or a host, not both");
     }
 }
 
@@ -457,7 +450,7 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "code");
     lua_pushnumber(L, (lua_Number)result->latency_us / 1e6);
     lua_setfield(L, -2, "latency");
-    table_set_string_field(L, "detail", result->detail);
+    table_set_string(L, "detail", result->detail);
     lua_pushlstring(L, result->out, result->out_len);
     lua_setfield(L, -2, "out");
     lua_pushlstring(L, result->err, result->err_len);

@@ -11,12 +11,12 @@
 #define TRACEBACK_LEVELS 8   /* levels of a traceback that are shown */
 #define TRACEBACK_COUNT  200 /* stack levels that are examined; finding level n takes O(n) */
 
-static const char *get_lua_source_file_name(const lua_Debug *ar)
+static const char *source_file_name(const lua_Debug *ar)
 {
     return ar->source[0] == '@' ? ar->source + 1 : ar->short_src;
 }
 
-void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t size)
+void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)
 {
     const struct policy *policy = host_get_policy(L);
     lua_Debug ar;
@@ -24,8 +24,8 @@ void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t s
     for (int level = 0; lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
         if (ar.currentline > 0 &&
-            !(outside && strcmp(get_lua_source_file_name(&ar), policy->file[0]) == 0)) {
-            snprintf(buffer, size, "%s:%d", get_lua_source_file_name(&ar), ar.currentline);
+            !(outside && strcmp(source_file_name(&ar), policy->file[0]) == 0)) {
+            snprintf(buffer, size, "%s:%d", source_file_name(&ar), ar.currentline);
             return;
         }
     }
@@ -36,21 +36,20 @@ void format_lua_file_and_line(lua_State *L, bool outside, char *buffer, size_t s
                                  : 1);
 }
 
-int find_current_policy_file_line(lua_State *L)
+int host_current_line(lua_State *L)
 {
     lua_Debug ar;
 
     for (int level = 0; level < TRACEBACK_COUNT && lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
-        if (ar.currentline > 0 &&
-            strcmp(get_lua_source_file_name(&ar), host_get_policy(L)->file[1]) == 0) {
+        if (ar.currentline > 0 && strcmp(source_file_name(&ar), host_get_policy(L)->file[1]) == 0) {
             return ar.currentline;
         }
     }
     return 0;
 }
 
-int find_function_definition_line(const struct policy *policy, int ref)
+int host_function_line(const struct policy *policy, int ref)
 {
     lua_Debug ar;
 
@@ -59,11 +58,11 @@ int find_function_definition_line(const struct policy *policy, int ref)
         return policy->table_line;
     }
     lua_getinfo(policy->L, ">S", &ar);
-    return strcmp(get_lua_source_file_name(&ar), policy->file[1]) == 0 ? ar.linedefined
-                                                                       : policy->table_line;
+    return strcmp(source_file_name(&ar), policy->file[1]) == 0 ? ar.linedefined
+                                                               : policy->table_line;
 }
 
-int policy_raise_lua_error(lua_State *L, const char *format, ...)
+int host_raise_error(lua_State *L, const char *format, ...)
 {
     char where[HOST_FILE_MAX + 16], text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -71,14 +70,14 @@ int policy_raise_lua_error(lua_State *L, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    format_lua_file_and_line(L, true, where, sizeof where);
+    host_format_location(L, true, where, sizeof where);
     lua_pushfstring(L, "%s: %s", where, text);
     return lua_error(L);
 }
 
 /* Returns the policy's file that `text` names at its start ("x.lua:12: …"), or NULL, and points
  * `*rest` behind the name. Lua shortens long file names to "...tail". */
-static const char *parse_file_name_of_lua_error(
+static const char *parse_error_file(
     const struct policy *policy, const char *text, const char **rest)
 {
     for (int i = 0; i < policy->n_files; i++) {
@@ -117,23 +116,21 @@ static void append_traceback(lua_State *co, struct text_buffer *sentence)
             continue;
         }
         shown++;
-        text_appendf_truncating(
-            sentence, "\n  %s:%d", get_lua_source_file_name(&ar), ar.currentline);
+        text_append(sentence, "\n  %s:%d", source_file_name(&ar), ar.currentline);
         if (ar.name != NULL) {
-            text_appendf_truncating(sentence, ": in %s '%s'", ar.namewhat, ar.name);
+            text_append(sentence, ": in %s '%s'", ar.namewhat, ar.name);
         } else if (*ar.what == 'L') {
-            text_appendf_truncating(
-                sentence, ": in the function defined at line %d", ar.linedefined);
+            text_append(sentence, ": in the function defined at line %d", ar.linedefined);
         }
     }
     if (more > 0) {
-        text_appendf_truncating(
+        text_append(
             sentence, "\n  … and %s%d more", level == TRACEBACK_COUNT ? "at least " : "", more);
     }
 }
 
 /* Appends the error value of `co`, prefixed with its location. Runs no script. */
-static void append_lua_error_message(
+static void append_error(
     const struct policy *policy, lua_State *co, const char *where, struct text_buffer *sentence)
 {
     const char *text, *file, *rest;
@@ -141,23 +138,23 @@ static void append_lua_error_message(
     switch (lua_gettop(co) > 0 ? lua_type(co, -1) : LUA_TNONE) {
     case LUA_TSTRING:
         text = lua_tostring(co, -1);
-        file = parse_file_name_of_lua_error(policy, text, &rest);
+        file = parse_error_file(policy, text, &rest);
         if (file != NULL) {
-            text_appendf_truncating(sentence, "%s%s", file, rest);
+            text_append(sentence, "%s%s", file, rest);
         } else if (where != NULL) {
-            text_appendf_truncating(sentence, "%s: %s", where, text);
+            text_append(sentence, "%s: %s", where, text);
         } else {
-            text_appendf_truncating(sentence, "%s", text);
+            text_append(sentence, "%s", text);
         }
         break;
     case LUA_TNUMBER:
-        text_appendf_truncating(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
+        text_append(sentence, "%s: %.14g", where, (double)lua_tonumber(co, -1));
         break;
     case LUA_TNONE:
-        text_appendf_truncating(sentence, "%s: failed without a message", where);
+        text_append(sentence, "%s: failed without a message", where);
         break;
     default:
-        text_appendf_truncating(
+        text_append(
             sentence, "%s: an error was raised with a %s instead of a text", where,
             lua_typename(co, lua_type(co, -1)));
     }
@@ -165,25 +162,23 @@ static void append_lua_error_message(
 
 /* Adds the likely cause to the Lua error in `text`. The last result is cached, because a faulty
  * policy function or probe fails each time it runs. */
-static void add_likely_cause_to_error(
-    struct policy *policy, lua_State *co, char text[BATON_ERROR_TEXT_MAX])
+static void add_hint(struct policy *policy, lua_State *co, char text[BATON_ERROR_TEXT_MAX])
 {
-    struct hint_context context = {
-        policy->text, policy->len,        policy->file[1], find_current_policy_file_line(co),
-        co,           policy->modules_ref};
+    struct hint_context context = {policy->text,          policy->len, policy->file[1],
+                                   host_current_line(co), co,          policy->modules_ref};
     uint64_t hash = text_hash(TEXT_HASH, text);
 
     if (hash != policy->hint_hash) {
         policy->hint_hash = hash;
         text_copy(policy->hint, sizeof policy->hint, text);
-        hint_add_likely_cause_to_error(&context, policy->hint, sizeof policy->hint);
+        hint_explain_error(&context, policy->hint, sizeof policy->hint);
     }
     text_copy(text, BATON_ERROR_TEXT_MAX, policy->hint);
 }
 
 /* Fills in `failure` from the stack of the dead coroutine `co`. Allocates no Lua memory, because
  * the error may be that the memory cap was reached. */
-static void describe_lua_failure(
+static void describe_failure(
     struct policy *policy, lua_State *co, int status, struct run_failure *failure)
 {
     struct host_limits *limits = &policy->limits;
@@ -193,34 +188,34 @@ static void describe_lua_failure(
     failure->text[0] = '\0';
     failure->deliberate = false;
     failure->code = BATON_INVALID;
-    format_lua_file_and_line(co, true, where, sizeof where);
+    host_format_location(co, true, where, sizeof where);
     if (limits->broken) {
         failure->code = BATON_LIMIT;
-        text_appendf_truncating(&sentence, "%s", limits->why);
+        text_append(&sentence, "%s", limits->why);
     } else if (status == LUA_ERRMEM) {
         failure->code = BATON_LIMIT;
         limits_format_memory_error(limits, cap, sizeof cap);
-        text_appendf_truncating(&sentence, "%s: %s", where, cap);
+        text_append(&sentence, "%s: %s", where, cap);
         limits->broken = true;
         snprintf(limits->why, sizeof limits->why, "%s", failure->text);
     } else if (policy->loading && setting_format_error(co, &sentence)) {
         return; /* An invalid setting is not the policy's fault, so omit the traceback. */
     } else {
-        failure->deliberate = sandbox_is_from_error_or_assert(co, 0);
+        failure->deliberate = sandbox_is_deliberate(co, 0);
         if (failure->deliberate && policy->current != NULL && lua_type(co, -1) == LUA_TSTRING) {
             /* The task failed with the policy's own message, which needs no traceback. */
-            append_lua_error_message(policy, co, NULL, &sentence);
+            append_error(policy, co, NULL, &sentence);
             return;
         }
-        append_lua_error_message(policy, co, where, &sentence);
+        append_error(policy, co, where, &sentence);
     }
     append_traceback(co, &sentence);
     if (!limits->broken) {
-        add_likely_cause_to_error(policy, co, failure->text);
+        add_hint(policy, co, failure->text);
     }
 }
 
-enum run_end resume_policy_coroutine(
+enum run_end host_resume(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure)
 {
     /* Extrapolate CPU time from a sample of the resumes. Loading is always measured. */
@@ -232,7 +227,7 @@ enum run_end resume_policy_coroutine(
 
     assert(policy->running == NULL);
     policy->running = co;
-    limits_adjust_hook_interval(co);
+    limits_adjust_hook(co);
     status = lua_resume(co, policy->L, nargs, nresults);
     policy->running = NULL;
     if (weight > 0) {
@@ -244,11 +239,11 @@ enum run_end resume_policy_coroutine(
     if (status == LUA_YIELD && !policy->limits.broken) {
         return RUN_WAITS;
     }
-    describe_lua_failure(policy, co, status, failure);
+    describe_failure(policy, co, status, failure);
     return RUN_FAILED;
 }
 
-enum baton_err call_in_lua_protected_mode(
+enum baton_err host_call_protected(
     struct policy *policy, lua_CFunction function, void *arg, struct baton_error *error)
 {
     lua_State *L = policy->L;

@@ -18,7 +18,7 @@ enum {
 /* Bounds the search for a misspelt setting, which is not charged to the script's CPU budget. */
 #define SETTING_CHOICES_MAX 1000
 
-const struct site_origin *setting_source_location(const struct site *site, int index)
+const struct site_origin *setting_origin(const struct site *site, int index)
 {
     bool configured = index >= 0 && index < site->n_origins &&
                       site->origin[index].value == site->param[index].value;
@@ -27,7 +27,7 @@ const struct site_origin *setting_source_location(const struct site *site, int i
 }
 
 /* Returns string `i` of the table on top of the stack (borrowed), or NULL. [-0, +0] */
-static const char *get_lua_list_string(lua_State *co, int i)
+static const char *get_string_item(lua_State *co, int i)
 {
     const char *text = lua_rawgeti(co, -1, i) == LUA_TSTRING ? lua_tostring(co, -1) : NULL;
 
@@ -43,7 +43,7 @@ static const char *find_closest_choice(lua_State *co, const char *typed)
     int least = len > NAMES_TYPO_DISTANCE ? NAMES_TYPO_DISTANCE + 1 : len;
 
     if (lua_rawgeti(co, -1, REFUSAL_CHOICES) == LUA_TTABLE && len < NAMES_COMPARED_MAX) {
-        for (int i = 1; i <= SETTING_CHOICES_MAX && (choice = get_lua_list_string(co, i)) != NULL;
+        for (int i = 1; i <= SETTING_CHOICES_MAX && (choice = get_string_item(co, i)) != NULL;
              i++) {
             int off = names_edit_distance(typed, choice);
 
@@ -63,37 +63,36 @@ bool setting_format_error(lua_State *co, struct text_buffer *sentence)
     const struct site *site = policy->site;
     const struct site_origin *origin;
     const char *text, *typed, *otherwise, *meant;
-    int index, line = find_current_policy_file_line(co);
+    int index, line = host_current_line(co);
 
     if (lua_gettop(co) == 0 || !lua_istable(co, -1) || !lua_checkstack(co, 2)) {
         return false;
     }
-    index =
-        names_find(NAMES_OF(site->param, site->n_params), get_lua_list_string(co, REFUSAL_NAME));
-    text = get_lua_list_string(co, REFUSAL_TEXT);
-    typed = get_lua_list_string(co, REFUSAL_TYPED);
-    otherwise = get_lua_list_string(co, REFUSAL_OTHERWISE);
+    index = names_find(NAMES_OF(site->param, site->n_params), get_string_item(co, REFUSAL_NAME));
+    text = get_string_item(co, REFUSAL_TEXT);
+    typed = get_string_item(co, REFUSAL_TYPED);
+    otherwise = get_string_item(co, REFUSAL_OTHERWISE);
     if (index < 0 || text == NULL || typed == NULL || otherwise == NULL) {
         return false;
     }
-    origin = setting_source_location(site, index);
+    origin = setting_origin(site, index);
     if (origin != NULL) {
-        text_appendf_truncating(sentence, "%s:%d: %s", origin->file, origin->line, text);
+        text_append(sentence, "%s:%d: %s", origin->file, origin->line, text);
     } else {
-        text_appendf_truncating(sentence, "%s:%d: %s", policy->file[1], line > 0 ? line : 1, text);
+        text_append(sentence, "%s:%d: %s", policy->file[1], line > 0 ? line : 1, text);
     }
     meant = find_closest_choice(co, typed);
     if (meant != NULL) {
-        text_appendf_truncating(sentence, "; did you mean \"%s\"?", meant);
+        text_append(sentence, "; did you mean \"%s\"?", meant);
     } else {
-        text_appendf_truncating(sentence, "%s", otherwise);
+        text_append(sentence, "%s", otherwise);
     }
     return true;
 }
 
 /* Returns true if `source` never reads parameter `index` as `param.NAME`, but reads an unset
  * parameter with a similar name, which is copied to `meant`. */
-static bool is_misspelt_setting(
+static bool is_misspelt(
     const struct site *site, int index, const char *source, char meant[NAMES_COMPARED_MAX])
 {
     static const char prefix[] = "param.";
@@ -117,16 +116,16 @@ static bool is_misspelt_setting(
     return least > 0 && least <= NAMES_TYPO_DISTANCE;
 }
 
-void setting_warn_of_typos(struct lint *lint, const char *source)
+void setting_check_spelling(struct lint *lint, const char *source)
 {
     const struct site *site = lint->policy->site;
     char meant[NAMES_COMPARED_MAX];
 
     for (int i = 0; i < site->n_params; i++) {
-        const struct site_origin *origin = setting_source_location(site, i);
+        const struct site_origin *origin = setting_origin(site, i);
 
-        if (is_misspelt_setting(site, i, source, meant)) {
-            lint_report_warning(
+        if (is_misspelt(site, i, source, meant)) {
+            lint_warn(
                 lint,
                 origin != NULL ? (struct host_location){origin->file, origin->line} : LINT_AT_TABLE,
                 "set name=\"%s\": the policy never reads it; did you mean \"%s\"?",

@@ -12,7 +12,7 @@
 static const char *get_optional_string(lua_State *L, int index, const char *key)
 {
     int type = lua_getfield(L, index, key);
-    const char *text = table_protect_string_from_gc(L, -1);
+    const char *text = table_anchor_string(L, -1);
 
     if (type != LUA_TNIL && (type != LUA_TSTRING || text[0] == '\0')) {
         table_raise_error(L, index, "%s must be a string, not %s", key, sandbox_tostring(L, -1));
@@ -21,8 +21,7 @@ static const char *get_optional_string(lua_State *L, int index, const char *key)
     return text;
 }
 
-static void read_required_name_field(
-    lua_State *L, int index, const char *what, char name[GROUP_NAME_MAX])
+static void read_name(lua_State *L, int index, const char *what, char name[GROUP_NAME_MAX])
 {
     const char *text = get_optional_string(L, index, "name");
 
@@ -34,26 +33,26 @@ static void read_required_name_field(
     }
 }
 
-static void read_readiness_check(lua_State *L, int index, struct policy_check *check)
+static void read_check(lua_State *L, int index, struct policy_check *check)
 {
     static const char *const keys[] = {"name",    "title",          "run", "advice", "on",
                                        "timeout", "preflight_only", NULL};
     static const char *const on[] = {"group", "each", NULL};
     const char *title = get_optional_string(L, index, "title");
 
-    table_reject_unknown_keys(L, index, "a check", keys);
-    read_required_name_field(L, index, "a check", check->name);
+    table_check_keys(L, index, "a check", keys);
+    read_name(L, index, "a check", check->name);
     check->title = title != NULL ? title : get_optional_string(L, index, "name");
     check->advice = get_optional_string(L, index, "advice");
     check->on = (enum policy_on)table_get_choice(L, index, "on", on, POLICY_ON_EACH);
     check->timeout_ms = table_get_duration_ms(L, index, "timeout", 30, 0.01);
     check->preflight_only = table_get_bool(L, index, "preflight_only", false);
-    if (!table_has_function_field(L, index, "run", "function")) {
+    if (!table_has_function(L, index, "run", "function")) {
         table_raise_error(L, index, "check %s has no run function", check->name);
     }
 }
 
-static void read_setup_step(lua_State *L, int index, struct policy_step *step)
+static void read_step(lua_State *L, int index, struct policy_step *step)
 {
     static const char *const keys[] = {
         "name",     "title",        "on",       "status", "plan",       "run",
@@ -63,8 +62,8 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
     static const char *const on[] = {"group", "each", "primary", "standbys", NULL};
     const char *title = get_optional_string(L, index, "title");
 
-    table_reject_unknown_keys(L, index, "a step", keys);
-    read_required_name_field(L, index, "a step", step->name);
+    table_check_keys(L, index, "a step", keys);
+    read_name(L, index, "a step", step->name);
     step->title = title != NULL ? title : get_optional_string(L, index, "name");
     step->instructions = get_optional_string(L, index, "instructions");
     step->undo_until = get_optional_string(L, index, "undo_until");
@@ -72,10 +71,10 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
     step->deadline_ms = table_get_duration_ms(L, index, "deadline", 60, 0.01);
     step->uninterruptible = table_get_bool(L, index, "uninterruptible", false);
     step->question = table_get_bool(L, index, "question", false);
-    step->has_status = table_has_function_field(L, index, "status", "function");
-    step->has_plan = table_has_function_field(L, index, "plan", "function");
-    step->has_run = table_has_function_field(L, index, "run", "function");
-    step->has_undo = table_has_function_field(L, index, "undo", "function");
+    step->has_status = table_has_function(L, index, "status", "function");
+    step->has_plan = table_has_function(L, index, "plan", "function");
+    step->has_run = table_has_function(L, index, "run", "function");
+    step->has_undo = table_has_function(L, index, "undo", "function");
     if (step->instructions != NULL && (step->has_run || step->has_undo)) {
         table_raise_error(
             L, index,
@@ -92,7 +91,7 @@ static void read_setup_step(lua_State *L, int index, struct policy_step *step)
 }
 
 /* Validates the list of checks or setup steps on top of the Lua stack, and returns its length. */
-static int validate_list_of_checks_or_steps(
+static int validate_list(
     lua_State *L, int index, const char *key, const char *kind, int meta_ref, int max)
 {
     int at = lua_gettop(L), count;
@@ -121,18 +120,18 @@ static int validate_list_of_checks_or_steps(
 }
 
 /* Pops the list of field `key` from the stack, and appends its readiness checks to `checks`. */
-static void read_and_append_readiness_checks(
+static void read_checks(
     lua_State *L, int index, const char *key, struct host_checks *checks, bool generic)
 {
     int at = lua_gettop(L);
-    int count = validate_list_of_checks_or_steps(
+    int count = validate_list(
         L, index, key, "check", host_get_policy(L)->check_meta_ref, POLICY_CHECKS_MAX);
 
     for (int i = 0; i < count; i++) {
         struct policy_check check = {.title = NULL};
 
         lua_rawgeti(L, at, i + 1);
-        read_readiness_check(L, lua_gettop(L), &check);
+        read_check(L, lua_gettop(L), &check);
         if (names_find(NAMES_OF(checks->check, checks->count), check.name) >= 0) {
             if (!generic) {
                 table_raise_error(L, at + 1, "%s: two items have the name %s", key, check.name);
@@ -151,7 +150,7 @@ static void read_and_append_readiness_checks(
 }
 
 /* Moves the built-in preflight checks, which begin at index `own`, in front of the policy's. */
-static void move_builtin_checks_first(struct host_checks *checks, int own)
+static void reorder_checks(struct host_checks *checks, int own)
 {
     int moved;
 
@@ -169,7 +168,7 @@ static void move_builtin_checks_first(struct host_checks *checks, int own)
 }
 
 /* Prepends the built-in preflight checks, except those that the policy overrides by name. */
-static void read_builtin_preflight_checks(lua_State *L, int index, struct host_checks *checks)
+static void read_builtin_checks(lua_State *L, int index, struct host_checks *checks)
 {
     struct policy *policy = host_get_policy(L);
     int own = checks->count;
@@ -179,12 +178,12 @@ static void read_builtin_preflight_checks(lua_State *L, int index, struct host_c
     lua_pushvalue(L, index);
     lua_call(L, 1, 1);
     policy->generic = false;
-    read_and_append_readiness_checks(L, index, "checks", checks, true);
-    move_builtin_checks_first(checks, own);
+    read_checks(L, index, "checks", checks, true);
+    reorder_checks(checks, own);
 }
 
 /* Resolves a setup step's field `after` to the index of an earlier step. */
-static void resolve_step_dependency(
+static void resolve_dependency(
     lua_State *L, int index, const struct host_steps *before, struct policy_step *step)
 {
     const char *name = get_optional_string(L, index, "after");
@@ -195,8 +194,7 @@ static void resolve_step_dependency(
     }
 }
 
-static void check_undo_deadlines_name_later_steps(
-    lua_State *L, int at, const struct host_steps *steps)
+static void check_undo_deadlines(lua_State *L, int at, const struct host_steps *steps)
 {
     for (int i = 0; i < steps->count; i++) {
         const struct policy_step *step = &steps->step[i];
@@ -212,17 +210,17 @@ static void check_undo_deadlines_name_later_steps(
     }
 }
 
-static void read_setup_steps(lua_State *L, int index, const char *key, struct host_steps *steps)
+static void read_steps(lua_State *L, int index, const char *key, struct host_steps *steps)
 {
     int at = lua_gettop(L) + 1, count;
 
     lua_getfield(L, index, key);
-    count = validate_list_of_checks_or_steps(
-        L, index, key, "step", host_get_policy(L)->step_meta_ref, POLICY_STEPS_MAX);
+    count =
+        validate_list(L, index, key, "step", host_get_policy(L)->step_meta_ref, POLICY_STEPS_MAX);
     for (int i = 0; i < count; i++) {
         lua_rawgeti(L, at, i + 1);
-        read_setup_step(L, lua_gettop(L), &steps->step[i]);
-        resolve_step_dependency(L, lua_gettop(L), steps, &steps->step[i]);
+        read_step(L, lua_gettop(L), &steps->step[i]);
+        resolve_dependency(L, lua_gettop(L), steps, &steps->step[i]);
         if (names_find(NAMES_OF(steps->step, i), steps->step[i].name) >= 0) {
             table_raise_error(
                 L, at + 1, "%s: two items have the name %s", key, steps->step[i].name);
@@ -230,11 +228,11 @@ static void read_setup_steps(lua_State *L, int index, const char *key, struct ho
         steps->ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
         steps->count = i + 1;
     }
-    check_undo_deadlines_name_later_steps(L, at, steps);
+    check_undo_deadlines(L, at, steps);
     lua_settop(L, at - 1);
 }
 
-static bool defines_checks_or_setup_steps(lua_State *L, int index)
+static bool defines_setup(lua_State *L, int index)
 {
     static const char *const keys[] = {"checks", "cluster", "init", "migrate", "clean"};
     bool any = false;
@@ -246,24 +244,24 @@ static bool defines_checks_or_setup_steps(lua_State *L, int index)
     return any;
 }
 
-void setup_read_checks_and_steps(lua_State *L, int index)
+void setup_read(lua_State *L, int index)
 {
     struct policy *policy = host_get_policy(L);
 
-    if (!policy->source->checks && !defines_checks_or_setup_steps(L, index)) {
+    if (!policy->source->checks && !defines_setup(L, index)) {
         return;
     }
     policy->setup = memory_calloc(1, sizeof *policy->setup);
     lua_getfield(L, index, "checks");
-    read_and_append_readiness_checks(L, index, "checks", &policy->setup->checks, false);
+    read_checks(L, index, "checks", &policy->setup->checks, false);
     if (policy->source->checks) {
-        read_builtin_preflight_checks(L, index, &policy->setup->checks);
+        read_builtin_checks(L, index, &policy->setup->checks);
     }
     lua_getfield(L, index, "cluster");
-    read_and_append_readiness_checks(L, index, "cluster", &policy->setup->columns, false);
-    read_setup_steps(L, index, "init", &policy->setup->steps[POLICY_INIT]);
-    read_setup_steps(L, index, "migrate", &policy->setup->steps[POLICY_MIGRATE]);
-    read_setup_steps(L, index, "clean", &policy->setup->steps[POLICY_CLEAN]);
+    read_checks(L, index, "cluster", &policy->setup->columns, false);
+    read_steps(L, index, "init", &policy->setup->steps[POLICY_INIT]);
+    read_steps(L, index, "migrate", &policy->setup->steps[POLICY_MIGRATE]);
+    read_steps(L, index, "clean", &policy->setup->steps[POLICY_CLEAN]);
     lua_newtable(L);
     policy->setup->memos_ref = luaL_ref(L, LUA_REGISTRYINDEX);
 }
@@ -287,7 +285,7 @@ const struct policy_step *policy_setup_steps(
     return policy->setup != NULL ? policy->setup->steps[setup].step : NULL;
 }
 
-int setup_get_check_or_step_lua_ref(const struct policy *policy, enum policy_entry entry, int index)
+int setup_entry_ref(const struct policy *policy, enum policy_entry entry, int index)
 {
     const struct host_checks *checks;
     const struct host_steps *steps;
@@ -309,7 +307,7 @@ struct memo { /* a setup step's undo data, passed to a protected call */
 };
 
 /* Stores a setup step's undo data for one node in a Lua table. [-0, +0] MAY_THROW */
-static int store_step_undo_data(lua_State *L)
+static int store_undo_data(lua_State *L)
 {
     const struct memo *memo = lua_touserdata(L, 1);
 
@@ -328,18 +326,18 @@ static int store_step_undo_data(lua_State *L)
     return 0;
 }
 
-enum baton_err policy_pass_step_undo_data_to_lua(
+enum baton_err policy_set_undo_data(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error)
 {
     struct memo what = {.node = node, .text = memo};
 
-    what.step_ref = setup_get_check_or_step_lua_ref(policy, POLICY_STEP_UNDO, step_index);
-    return call_in_lua_protected_mode(policy, store_step_undo_data, &what, error);
+    what.step_ref = setup_entry_ref(policy, POLICY_STEP_UNDO, step_index);
+    return host_call_protected(policy, store_undo_data, &what, error);
 }
 
-int setup_push_step_undo_data(lua_State *L)
+int setup_memo(lua_State *L)
 {
-    int node = lua_isnoneornil(L, 2) ? 0 : view_get_node_index(L, 2);
+    int node = lua_isnoneornil(L, 2) ? 0 : view_to_node(L, 2);
 
     lua_settop(L, 2);
     lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->setup->memos_ref);

@@ -6,13 +6,13 @@
 #include <lauxlib.h>
 #include <string.h>
 
-void policy_bind_saved_start_commands(struct policy *policy, struct policy_start_record *record)
+void policy_bind_start_record(struct policy *policy, struct policy_start_record *record)
 {
     policy->start_record = record;
 }
 
 /* Pushes the saved resource start commands as a string, or nil if none. [-0, +1] MAY_THROW */
-static int push_saved_start_commands(lua_State *L)
+static int read_start_record(lua_State *L)
 {
     const struct policy_start_record *record = host_get_policy(L)->start_record;
 
@@ -21,13 +21,13 @@ static int push_saved_start_commands(lua_State *L)
 }
 
 /* Replaces the saved resource start commands with the string argument. [-0, +0] MAY_THROW */
-static int save_start_commands_passed_from_lua(lua_State *L)
+static int write_start_record(lua_State *L)
 {
     struct policy_start_record *record = host_get_policy(L)->start_record;
     const char *text = luaL_checkstring(L, 1);
 
     if (strlen(text) > POLICY_START_RECORD_MAX) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "the commands of the resources take more than %d bytes: put long scripts into files",
             POLICY_START_RECORD_MAX);
     }
@@ -39,7 +39,7 @@ static int save_start_commands_passed_from_lua(lua_State *L)
 }
 
 /* Pushes whether the saved resource start commands have reached the journal. [-0, +1] */
-static int are_start_commands_in_journal(lua_State *L)
+static int is_start_record_durable(lua_State *L)
 {
     const struct policy *policy = host_get_policy(L);
     const struct policy_start_record *record = policy->start_record;
@@ -53,9 +53,9 @@ static int are_start_commands_in_journal(lua_State *L)
 }
 
 /* Implements ssh_user(node): pushes the node's configured ssh user. [-0, +1] MAY_THROW */
-static int push_configured_ssh_user_of_node(lua_State *L)
+static int ssh_user(lua_State *L)
 {
-    int node = view_get_node_index(L, 1);
+    int node = view_to_node(L, 1);
 
     luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
     lua_pushstring(L, host_get_policy(L)->site->ssh_user[node]);
@@ -64,12 +64,12 @@ static int push_configured_ssh_user_of_node(lua_State *L)
 
 /* Implements operation_on(node): pushes the operation in progress on the node ("start", "fence" and
  * so on) or nil, and whether the operation is a fence drill. [-0, +2] MAY_THROW */
-static int push_running_operation_name(lua_State *L)
+static int operation_on(lua_State *L)
 {
     const struct group_operation *operation = &host_get_policy(L)->group->operation;
 
     lua_pushstring(
-        L, operation->row != NULL && operation->node == view_get_node_index(L, 1)
+        L, operation->row != NULL && operation->node == view_to_node(L, 1)
                ? decision_operation_name(operation->row->operation)
                : NULL);
     lua_pushboolean(L, operation->row != NULL && operation->row->needs == DECISION_DRILL);
@@ -77,21 +77,21 @@ static int push_running_operation_name(lua_State *L)
 }
 
 /* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */
-static int push_string_hash(lua_State *L)
+static int hash(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)(text_hash(TEXT_HASH, luaL_checkstring(L, 1)) >> 1));
     return 1;
 }
 
-void start_record_register_saved_commands_api(lua_State *L)
+void start_record_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"read_start_record", push_saved_start_commands},
-        {"write_start_record", save_start_commands_passed_from_lua},
-        {"is_start_record_durable", are_start_commands_in_journal},
-        {"ssh_user", push_configured_ssh_user_of_node},
-        {"operation_on", push_running_operation_name},
-        {"hash", push_string_hash},
+        {"read_start_record", read_start_record},
+        {"write_start_record", write_start_record},
+        {"is_start_record_durable", is_start_record_durable},
+        {"ssh_user", ssh_user},
+        {"operation_on", operation_on},
+        {"hash", hash},
         {NULL, NULL},
     };
 

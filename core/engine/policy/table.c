@@ -8,7 +8,7 @@
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static void read_fence_or_remediation_name(
+static void read_action_name(
     lua_State *L, int index, const char *otherwise, int number, struct group_action_rules *rules)
 {
     int type = lua_getfield(L, index, "name");
@@ -26,7 +26,7 @@ static void read_fence_or_remediation_name(
 }
 
 /* Reads an action's Lua table, and returns the change it declares ("address.add"), or NULL. */
-static const char *read_action_definition(
+static const char *read_action(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
@@ -37,16 +37,16 @@ static const char *read_action_definition(
     const char *effect;
     int type;
 
-    table_reject_unknown_keys(L, index, "an action", keys);
-    read_fence_or_remediation_name(L, index, list, number, rules);
+    table_check_keys(L, index, "an action", keys);
+    read_action_name(L, index, list, number, rules);
     rules->deadline_ms = table_get_duration_ms(L, index, "deadline", 10, 0.01);
     rules->attempts = table_get_int(L, index, "attempts", 1, 1, 1000);
     rules->retry_ms = table_get_duration_ms(L, index, "retry", 1, 0);
     lua_getfield(L, index, "clients_only");
     rules->clients_only = lua_toboolean(L, -1);
     lua_pop(L, 1);
-    has_run = table_has_function_field(L, index, "run", "function(node)");
-    has_status = table_has_function_field(L, index, "status", "function(node)");
+    has_run = table_has_function(L, index, "run", "function(node)");
+    has_status = table_has_function(L, index, "status", "function(node)");
     if (!has_run && !has_status) {
         table_raise_error(
             L, index, "action %s has neither a run nor a status function", rules->name);
@@ -57,12 +57,12 @@ static const char *read_action_definition(
             L, index, "an action's field effect must be a string like \"service.stop\", not a %s",
             lua_typename(L, type));
     }
-    effect = table_protect_string_from_gc(L, -1);
+    effect = table_anchor_string(L, -1);
     lua_pop(L, 1);
     return effect;
 }
 
-static void read_fence_action_list(lua_State *L, int index)
+static void read_fences(lua_State *L, int index)
 {
     const char *name = "fence";
     struct policy *policy = host_get_policy(L);
@@ -94,7 +94,7 @@ static void read_fence_action_list(lua_State *L, int index)
                 L, at, "%s: item %d is a %s, not an action", name, i + 1,
                 lua_typename(L, item_type));
         }
-        read_action_definition(L, item, name, i + 1, &rules->fence[i]);
+        read_action(L, item, name, i + 1, &rules->fence[i]);
         policy->fence_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
     }
     rules->n_fences = (int)count;
@@ -104,7 +104,7 @@ static void read_fence_action_list(lua_State *L, int index)
 /* ---- Remediations and transitions --------------------------------------------------------- */
 
 /* Stores the function in field `key` in the registry, and returns the reference. */
-static int store_function_ref(lua_State *L, int index, const char *key, const char *what)
+static int store_function(lua_State *L, int index, const char *key, const char *what)
 {
     int type = lua_getfield(L, index, key);
 
@@ -118,7 +118,7 @@ static int store_function_ref(lua_State *L, int index, const char *key, const ch
 }
 
 /* Returns true if an action's `effect` ("address.add") starts a resource that may run only once. */
-static bool does_action_start_resource(const struct policy_table *table, const char *effect)
+static bool starts_resource(const struct policy_table *table, const char *effect)
 {
     const char *verb = strrchr(effect, '.');
     size_t len = verb != NULL ? (size_t)(verb - effect) : 0;
@@ -148,8 +148,8 @@ static void read_remediation(lua_State *L, int index, int i)
     const char *effect;
     int type;
 
-    table_reject_unknown_keys(L, index, "a remediation", keys);
-    policy->remediation_when_ref[i] = store_function_ref(L, index, "when", "a remediation");
+    table_check_keys(L, index, "a remediation", keys);
+    policy->remediation_when_ref[i] = store_function(L, index, "when", "a remediation");
     rules->attempts_max = table_get_int(L, index, "attempts", 2, 1, 1000);
     rules->within_ms = table_get_duration_ms(L, index, "within", 60, 0.1);
     rules->on_any = table_get_choice(L, index, "on", on, 0) == 1;
@@ -159,7 +159,7 @@ static void read_remediation(lua_State *L, int index, int i)
         rules->restarts = true;
         rules->action.deadline_ms = table_get_duration_ms(L, index, "deadline", 0, 0);
         policy->remediation_run_ref[i] = LUA_NOREF;
-        read_fence_or_remediation_name(L, index, "remediation", i + 1, &rules->action);
+        read_action_name(L, index, "remediation", i + 1, &rules->action);
         lua_pop(L, 1);
         return;
     }
@@ -169,20 +169,20 @@ static void read_remediation(lua_State *L, int index, int i)
         lua_setfield(L, -2, "run");
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->action_meta_ref);
         lua_setmetatable(L, -2);
-        limits_copy_table_source_line(L, index, lua_gettop(L));
+        limits_copy_location(L, index, lua_gettop(L));
     } else if (!table_has_metatable(L, -1, policy->action_meta_ref)) {
         table_raise_error(
             L, index, "a remediation's field run must be an action or a function(node), not a %s",
             lua_typename(L, type));
     }
-    effect = read_action_definition(L, lua_gettop(L), "remediation", i + 1, &rules->action);
-    policy->remediation_place[i] = limits_find_table_location(L, -1);
+    effect = read_action(L, lua_gettop(L), "remediation", i + 1, &rules->action);
+    policy->remediation_place[i] = limits_table_location(L, -1);
     lua_getfield(L, index, "name");
     if (!lua_isnil(L, -1)) {
-        read_fence_or_remediation_name(L, index, "remediation", i + 1, &rules->action);
+        read_action_name(L, index, "remediation", i + 1, &rules->action);
     }
     lua_pop(L, 1);
-    if (rules->on_any && effect != NULL && does_action_start_resource(&policy->table, effect)) {
+    if (rules->on_any && effect != NULL && starts_resource(&policy->table, effect)) {
         table_raise_error(
             L, index,
             "remediation %s: %s starts a resource: on = \"any\" would do that on a standby and "
@@ -192,7 +192,7 @@ static void read_remediation(lua_State *L, int index, int i)
     policy->remediation_run_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-static const char *read_transition_state_name(lua_State *L, int index, const char *key)
+static const char *read_state_name(lua_State *L, int index, const char *key)
 {
     const char *name;
 
@@ -212,20 +212,19 @@ static void read_transition(lua_State *L, int index, int i)
     const char *from, *to;
     struct baton_error error;
 
-    table_reject_unknown_keys(L, index, "a transition", keys);
-    from = read_transition_state_name(L, index, "from");
-    to = read_transition_state_name(L, index, "to");
+    table_check_keys(L, index, "a transition", keys);
+    from = read_state_name(L, index, "from");
+    to = read_state_name(L, index, "to");
     if (fsm_state_parse(from, &transition->from, &error) != BATON_OK ||
         fsm_state_parse(to, &transition->to, &error) != BATON_OK ||
-        fsm_get_event_for_policy_transition(
-            transition->from, transition->to, &transition->on, &error) != BATON_OK) {
+        fsm_find_event(transition->from, transition->to, &transition->on, &error) != BATON_OK) {
         table_raise_error(L, index, "transition %s to %s: %s", from, to, error.text);
     }
-    transition->line = limits_find_table_location(L, index).line;
-    policy->guard_ref[i] = store_function_ref(L, index, "when", "a transition");
+    transition->line = limits_table_location(L, index).line;
+    policy->guard_ref[i] = store_function(L, index, "when", "a transition");
 }
 
-static int read_list_of_tables(
+static int read_list(
     lua_State *L, int index, const char *name, int max, void (*read)(lua_State *, int, int))
 {
     int type = lua_getfield(L, index, name), at = lua_gettop(L), count;
@@ -257,7 +256,7 @@ static int read_list_of_tables(
 
 /* ---- The top-level table ------------------------------------------------------------------ */
 
-static void read_scalar_policy_settings(lua_State *L, int index)
+static void read_settings(lua_State *L, int index)
 {
     struct group_rules *rules = &host_get_policy(L)->table.rules;
 
@@ -272,7 +271,7 @@ static void read_scalar_policy_settings(lua_State *L, int index)
     rules->status_fall = table_get_int(L, index, "status_fall", 3, 1, 100);
 }
 
-static int find_probe_or_raise_error(lua_State *L, int index, const char *name)
+static int require_probe(lua_State *L, int index, const char *name)
 {
     const struct group_rules *rules = &host_get_policy(L)->table.rules;
     int i = names_find(NAMES_OF(rules->probe, rules->n_probes), name);
@@ -286,7 +285,7 @@ static int find_probe_or_raise_error(lua_State *L, int index, const char *name)
 
 /* Flags the probes that lua/defaults.lua lists in `own` (probes of the service itself) and in
  * `needed` (probes of shared prerequisites). */
-static void flag_service_and_required_probes(lua_State *L, int index)
+static void flag_probe_roles(lua_State *L, int index)
 {
     static const char *const keys[] = {"own", "needed"};
     struct group_rules *rules = &host_get_policy(L)->table.rules;
@@ -297,8 +296,7 @@ static void flag_service_and_required_probes(lua_State *L, int index)
 
         for (at = 1; type == LUA_TTABLE && lua_geti(L, list, at) != LUA_TNIL; at++) {
             const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "?";
-            struct group_probe_rules *probe =
-                &rules->probe[find_probe_or_raise_error(L, index, name)];
+            struct group_probe_rules *probe = &rules->probe[require_probe(L, index, name)];
 
             *(key == 0 ? &probe->own : &probe->needed) = true;
             lua_pop(L, 1);
@@ -308,7 +306,7 @@ static void flag_service_and_required_probes(lua_State *L, int index)
 }
 
 /* Reads alerts = { down = "failover", clear = "failback" }: the moves that alarms may request. */
-static void read_moves_allowed_on_alert(lua_State *L, int index)
+static void read_alerts(lua_State *L, int index)
 {
     static const char *const keys[] = {"down", "clear", NULL};
     static const char *const down[] = {"nothing", "failover", NULL};
@@ -324,7 +322,7 @@ static void read_moves_allowed_on_alert(lua_State *L, int index)
             lua_typename(L, type));
     }
     if (type == LUA_TTABLE) {
-        table_reject_unknown_keys(L, at, "alerts", keys);
+        table_check_keys(L, at, "alerts", keys);
         rules->alert_failover = table_get_choice(L, at, "down", down, 0) == 1;
         rules->alert_failback = table_get_choice(L, at, "clear", clear, 0) == 1;
     }
@@ -341,11 +339,11 @@ static void flag_infrequent_probes(struct policy_table *table)
     }
 }
 
-void table_read_policy_definition(lua_State *L)
+void table_read_policy(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     int index = lua_gettop(L), n_odd_times;
-    int line = limits_find_table_location(L, index).line;
+    int line = limits_table_location(L, index).line;
 
     luaL_checkstack(L, 32, NULL);
     if (lua_type(L, index) != LUA_TTABLE) {
@@ -357,23 +355,23 @@ void table_read_policy_definition(lua_State *L)
     if (!table_get_bool(L, index, "completed", false)) { /* set by policy() in lua/prelude.lua */
         table_raise_error(L, index, "the file must return policy { … }, not a plain table");
     }
-    read_scalar_policy_settings(L, index);
-    read_moves_allowed_on_alert(L, index);
-    probes_read_from_policy_table(L, index);
-    resources_read_from_policy_table(L, index);
-    flag_service_and_required_probes(L, index);
-    read_fence_action_list(L, index);
+    read_settings(L, index);
+    read_alerts(L, index);
+    probes_read(L, index);
+    resources_read(L, index);
+    flag_probe_roles(L, index);
+    read_fences(L, index);
     flag_infrequent_probes(&policy->table);
     if (lua_getfield(L, index, "health") != LUA_TNIL) {
-        policy->health_ref = store_function_ref(L, index, "health", "policy");
+        policy->health_ref = store_function(L, index, "health", "policy");
     }
     lua_pop(L, 1);
     policy->table.rules.n_remediations =
-        read_list_of_tables(L, index, "remediation", GROUP_ACTIONS_MAX, read_remediation);
+        read_list(L, index, "remediation", GROUP_ACTIONS_MAX, read_remediation);
     policy->table.n_transitions =
-        read_list_of_tables(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
+        read_list(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
     n_odd_times = policy->n_odd_times;
-    setup_read_checks_and_steps(L, index);
+    setup_read(L, index);
     /* Discard warnings about long durations: a setup step that copies data may take long. */
     policy->n_odd_times = n_odd_times;
 }

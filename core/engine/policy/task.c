@@ -18,7 +18,7 @@ static void mark_task_ended(struct policy_task *task)
     struct policy_task *parent = task->parent;
 
     task->ended = true;
-    task_cancel_requests_and_children(task);
+    task_cancel(task);
     if (parent == NULL) {
         return;
     }
@@ -31,12 +31,12 @@ static void mark_task_ended(struct policy_task *task)
             if (!other->ended) {
                 other->ended = true;
                 parent->waits_for--;
-                task_cancel_requests_and_children(other);
+                task_cancel(other);
             }
         }
     }
     if (parent->waits_for == 0) {
-        task_mark_ready(parent);
+        task_enqueue(parent);
     }
 }
 
@@ -52,13 +52,13 @@ static void resume_task(struct policy_task *task)
     task->deliberate = false;
     policy->memo_generation += !task->pure;
     policy->current = task;
-    end = resume_policy_coroutine(policy, task->co, nargs, &task->nresults, &failure);
+    end = host_resume(policy, task->co, nargs, &task->nresults, &failure);
     policy->current = NULL;
     if (end == RUN_WAITS) {
         assert(task->request != 0 || task->waits_for > 0);
         for (child = task->children; child != NULL; child = child->next) {
             if (!child->started) {
-                task_mark_ready(child);
+                task_enqueue(child);
             }
         }
         return;
@@ -92,29 +92,27 @@ static struct policy_task *find_ready_task(const struct policy_task *root)
     return task;
 }
 
-static void resume_deferred_task_on_timer(
-    void *arg, uint64_t request, const struct world_result *result);
+static void on_resume_timer(void *arg, uint64_t request, const struct world_result *result);
 
 /* Pauses all ready tasks until `until_ms`, unless they are paused already. */
-static void defer_runnable_tasks_with_timer(struct policy *policy, int64_t until_ms)
+static void defer_tasks(struct policy *policy, int64_t until_ms)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .group = policy->site->group};
 
     if (policy->resume_timer == 0) {
         request.timeout_ms = until_ms - world_now_ms(policy->world);
-        policy->resume_timer =
-            world_start_io_request(policy->world, &request, resume_deferred_task_on_timer, policy);
+        policy->resume_timer = world_start(policy->world, &request, on_resume_timer, policy);
     }
 }
 
-void task_pause_all_if_limit_exceeded(struct policy *policy, const char *why)
+void task_throttle_all(struct policy *policy, const char *why)
 {
     int64_t until_ms = limits_backoff_until_ms(policy);
 
     if (until_ms > world_now_ms(policy->world)) {
         policy->backoff_until_ms = until_ms;
         snprintf(policy->backoff_why, sizeof policy->backoff_why, "%s", why);
-        defer_runnable_tasks_with_timer(policy, until_ms);
+        defer_tasks(policy, until_ms);
     }
 }
 
@@ -130,16 +128,16 @@ static struct policy_task *run_ready_tasks(struct policy_task *task)
     int64_t began_ms = world_now_ms(policy->world);
 
     while (next != NULL) {
-        task_remove_from_ready_queue(next);
+        task_dequeue(next);
         resume_task(next);
         /* Each child task may start a program, so yield to the event loop after a time slice. */
         if (policy->ready != NULL && world_now_ms(policy->world) - began_ms >= TIME_SLICE_MS) {
-            defer_runnable_tasks_with_timer(policy, began_ms);
+            defer_tasks(policy, began_ms);
         }
         next = policy->resume_timer == 0 && !policy->limits.broken ? find_ready_task(root) : NULL;
     }
     if (policy->limits.broken) {
-        task_pause_all_if_limit_exceeded(policy, policy->limits.why);
+        task_throttle_all(policy, policy->limits.why);
     }
     if (policy->limits.broken && !root->ended) {
         root->failed = true;
@@ -152,7 +150,7 @@ static struct policy_task *run_ready_tasks(struct policy_task *task)
 
 /* ---- Finishing tasks ------------------------------------------------------------------- */
 
-static bool does_task_kind_change_servers(enum policy_entry entry)
+static bool changes_servers(enum policy_entry entry)
 {
     switch (entry) {
     case POLICY_FENCE:
@@ -172,8 +170,7 @@ static bool does_task_kind_change_servers(enum policy_entry entry)
 
 /* Turns "stopped" into unknown if a status check only tested ports. A service in recovery may
  * answer on no port for minutes while it writes to its data. */
-static bool downgrade_port_only_stop_to_unknown(
-    struct policy_task *root, struct policy_result *result)
+static bool downgrade_unproven_stop(struct policy_task *root, struct policy_result *result)
 {
     if (root->entry == POLICY_STATUS && result->outcome == GROUP_FAIL && root->probed_ports &&
         !root->made_other_request) {
@@ -187,7 +184,7 @@ static bool downgrade_port_only_stop_to_unknown(
     return false;
 }
 
-static void read_task_results(
+static void read_results(
     struct policy_task *root, struct policy_result *result, struct group_status *status)
 {
     lua_State *co = root->co;
@@ -199,7 +196,7 @@ static void read_task_results(
     } else {
         result->outcome = GROUP_UNKNOWN;
     }
-    if (downgrade_port_only_stop_to_unknown(root, result)) {
+    if (downgrade_unproven_stop(root, result)) {
         return;
     }
     if (root->text[0] == '\0' && root->nresults > 1 && lua_type(co, first + 1) == LUA_TSTRING) {
@@ -214,7 +211,7 @@ static void read_task_results(
         result->more = more;
     }
     if (root->entry == POLICY_STATUS && root->nresults > 3 &&
-        resources_parse_status_result(co, first + 3, status)) {
+        resources_parse_status(co, first + 3, status)) {
         result->status = status;
     }
     if (root->text[0] == '\0') {
@@ -222,14 +219,13 @@ static void read_task_results(
 
         snprintf(
             root->text, sizeof root->text, "%s",
-            does_task_kind_change_servers(root->entry) && result->outcome == GROUP_OK
-                ? "done"
-                : words[result->outcome]);
+            changes_servers(root->entry) && result->outcome == GROUP_OK ? "done"
+                                                                        : words[result->outcome]);
     }
 }
 
 /* Frees a root task and calls its callback. The callback may free the policy. */
-static void free_task_and_report_result(struct policy_task *root)
+static void finish_task(struct policy_task *root)
 {
     struct policy *policy = root->policy;
     struct policy_result result = {.outcome = GROUP_UNKNOWN};
@@ -241,10 +237,10 @@ static void free_task_and_report_result(struct policy_task *root)
     if (root->shadowed) {
         result.shadowed = true;
     } else if (root->failed || root->timed_out) {
-        result.outcome = does_task_kind_change_servers(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
+        result.outcome = changes_servers(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
         result.broken = root->failed && !root->deliberate;
     } else {
-        read_task_results(root, &result, &status);
+        read_results(root, &result, &status);
     }
     result.latency_us = (world_now_ms(policy->world) - root->began_ms) * 1000;
     memcpy(text, root->text, strlen(root->text) + 1);
@@ -256,8 +252,7 @@ static void free_task_and_report_result(struct policy_task *root)
 }
 
 /* Resumes one root task after a pause. The event loop runs before the next one is resumed. */
-static void resume_deferred_task_on_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_resume_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy *policy = arg;
     struct policy_task *next = policy->ready, *root;
@@ -270,32 +265,32 @@ static void resume_deferred_task_on_timer(
     }
     /* A guard or health function may have exceeded a CPU limit while the tasks were paused. */
     if (world_now_ms(policy->world) < policy->backoff_until_ms) {
-        defer_runnable_tasks_with_timer(policy, policy->backoff_until_ms);
+        defer_tasks(policy, policy->backoff_until_ms);
         return;
     }
     limits_reset_budget(policy);
     root = run_ready_tasks(next);
     if (policy->ready != NULL) {
-        defer_runnable_tasks_with_timer(policy, world_now_ms(policy->world));
+        defer_tasks(policy, world_now_ms(policy->world));
     }
     if (root->ended) {
-        free_task_and_report_result(root);
+        finish_task(root);
     }
 }
 
-static void on_task_finish_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_finish_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *root = arg;
 
     (void)result;
     if (root->used && root->timer == request) {
         root->timer = 0;
-        free_task_and_report_result(root);
+        finish_task(root);
     }
 }
 
 /* Ends a top-level task, or a child task of deadline(), whose timeout has expired. */
-static void on_task_timeout(void *arg, uint64_t request, const struct world_result *result)
+static void on_timeout(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
     char note[GROUP_TEXT_MAX];
@@ -314,21 +309,21 @@ static void on_task_timeout(void *arg, uint64_t request, const struct world_resu
     mark_task_ended(task);
     root = run_ready_tasks(task);
     if (root->ended) {
-        free_task_and_report_result(root);
+        finish_task(root);
     }
 }
 
 /* Ends a task and all its child tasks after shadow (dry-run) mode suppressed a request, so that no
  * script acts on a result that is not real. */
-static void end_task_blocked_by_shadow_mode(struct policy_task *root, const char *detail)
+static void end_shadowed_task(struct policy_task *root, const char *detail)
 {
     root->shadowed = true;
     snprintf(root->text, sizeof root->text, "%s", detail);
     mark_task_ended(root);
-    free_task_and_report_result(root);
+    finish_task(root);
 }
 
-static void on_task_request_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
 
@@ -337,7 +332,7 @@ static void on_task_request_done(void *arg, uint64_t request, const struct world
     }
     task->request = 0;
     if (result->shadowed) {
-        end_task_blocked_by_shadow_mode(task_find_root(task), result->detail);
+        end_shadowed_task(task_find_root(task), result->detail);
         return;
     }
     if (task->runs_on_node && result->outcome != WORLD_UNKNOWN) {
@@ -345,20 +340,20 @@ static void on_task_request_done(void *arg, uint64_t request, const struct world
     }
     task->result = result;
     limits_reset_budget(task->policy);
-    task_mark_ready(task);
+    task_enqueue(task);
     root = run_ready_tasks(task);
     if (root->ended) {
-        free_task_and_report_result(root);
+        finish_task(root);
     }
 }
 
-static void start_task_timer(struct policy_task *task, int64_t span_ms, world_done_fn *done)
+static void start_timer(struct policy_task *task, int64_t span_ms, world_done_fn *done)
 {
     struct policy *policy = task->policy;
     struct world_request request = {.kind = WORLD_SLEEP, .timeout_ms = span_ms};
 
     request.group = policy->site->group;
-    task->timer = world_start_io_request(policy->world, &request, done, task);
+    task->timer = world_start(policy->world, &request, done, task);
 }
 
 /* ---- Helpers for the Lua functions in wait.c --------------------------------------------- */
@@ -368,10 +363,10 @@ struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, 
     struct policy *policy = parent->policy;
     struct policy_task *task;
 
-    limits_charge_instructions(L, HOST_TASK_COST);
+    limits_charge(L, HOST_TASK_COST);
     task = task_find_free_slot(L, policy, nargs + 2);
     lua_xmove(L, task->co, nargs + 1);
-    task_mark_slot_used(policy, task);
+    task_claim_slot(policy, task);
     task->nargs = nargs;
     task->parent = parent;
     task->node = parent->node;
@@ -385,7 +380,7 @@ struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, 
 void task_set_timeout(struct policy_task *task, int64_t span_ms)
 {
     task->span_ms = span_ms;
-    start_task_timer(task, span_ms, on_task_timeout);
+    start_timer(task, span_ms, on_timeout);
 }
 
 void task_start_request(struct policy_task *task, struct world_request *request)
@@ -401,11 +396,10 @@ void task_start_request(struct policy_task *task, struct world_request *request)
     task->runs_on_node =
         request->kind == WORLD_EXEC && request->u.exec.node != NULL &&
         strcmp(request->u.exec.node, group_node_name(task->policy->group, root->node)) == 0;
-    request->acts = does_task_kind_change_servers(entry); /* shadow mode suppresses changes */
+    request->acts = changes_servers(entry); /* shadow mode suppresses changes */
     request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDIATION;
     request->operation_ms = root->is_operation ? root->began_ms : 0;
-    task->request =
-        world_start_io_request(task->policy->world, request, on_task_request_done, task);
+    task->request = world_start(task->policy->world, request, on_request_done, task);
 }
 
 /* ---- Starting and cancelling root tasks --------------------------------------------------- */
@@ -435,14 +429,13 @@ static int create_root_task(lua_State *L)
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
         lua_pushnil(task->co);
     }
-    task_mark_slot_used(policy, task);
+    task_claim_slot(policy, task);
     start->task = task;
     start->task->nargs = 3;
     return 0;
 }
 
-static int get_probe_action_or_step_ref(
-    const struct policy *policy, enum policy_entry entry, int index)
+static int entry_ref(const struct policy *policy, enum policy_entry entry, int index)
 {
     switch (entry) {
     case POLICY_PROBE:
@@ -465,7 +458,7 @@ static int get_probe_action_or_step_ref(
         assert(index >= 0 && index < policy->table.rules.n_fences);
         return policy->fence_ref[index];
     default: /* readiness checks, `baton cluster` columns and setup steps */
-        return setup_get_check_or_step_lua_ref(policy, entry, index);
+        return setup_entry_ref(policy, entry, index);
     }
 }
 
@@ -480,7 +473,7 @@ struct policy_task *policy_start_task(
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->site->n_nodes);
     start.span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
-    start.item_ref = get_probe_action_or_step_ref(policy, entry, index);
+    start.item_ref = entry_ref(policy, entry, index);
     if (policy->n_tasks == POLICY_TASKS_MAX) {
         baton_fail(
             error, BATON_LIMIT, "%s: the policy runs more than %d Lua coroutines at once",
@@ -488,7 +481,7 @@ struct policy_task *policy_start_task(
         return NULL;
     }
     limits_reset_budget(policy);
-    if (call_in_lua_protected_mode(policy, create_root_task, &start, error) != BATON_OK) {
+    if (host_call_protected(policy, create_root_task, &start, error) != BATON_OK) {
         return NULL;
     }
     task = start.task;
@@ -499,17 +492,17 @@ struct policy_task *policy_start_task(
     task->done = done;
     task->arg = arg;
     task->began_ms = now_ms;
-    task->is_operation = does_task_kind_change_servers(entry) && entry < POLICY_CHECK;
+    task->is_operation = changes_servers(entry) && entry < POLICY_CHECK;
     task_set_timeout(task, start.span_ms);
-    task_mark_ready(task);
+    task_enqueue(task);
     run_ready_tasks(task);
     if (task->ended) {
-        start_task_timer(task, 0, on_task_finish_timer);
+        start_timer(task, 0, on_finish_timer);
     }
     return task;
 }
 
-int64_t policy_last_node_reply_ms(const struct policy *policy, int node)
+int64_t policy_last_reply_ms(const struct policy *policy, int node)
 {
     return policy->last_reply_ms[node];
 }

@@ -40,7 +40,7 @@ struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int
     return task;
 }
 
-void task_mark_slot_used(struct policy *policy, struct policy_task *task)
+void task_claim_slot(struct policy *policy, struct policy_task *task)
 {
     assert(!task->used);
     task->policy = policy;
@@ -48,7 +48,7 @@ void task_mark_slot_used(struct policy *policy, struct policy_task *task)
     policy->n_tasks++;
 }
 
-void task_mark_ready(struct policy_task *task)
+void task_enqueue(struct policy_task *task)
 {
     if (!task->ready) {
         task->ready = true;
@@ -56,7 +56,7 @@ void task_mark_ready(struct policy_task *task)
     }
 }
 
-void task_remove_from_ready_queue(struct policy_task *task)
+void task_dequeue(struct policy_task *task)
 {
     if (task->ready) {
         task->ready = false;
@@ -64,7 +64,7 @@ void task_remove_from_ready_queue(struct policy_task *task)
     }
 }
 
-void task_cancel_requests_and_children(struct policy_task *task)
+void task_cancel(struct policy_task *task)
 {
     struct policy *policy = task->policy;
 
@@ -72,14 +72,14 @@ void task_cancel_requests_and_children(struct policy_task *task)
         task_free(task->children);
     }
     if (task->request != 0) {
-        world_cancel_io_request(policy->world, task->request);
+        world_cancel(policy->world, task->request);
         task->request = 0;
     }
     if (task->timer != 0) {
-        world_cancel_io_request(policy->world, task->timer);
+        world_cancel(policy->world, task->timer);
         task->timer = 0;
     }
-    task_remove_from_ready_queue(task);
+    task_dequeue(task);
 }
 
 void task_free(struct policy_task *task)
@@ -87,7 +87,7 @@ void task_free(struct policy_task *task)
     struct policy *policy = task->policy;
     lua_State *L = policy->running != NULL ? policy->running : policy->L;
 
-    task_cancel_requests_and_children(task);
+    task_cancel(task);
     if (task->parent != NULL) {
         DL_DELETE(task->parent->children, task);
     }

@@ -5,12 +5,12 @@
 #include <lauxlib.h>
 #include <string.h>
 
-void tripwire_read_exit_watch_option(lua_State *L, int index, struct policy_probe *into)
+void tripwire_read_option(lua_State *L, int index, struct policy_probe *into)
 {
     int type = lua_getfield(L, index, "tripwire");
 
     if (type == LUA_TSTRING) {
-        into->pid_file = table_protect_string_from_gc(L, -1);
+        into->pid_file = table_anchor_string(L, -1);
         if (into->pid_file[0] != '/') {
             table_raise_error(
                 L, index,
@@ -34,20 +34,20 @@ void tripwire_read_exit_watch_option(lua_State *L, int index, struct policy_prob
 }
 
 /* Builds a request that waits for a process to exit. Only the simulator uses `port` and `query`. */
-static struct world_request make_process_exit_watch_request(
+static struct world_request make_process_watch(
     const struct policy_probe *probe, const struct world_request *probed)
 {
     struct world_request wire = {.kind = WORLD_PROCESS};
 
     wire.u.process.pid_file = probe->pid_file;
-    wire.u.process.query = world_request_get_query_label(probed);
+    wire.u.process.query = world_request_query(probed);
     wire.u.process.port = probed->kind == WORLD_MAIL  ? probed->u.mail.port
                           : probed->kind == WORLD_TCP ? probed->u.tcp.port
                                                       : 0;
     return wire;
 }
 
-bool policy_build_service_exit_watch(
+bool policy_tripwire_request(
     const struct policy *policy, int probe, int node, struct world_request *request)
 {
     const struct policy_probe *of = &policy->table.probe[probe];
@@ -55,10 +55,10 @@ bool policy_build_service_exit_watch(
     struct world_request probed = {.kind = WORLD_EXEC};
 
     if (!of->scripted) {
-        probed = policy_get_probe_request(policy, probe, node);
+        probed = policy_probe_request(policy, probe, node);
     }
     if (of->pid_file != NULL && transport != NULL && strcmp(transport, "local") == 0) {
-        *request = make_process_exit_watch_request(of, &probed);
+        *request = make_process_watch(of, &probed);
     } else if (probed.kind == WORLD_TCP || probed.kind == WORLD_MAIL) {
         bool mail = probed.kind == WORLD_MAIL;
 

@@ -13,14 +13,14 @@ struct tally {
     char words[GROUP_TEXT_MAX];
 };
 
-static void append_with_semicolon(char *buffer, size_t size, const char *word)
+static void append_clause(char *buffer, size_t size, const char *word)
 {
     size_t len = strlen(buffer);
 
     snprintf(buffer + len, size - len, "%s%s", len > 0 ? "; " : "", word);
 }
 
-static void describe_probe_health(
+static void describe_probe(
     const struct group_health *health, const struct group_probe_rules *rules, char *buffer,
     size_t size)
 {
@@ -47,21 +47,21 @@ static void describe_probe_health(
 }
 
 /* Makes the cached policy result depend on the probe fields that its explanation quotes. */
-static void record_probe_cache_dependencies(struct policy *policy, int node, int probe)
+static void record_probe_reads(struct policy *policy, int node, int probe)
 {
     const struct group_health *health = &policy->group->node[node].health[probe];
 
-    memo_record_field_read(policy, READ_STATUS, node, probe);
+    memo_record_read(policy, READ_STATUS, node, probe);
     if (!health->resting && health->status != GROUP_OK) {
-        memo_record_field_read(policy, READ_LAST, node, probe);
-        memo_record_field_read(policy, READ_RUN, node, probe);
-        memo_record_field_read(policy, READ_DETAIL, node, probe);
+        memo_record_read(policy, READ_LAST, node, probe);
+        memo_record_read(policy, READ_RUN, node, probe);
+        memo_record_read(policy, READ_DETAIL, node, probe);
     }
 }
 
 /* Counts and describes the failed and unknown probes that a policy function read. An unknown probe
  * is not counted if the policy tested it explicitly, by .unknown or .status. */
-static void count_failed_and_unknown_probes(struct policy *policy, int judged, struct tally *tally)
+static void tally_probes(struct policy *policy, int judged, struct tally *tally)
 {
     const struct group *group = policy->group;
     int n_probes = policy->table.rules.n_probes;
@@ -77,27 +77,26 @@ static void count_failed_and_unknown_probes(struct policy *policy, int judged, s
             if (!(policy->read[n] >> p & 1)) {
                 continue;
             }
-            record_probe_cache_dependencies(policy, n, p);
+            record_probe_reads(policy, n, p);
             if (health->resting || health->status == GROUP_OK) {
                 continue;
             }
             if (n != judged) {
                 skip = (size_t)snprintf(word, sizeof word, "%s: ", group->node[n].name);
             }
-            describe_probe_health(
-                health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
+            describe_probe(health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
             if (health->status == GROUP_FAIL) {
                 tally->failed++;
-                append_with_semicolon(failed, sizeof failed, word);
+                append_clause(failed, sizeof failed, word);
             } else {
                 tally->unknown += !read_unknown;
-                append_with_semicolon(unknown, sizeof unknown, word);
+                append_clause(unknown, sizeof unknown, word);
             }
         }
     }
-    append_with_semicolon(tally->words, sizeof tally->words, failed);
+    append_clause(tally->words, sizeof tally->words, failed);
     if (unknown[0] != '\0') {
-        append_with_semicolon(tally->words, sizeof tally->words, unknown);
+        append_clause(tally->words, sizeof tally->words, unknown);
     }
 }
 
@@ -123,7 +122,7 @@ void verdict_release_coroutine(struct policy *policy)
     lua_pop(policy->L, 1);
 }
 
-void policy_set_shared_cpu_budget(struct policy *policy, bool begins)
+void policy_share_budget(struct policy *policy, bool begins)
 {
     policy->in_round = begins;
     if (begins) {
@@ -133,7 +132,7 @@ void policy_set_shared_cpu_budget(struct policy *policy, bool begins)
 }
 
 /* Calls a policy function with (node, group); leaves three results on its coroutine's stack. */
-static enum baton_err call_health_or_guard_function(
+static enum baton_err call_function(
     struct policy *policy, int function_ref, int node, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
@@ -152,7 +151,7 @@ static enum baton_err call_health_or_guard_function(
         policy->limits.entries++;
     }
     if (policy->verdict_co == NULL) {
-        err = call_in_lua_protected_mode(policy, verdict_create_coroutine, NULL, error);
+        err = host_call_protected(policy, verdict_create_coroutine, NULL, error);
         if (err != BATON_OK) {
             return err;
         }
@@ -164,7 +163,7 @@ static enum baton_err call_health_or_guard_function(
     lua_rawgeti(co, LUA_REGISTRYINDEX, policy->group_ref);
     memset(policy->read, 0, sizeof policy->read);
     memset(policy->read_unknown, 0, sizeof policy->read_unknown);
-    switch (resume_policy_coroutine(policy, co, 2, &nresults, &failure)) {
+    switch (host_resume(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
         policy->no_result = nresults == 0;
         if (lua_checkstack(co, 3)) {
@@ -178,15 +177,14 @@ static enum baton_err call_health_or_guard_function(
         break;
     }
     verdict_release_coroutine(policy);
-    task_pause_all_if_limit_exceeded(policy, failure.text);
+    task_throttle_all(policy, failure.text);
     return baton_fail(error, failure.code, "%s", failure.text);
 }
 
-enum baton_err policy_get_guardian_stop_commands(
+enum baton_err policy_get_stop_list(
     struct policy *policy, int node, const char **text, struct baton_error *error)
 {
-    enum baton_err err =
-        call_health_or_guard_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
+    enum baton_err err = call_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
 
     if (err != BATON_OK) {
         return err;
@@ -215,11 +213,11 @@ static void read_reevaluation_time(struct policy *policy, struct policy_verdict 
 }
 
 /* Calls the policy function `ref`, and reads its answer, its reason and when to call it again. */
-static enum baton_err call_and_read_verdict(
+static enum baton_err compute_verdict(
     struct policy *policy, const char *what, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call_health_or_guard_function(policy, ref, node, error);
+    enum baton_err err = call_function(policy, ref, node, error);
     lua_State *co = policy->verdict_co;
 
     if (err != BATON_OK) {
@@ -230,8 +228,7 @@ static enum baton_err call_and_read_verdict(
     } else if (!lua_isnil(co, 1)) {
         return baton_fail(
             error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
-            policy->file[1], find_function_definition_line(policy, ref), what,
-            luaL_typename(co, 1));
+            policy->file[1], host_function_line(policy, ref), what, luaL_typename(co, 1));
     }
     if (lua_type(co, 2) == LUA_TSTRING) {
         snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
@@ -240,7 +237,7 @@ static enum baton_err call_and_read_verdict(
     return BATON_OK;
 }
 
-static void set_verdict_reason_if_empty(
+static void set_default_reason(
     struct policy *policy, int node, const char *yes, const char *no,
     struct policy_verdict *verdict)
 {
@@ -249,7 +246,7 @@ static void set_verdict_reason_if_empty(
     if (verdict->why[0] != '\0') {
         return;
     }
-    count_failed_and_unknown_probes(policy, node, &tally);
+    tally_probes(policy, node, &tally);
     snprintf(
         verdict->why, sizeof verdict->why, "%s",
         tally.words[0] != '\0' && verdict->answer != GROUP_YES ? tally.words
@@ -268,21 +265,21 @@ static enum baton_err evaluate_health(
         memset(policy->read, 0, sizeof policy->read);
         memset(policy->read_unknown, 0, sizeof policy->read_unknown);
         policy->read[node] = ~(uint32_t)0;
-        count_failed_and_unknown_probes(policy, node, &tally);
+        tally_probes(policy, node, &tally);
         verdict->answer = tally.failed + tally.unknown > 0 ? GROUP_NO : GROUP_YES;
     } else {
-        err = call_and_read_verdict(policy, "health", policy->health_ref, node, verdict, error);
+        err = compute_verdict(policy, "health", policy->health_ref, node, verdict, error);
         if (err != BATON_OK) {
             return err;
         }
         if (verdict->answer == GROUP_NO) {
-            count_failed_and_unknown_probes(policy, node, &tally);
+            tally_probes(policy, node, &tally);
         }
     }
     if (verdict->answer == GROUP_NO && tally.failed == 0 && tally.unknown > 0) {
         verdict->answer = GROUP_UNSURE;
     }
-    set_verdict_reason_if_empty(
+    set_default_reason(
         policy, node, "all probes ok", "the health function returned false", verdict);
     return BATON_OK;
 }
@@ -291,22 +288,22 @@ static enum baton_err evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call_and_read_verdict(
+    enum baton_err err = compute_verdict(
         policy, "a transition's `when`", policy->guard_ref[index], node, verdict, error);
 
     if (err != BATON_OK) {
         return err;
     }
-    set_verdict_reason_if_empty(
+    set_default_reason(
         policy, node, "the guard returned true", "the guard returned false", verdict);
     return BATON_OK;
 }
 
-static enum baton_err evaluate_remediation_condition(
+static enum baton_err evaluate_remediation(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call_and_read_verdict(
+    enum baton_err err = compute_verdict(
         policy, "a remediation's `when`", policy->remediation_when_ref[index], node, verdict,
         error);
 
@@ -316,28 +313,28 @@ static enum baton_err evaluate_remediation_condition(
     if (verdict->answer == GROUP_YES && verdict->why[0] == '\0') {
         struct tally tally;
 
-        count_failed_and_unknown_probes(policy, node, &tally);
+        tally_probes(policy, node, &tally);
         snprintf(verdict->why, sizeof verdict->why, "%s", tally.words);
     }
-    set_verdict_reason_if_empty(
+    set_default_reason(
         policy, node, "the remediation is needed", "the remediation is not needed", verdict);
     return BATON_OK;
 }
 
-enum baton_err verdict_evaluate_or_use_cache(
+enum baton_err verdict_evaluate(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {
-    struct host_memo *memo = memo_find_cache_entry(policy, kind, index, node);
+    struct host_memo *memo = memo_find(policy, kind, index, node);
     enum baton_err err = BATON_BUG;
 
-    if (memo_get_cached_verdict(policy, memo, verdict)) {
+    if (memo_get_verdict(policy, memo, verdict)) {
         return BATON_OK;
     }
     verdict->answer = GROUP_UNSURE;
     verdict->again_ms = GROUP_NEVER_MS;
     verdict->why[0] = '\0';
-    memo_begin_recording_field_reads(policy);
+    memo_begin_recording(policy);
     switch (kind) {
     case HOST_HEALTH_VERDICT:
         err = evaluate_health(policy, node, verdict, error);
@@ -346,7 +343,7 @@ enum baton_err verdict_evaluate_or_use_cache(
         err = evaluate_guard(policy, index, node, verdict, error);
         break;
     case HOST_WHEN_VERDICT:
-        err = evaluate_remediation_condition(policy, index, node, verdict, error);
+        err = evaluate_remediation(policy, index, node, verdict, error);
         break;
     }
     text_repair_utf8(verdict->why);
@@ -357,7 +354,7 @@ enum baton_err verdict_evaluate_or_use_cache(
 enum baton_err policy_evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
-    return verdict_evaluate_or_use_cache(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
+    return verdict_evaluate(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
 }
 
 enum baton_err policy_evaluate_guard(
@@ -365,13 +362,13 @@ enum baton_err policy_evaluate_guard(
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.n_transitions);
-    return verdict_evaluate_or_use_cache(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
+    return verdict_evaluate(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 
-enum baton_err policy_evaluate_repair_condition(
+enum baton_err policy_evaluate_remediation(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.rules.n_remediations);
-    return verdict_evaluate_or_use_cache(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
+    return verdict_evaluate(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
 }

@@ -16,7 +16,7 @@ struct probe_view {
 };
 
 /* Implements __index of a probe's Lua object. The upvalue is the table of field names. */
-static int get_probe_view_field(lua_State *L)
+static int probe_index(lua_State *L)
 {
     const struct probe_view *view = lua_touserdata(L, 1);
 
@@ -25,13 +25,13 @@ static int get_probe_view_field(lua_State *L)
         return facts_raise_unknown_field(L, FACTS_PROBE, sandbox_tostring(L, 2));
     }
     if (host_get_policy(L)->fetches != NULL) {
-        probe_condition_mark_not_used_as_boolean(host_get_policy(L)->fetches, view->probe);
+        probe_condition_record_read(host_get_policy(L)->fetches, view->probe);
     }
     return facts_push_probe_field(L, view->node, view->probe, (int)lua_tointeger(L, -1));
 }
 
 /* Implements __index of a node's Lua object. The upvalue is the table of field names. */
-static int get_node_view_field(lua_State *L)
+static int node_index(lua_State *L)
 {
     const struct node_view *view = lua_touserdata(L, 1);
     lua_Integer code;
@@ -50,7 +50,7 @@ static int get_node_view_field(lua_State *L)
         return facts_push_node_field(L, view->node, (int)code);
     }
     if (host_get_policy(L)->fetches != NULL &&
-        probe_condition_log_probe_access(L, (int)code - PROBE_BASE)) {
+        probe_condition_record_fetch(L, (int)code - PROBE_BASE)) {
         return 1;
     }
     lua_getiuservalue(L, 1, 1);
@@ -58,7 +58,7 @@ static int get_node_view_field(lua_State *L)
     return 1;
 }
 
-static int push_node_name(lua_State *L)
+static int node_tostring(lua_State *L)
 {
     const struct node_view *view = lua_touserdata(L, 1);
 
@@ -66,7 +66,7 @@ static int push_node_name(lua_State *L)
     return 1;
 }
 
-int view_get_node_index(lua_State *L, int index)
+int view_to_node(lua_State *L, int index)
 {
     const struct policy *policy = host_get_policy(L);
 
@@ -88,7 +88,7 @@ int view_get_node_index(lua_State *L, int index)
 }
 
 /* Implements __index of the group's Lua object. The upvalue is the table of field names. */
-static int get_group_view_field(lua_State *L)
+static int group_index(lua_State *L)
 {
     lua_pushvalue(L, 2);
     if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
@@ -97,7 +97,7 @@ static int get_group_view_field(lua_State *L)
     return facts_push_group_field(L, (int)lua_tointeger(L, -1));
 }
 
-static int push_group_name(lua_State *L)
+static int group_tostring(lua_State *L)
 {
     lua_pushstring(L, host_get_policy(L)->site->group);
     return 1;
@@ -105,31 +105,31 @@ static int push_group_name(lua_State *L)
 
 /* ---- Creating the views ------------------------------------------------------------------- */
 
-static int raise_read_only_error(lua_State *L)
+static int raise_read_only(lua_State *L)
 {
-    return policy_raise_lua_error(
+    return host_raise_error(
         L, "this %s is read-only", lua_type(L, 1) == LUA_TUSERDATA ? "object" : "list");
 }
 
 /* Replaces the top table (field name to ID) with a read-only object's metatable. MAY_THROW */
-static void create_read_only_object_metatable(
+static void create_metatable(
     lua_State *L, const char *name, lua_CFunction index, lua_CFunction to_string)
 {
     lua_createtable(L, 0, 4);
     lua_insert(L, -2);
     lua_pushcclosure(L, index, 1);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, raise_read_only_error);
+    lua_pushcfunction(L, raise_read_only);
     lua_setfield(L, -2, "__newindex");
     if (to_string != NULL) {
         lua_pushcfunction(L, to_string);
         lua_setfield(L, -2, "__tostring");
     }
-    table_set_string_field(L, "__name", name);
+    table_set_string(L, "__name", name);
 }
 
 /* Implements core.method(name, function), which adds a method to all nodes. */
-static int add_node_method(lua_State *L)
+static int core_method(lua_State *L)
 {
     luaL_checkstring(L, 1);
     luaL_checktype(L, 2, LUA_TFUNCTION);
@@ -140,15 +140,15 @@ static int add_node_method(lua_State *L)
     return 0;
 }
 
-void view_create_group_and_node_objects(lua_State *L)
+void view_create_objects(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
 
     luaL_checkstack(L, 8, NULL);
-    facts_push_field_name_to_id_map(L, FACTS_NODE);
+    facts_push_field_ids(L, FACTS_NODE);
     lua_pushvalue(L, -1);
     policy->names_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    create_read_only_object_metatable(L, "node", get_node_view_field, push_node_name);
+    create_metatable(L, "node", node_index, node_tostring);
     for (int i = 0; i < policy->site->n_nodes; i++) {
         struct node_view *view = lua_newuserdatauv(L, sizeof *view, 1);
 
@@ -161,28 +161,28 @@ void view_create_group_and_node_objects(lua_State *L)
     }
     lua_pop(L, 1);
     lua_newuserdatauv(L, 0, 0);
-    facts_push_field_name_to_id_map(L, FACTS_GROUP);
-    create_read_only_object_metatable(L, "group", get_group_view_field, push_group_name);
+    facts_push_field_ids(L, FACTS_GROUP);
+    create_metatable(L, "group", group_index, group_tostring);
     lua_setmetatable(L, -2);
     lua_pushvalue(L, -1);
     policy->group_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_setfield(L, -2, "group");
-    facts_push_field_name_to_id_map(L, FACTS_PROBE);
-    create_read_only_object_metatable(L, "probe", get_probe_view_field, NULL);
+    facts_push_field_ids(L, FACTS_PROBE);
+    create_metatable(L, "probe", probe_index, NULL);
     policy->view_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, raise_read_only_error);
+    lua_pushcfunction(L, raise_read_only);
     lua_setfield(L, -2, "__newindex");
     lua_pushvalue(L, -1);
     policy->list_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_setmetatable(L, -2);
     policy->none_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pushcfunction(L, add_node_method);
+    lua_pushcfunction(L, core_method);
     lua_setfield(L, -2, "method");
 }
 
-void view_add_probe_to_nodes(lua_State *L, int probe)
+void view_add_probe(lua_State *L, int probe)
 {
     struct policy *policy = host_get_policy(L);
     int name = lua_gettop(L);

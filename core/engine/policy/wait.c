@@ -11,14 +11,14 @@ static struct policy_task *require_yieldable_task(lua_State *L, const char *what
     struct policy *policy = host_get_policy(L);
 
     if (policy->current == NULL) {
-        policy_raise_lua_error(
+        host_raise_error(
             L,
             "%s is a blocking call, which is allowed in actions, probes and status checks, not in "
             "%s",
             what, policy->source != NULL ? "the policy file itself" : "health, when or a guard");
     }
     if (!lua_isyieldable(L)) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "%s is a blocking call, which is not allowed inside a metamethod, sort or gsub",
             what);
     }
@@ -26,7 +26,7 @@ static struct policy_task *require_yieldable_task(lua_State *L, const char *what
 }
 
 /* Continues core.wait after the yield: pushes the request's result. [-0, +1] MAY_THROW */
-static int continue_wait_after_yield(lua_State *L, int status, lua_KContext context)
+static int continue_wait(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_get_policy(L)->current;
     const struct world_result *result = task->result;
@@ -40,35 +40,34 @@ static int continue_wait_after_yield(lua_State *L, int status, lua_KContext cont
 }
 
 /* Implements Lua's core.wait(kind, request, node?): runs an I/O request. MAY_THROW, yields */
-static int start_io_request_and_yield(lua_State *L)
+static int core_wait(lua_State *L)
 {
     enum world_kind kind = request_parse_kind(L, luaL_checkstring(L, 1));
     struct policy_task *task = require_yieldable_task(L, lua_tostring(L, 1));
-    int node = lua_gettop(L) >= 3 ? view_get_node_index(L, 3) : GROUP_NOBODY;
+    int node = lua_gettop(L) >= 3 ? view_to_node(L, 3) : GROUP_NOBODY;
     const char *key = kind == WORLD_SLEEP ? "sleep" : "timeout";
     struct world_request request;
 
     lua_settop(L, 2);
-    limits_charge_instructions(L, HOST_TASK_COST);
-    request_read_from_lua_table(L, kind, node, &request);
+    limits_charge(L, HOST_TASK_COST);
+    request_read(L, kind, node, &request);
     if (time_units_look_like_ms(key, request.timeout_ms)) {
-        time_units_record_if_likely_ms(
-            task->policy, key, request.timeout_ms, find_current_policy_file_line(L));
+        time_units_record(task->policy, key, request.timeout_ms, host_current_line(L));
     }
     task_start_request(task, &request);
-    return lua_yieldk(L, 0, 0, continue_wait_after_yield);
+    return lua_yieldk(L, 0, 0, continue_wait);
 }
 
-static void raise_error_if_too_many_tasks(lua_State *L, const struct policy *policy, int wanted)
+static void check_task_limit(lua_State *L, const struct policy *policy, int wanted)
 {
     if (policy->n_tasks + wanted > POLICY_TASKS_MAX) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "the policy runs more than %d Lua coroutines at once", POLICY_TASKS_MAX);
     }
 }
 
 /* Rethrows the error of the first failed child task of `task`, if any. MAY_THROW */
-static void rethrow_child_task_error(lua_State *L, struct policy_task *task)
+static void rethrow_child_error(lua_State *L, struct policy_task *task)
 {
     struct policy_task *child;
 
@@ -85,14 +84,14 @@ static void rethrow_child_task_error(lua_State *L, struct policy_task *task)
 }
 
 /* Continues parallel() after the yield: pushes the first result of each function. MAY_THROW */
-static int continue_parallel_after_yield(lua_State *L, int status, lua_KContext context)
+static int continue_parallel(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_get_policy(L)->current;
     int count = 0;
 
     (void)status;
     (void)context;
-    rethrow_child_task_error(L, task);
+    rethrow_child_error(L, task);
     while (task->children != NULL) {
         struct policy_task *child = task->children;
 
@@ -110,7 +109,7 @@ static int continue_parallel_after_yield(lua_State *L, int status, lua_KContext 
 }
 
 /* Implements parallel(f, …), which returns the first result of each function. MAY_THROW, yields */
-static int run_lua_functions_in_parallel(lua_State *L)
+static int core_parallel(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct policy_task *task = require_yieldable_task(L, "parallel");
@@ -121,21 +120,21 @@ static int run_lua_functions_in_parallel(lua_State *L)
     }
     for (int i = 1; i <= count; i++) {
         if (lua_type(L, i) != LUA_TFUNCTION) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "parallel() must be given functions, but argument %d is a %s", i,
                 luaL_typename(L, i));
         }
     }
-    raise_error_if_too_many_tasks(L, policy, count);
+    check_task_limit(L, policy, count);
     for (int i = 1; i <= count; i++) {
         lua_pushvalue(L, i);
         task_create_child(L, task, 0);
     }
-    return lua_yieldk(L, 0, 0, continue_parallel_after_yield);
+    return lua_yieldk(L, 0, 0, continue_parallel);
 }
 
 /* Continues deadline() after the yield: pushes the results, or nil and a message. MAY_THROW */
-static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext context)
+static int continue_deadline(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_get_policy(L)->current;
     struct policy_task *child = task->children;
@@ -149,7 +148,7 @@ static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext 
         task_free(child);
         return 2;
     }
-    rethrow_child_task_error(L, task);
+    rethrow_child_error(L, task);
     count = child->nresults;
     luaL_checkstack(L, count + 4, NULL);
     lua_xmove(child->co, L, count);
@@ -158,29 +157,28 @@ static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext 
 }
 
 /* Implements deadline(seconds, f, …): calls f; nil and a message on timeout. MAY_THROW, yields */
-static int run_with_deadline(lua_State *L)
+static int core_deadline(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct policy_task *task = require_yieldable_task(L, "deadline"), *child;
     lua_Number seconds = lua_tonumber(L, 1);
 
     if (!(seconds > 0 && seconds <= 86400 * 7)) {
-        policy_raise_lua_error(
-            L, "deadline() must be given a number of seconds above 0 and a function");
+        host_raise_error(L, "deadline() must be given a number of seconds above 0 and a function");
     }
     if (lua_type(L, 2) != LUA_TFUNCTION) {
-        policy_raise_lua_error(
+        host_raise_error(
             L, "the second argument of deadline() must be a function, not a %s",
             luaL_typename(L, 2));
     }
-    raise_error_if_too_many_tasks(L, policy, 1);
+    check_task_limit(L, policy, 1);
     child = task_create_child(L, task, lua_gettop(L) - 2);
     task_set_timeout(child, (int64_t)(seconds * 1000 + 0.5));
-    return lua_yieldk(L, 0, 0, continue_deadline_after_yield);
+    return lua_yieldk(L, 0, 0, continue_deadline);
 }
 
 /* Implements note(text): records what the task is waiting for, for the timeout message. */
-static int set_task_wait_description(lua_State *L)
+static int core_note(lua_State *L)
 {
     struct policy_task *task = host_get_policy(L)->current;
     const char *text = luaL_checkstring(L, 1);
@@ -191,21 +189,21 @@ static int set_task_wait_description(lua_State *L)
     return 0;
 }
 
-bool wait_is_rethrowing_child_error(lua_State *L, lua_CFunction function)
+bool wait_is_rethrowing(lua_State *L, lua_CFunction function)
 {
     const struct policy_task *task = host_get_policy(L)->current;
 
-    return (function == run_lua_functions_in_parallel || function == run_with_deadline) &&
-           task != NULL && task->deliberate;
+    return (function == core_parallel || function == core_deadline) && task != NULL &&
+           task->deliberate;
 }
 
 void wait_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"wait", start_io_request_and_yield},
-        {"parallel", run_lua_functions_in_parallel},
-        {"deadline", run_with_deadline},
-        {"note", set_task_wait_description},
+        {"wait", core_wait},
+        {"parallel", core_parallel},
+        {"deadline", core_deadline},
+        {"note", core_note},
         {NULL, NULL},
     };
 

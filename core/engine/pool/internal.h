@@ -65,48 +65,46 @@ struct pool {
     char why[GROUP_TEXT_MAX];
 };
 
-static inline struct world *pool_underlying_io_interface(const struct pool *pool)
+static inline struct world *pool_inner_world(const struct pool *pool)
 {
     return pool->front.behind;
 }
 
-static inline const struct site *pool_get_group_config(const struct pool_member *member)
+static inline const struct site *pool_member_site(const struct pool_member *member)
 {
     return &member->pool->setup.group[member->index];
 }
 
 /* Sends an etcd request about a group, or about the controller's lease if `member` is NULL. */
-uint64_t pool_send_etcd_request(
+uint64_t pool_send_request(
     struct pool *pool, enum world_pool_op op, const struct pool_member *member, const char *text,
     int64_t timeout_ms, world_done_fn *done, void *arg);
 uint64_t pool_start_timer(struct pool *pool, int64_t ms, world_done_fn *done, void *arg);
 void pool_cancel_request(struct pool *pool, uint64_t *request);
-struct pool_member *pool_find_group_by_name(
-    const struct pool *pool, const char *group); /* or NULL */
+struct pool_member *pool_find_group(const struct pool *pool, const char *group); /* or NULL */
 /* Handle the outcome of saving a group's state to etcd: continue a pending release of the group, or
  * drop the group because another controller has it now. */
-void pool_resume_group_release_after_save(struct pool_member *member);
-void pool_drop_group_after_refused_save(struct pool_member *member, const char *why);
+void pool_resume_release(struct pool_member *member);
+void pool_drop_group(struct pool_member *member, const char *why);
 
 /* ---- replicate.c ---- */
 
 /* Start and stop copying a group's state to etcd. `text` is the state that the previous controller
  * saved, or "". Starting also calls the pool's on_acquired callback. */
-void begin_group_state_replication(struct pool_member *member, const char *text, int64_t revision);
-void end_group_state_replication(struct pool_member *member);
+void replicate_start(struct pool_member *member, const char *text, int64_t revision);
+void replicate_stop(struct pool_member *member);
 /* Returns true if etcd has the group's state up to the last journal record, or needs none. */
-bool is_group_state_saved_in_etcd(const struct pool_member *member);
+bool replicate_is_saved(const struct pool_member *member);
 /* Writes records to the journal and the group's state to etcd; implements world_ops.record. */
-void replicate_write_journal_and_etcd_state(
+void replicate_write(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg);
 
 /* ---- saved_state.c ---- */
 
 /* Serialises a group's state as JSON, with nodes by name. Free the result with memory_free. */
-char *saved_state_to_json_text(const struct group_memory *memory, const struct site *group);
+char *saved_state_format(const struct group_memory *memory, const struct site *group);
 /* Parses a group's saved state. If it is unreadable, the group is paused with the reason. */
-void saved_state_from_json_text(
-    const char *text, const struct site *group, struct group_memory *memory);
+void saved_state_parse(const char *text, const struct site *group, struct group_memory *memory);
 
 #endif

@@ -13,57 +13,57 @@
 #define END_SAVE_MS    2000 /* at shutdown, maximum wait for the groups' state to be saved */
 #define END_POLL_MS    20   /* at shutdown, how often to check whether the state is saved */
 
-static void renew_controller_lease(struct pool *pool);
+static void renew_lease(struct pool *pool);
 static void acquire_assigned_groups(struct pool *pool);
 
-uint64_t pool_send_etcd_request(
+uint64_t pool_send_request(
     struct pool *pool, enum world_pool_op op, const struct pool_member *member, const char *text,
     int64_t timeout_ms, world_done_fn *done, void *arg)
 {
     struct world_request request = {.kind = WORLD_POOL, .timeout_ms = timeout_ms};
 
-    request.group = member != NULL ? pool_get_group_config(member)->group : NULL;
+    request.group = member != NULL ? pool_member_site(member)->group : NULL;
     request.u.pool.op = op;
     request.u.pool.ttl_ms = pool->setup.ttl_ms;
     request.u.pool.seen = member != NULL ? member->revision : 0;
     request.u.pool.text = text;
-    return world_start_io_request(pool_underlying_io_interface(pool), &request, done, arg);
+    return world_start(pool_inner_world(pool), &request, done, arg);
 }
 
 uint64_t pool_start_timer(struct pool *pool, int64_t ms, world_done_fn *done, void *arg)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .timeout_ms = ms > 0 ? ms : 1};
 
-    return world_start_io_request(pool_underlying_io_interface(pool), &request, done, arg);
+    return world_start(pool_inner_world(pool), &request, done, arg);
 }
 
 void pool_cancel_request(struct pool *pool, uint64_t *request)
 {
     if (*request != 0) {
-        world_cancel_io_request(pool_underlying_io_interface(pool), *request);
+        world_cancel(pool_inner_world(pool), *request);
         *request = 0;
     }
 }
 
-static void log_controller_pool_message(
+static void log_message(
     struct pool *pool, enum world_level level, const struct pool_member *member, const char *text)
 {
     struct world_log line = {
         .level = level,
-        .group = member != NULL ? pool_get_group_config(member)->group : NULL,
+        .group = member != NULL ? pool_member_site(member)->group : NULL,
         .event = "controllers",
         .text = text};
 
-    pool_underlying_io_interface(pool)->ops->log(pool_underlying_io_interface(pool), &line);
+    pool_inner_world(pool)->ops->log(pool_inner_world(pool), &line);
 }
 
 static int64_t pool_now_ms(const struct pool *pool)
 {
-    return world_now_ms(pool_underlying_io_interface(pool));
+    return world_now_ms(pool_inner_world(pool));
 }
 
 /* Returns the rendezvous hash of a controller and a group; the highest weight gets the group. */
-static unsigned rendezvous_hash_weight(const char *controller, const char *group)
+static unsigned rendezvous_weight(const char *controller, const char *group)
 {
     char both[2 * GROUP_NAME_MAX];
     unsigned len = (unsigned)snprintf(both, sizeof both, "%s/%s", group, controller), weight;
@@ -79,7 +79,7 @@ static const char *find_assigned_controller(const struct pool *pool, const char 
     int i;
 
     for (i = 0; i < pool->n_names; i++) {
-        unsigned weight = rendezvous_hash_weight(pool->name[i], group);
+        unsigned weight = rendezvous_weight(pool->name[i], group);
 
         if (pool->setup.first != NULL && strcmp(pool->name[i], pool->setup.first) == 0) {
             return pool->name[i];
@@ -101,9 +101,9 @@ static void hash_group_names(struct pool *pool)
     for (i = 0; i < pool->setup.n_groups; i++) {
         const struct site *group = &pool->setup.group[i];
 
-        sum += rendezvous_hash_weight("", group->group);
+        sum += rendezvous_weight("", group->group);
         for (j = 0; j < group->n_nodes; j++) {
-            sum += rendezvous_hash_weight(group->node[j].name, group->group);
+            sum += rendezvous_weight(group->node[j].name, group->group);
         }
     }
     snprintf(pool->groups, sizeof pool->groups, "%08x", sum);
@@ -111,7 +111,7 @@ static void hash_group_names(struct pool *pool)
 
 /* Warns about a controller with different groups, because a group may be assigned to a controller
  * that does not have it in its configuration. */
-static void warn_if_controller_groups_differ(struct pool *pool, const char *other)
+static void compare_groups(struct pool *pool, const char *other)
 {
     char text[GROUP_NAME_MAX + 160];
 
@@ -121,12 +121,12 @@ static void warn_if_controller_groups_differ(struct pool *pool, const char *othe
             "%s has other groups or nodes in its configuration: some groups may have no "
             "controller until the configurations match",
             other);
-        log_controller_pool_message(pool, WORLD_ALERT, NULL, text);
+        log_message(pool, WORLD_ALERT, NULL, text);
     }
     snprintf(pool->other, sizeof pool->other, "%s", other);
 }
 
-static void parse_controllers_and_assign_groups(struct pool *pool, const char *names)
+static void assign_groups(struct pool *pool, const char *names)
 {
     char other[GROUP_NAME_MAX] = "";
     int i;
@@ -144,7 +144,7 @@ static void parse_controllers_and_assign_groups(struct pool *pool, const char *n
         }
         names += all + (names[all] == '\n');
     }
-    warn_if_controller_groups_differ(pool, other);
+    compare_groups(pool, other);
     for (i = 0; i < pool->setup.n_groups; i++) {
         const char *owner = find_assigned_controller(pool, pool->setup.group[i].group);
 
@@ -153,8 +153,7 @@ static void parse_controllers_and_assign_groups(struct pool *pool, const char *n
 }
 
 /* Stops managing a group: a callback frees its controller, which writes its last records. */
-static void stop_managing_group(
-    struct pool_member *member, enum pool_assignment has, const char *why)
+static void drop_group(struct pool_member *member, enum pool_assignment has, const char *why)
 {
     struct pool *pool = member->pool;
 
@@ -164,20 +163,20 @@ static void stop_managing_group(
     pool->setup.lost(pool->setup.arg, member->index, why);
 }
 
-static void stop_managing_all_groups(struct pool *pool, const char *why)
+static void drop_all_groups(struct pool *pool, const char *why)
 {
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i]->has == POOL_OURS) {
-            stop_managing_group(pool->member[i], POOL_OTHERS, why);
+            drop_group(pool->member[i], POOL_OTHERS, why);
         }
-        end_group_state_replication(pool->member[i]);
+        replicate_stop(pool->member[i]);
     }
 }
 
 /* Handles etcd's reply to the release of a group. Without a reply the release is retried later. */
-static void on_group_released(void *arg, uint64_t request, const struct world_result *result)
+static void on_release_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
 
@@ -187,51 +186,50 @@ static void on_group_released(void *arg, uint64_t request, const struct world_re
 }
 
 /* Releases the group, but only once the store has its complete state for the next controller. */
-static void release_group_if_state_saved(struct pool_member *member)
+static void try_release(struct pool_member *member)
 {
     struct pool *pool = member->pool;
 
-    if (is_group_state_saved_in_etcd(member) && member->request == 0) {
-        end_group_state_replication(member);
-        member->request = pool_send_etcd_request(
-            pool, WORLD_POOL_RELEASE, member, NULL, pool->setup.renew_ms, on_group_released,
-            member);
+    if (replicate_is_saved(member) && member->request == 0) {
+        replicate_stop(member);
+        member->request = pool_send_request(
+            pool, WORLD_POOL_RELEASE, member, NULL, pool->setup.renew_ms, on_release_reply, member);
     }
 }
 
-void pool_resume_group_release_after_save(struct pool_member *member)
+void pool_resume_release(struct pool_member *member)
 {
     if (member->has == POOL_RELEASING && member->pool->ended == NULL) {
-        release_group_if_state_saved(member);
+        try_release(member);
     }
 }
 
-void pool_drop_group_after_refused_save(struct pool_member *member, const char *why)
+void pool_drop_group(struct pool_member *member, const char *why)
 {
     char text[GROUP_TEXT_MAX + 64];
 
     if (member->has == POOL_OURS) {
         snprintf(text, sizeof text, "this controller no longer manages the group: %s", why);
-        log_controller_pool_message(member->pool, WORLD_WARNING, member, text);
-        stop_managing_group(member, POOL_OTHERS, why);
-        end_group_state_replication(member);
+        log_message(member->pool, WORLD_WARNING, member, text);
+        drop_group(member, POOL_OTHERS, why);
+        replicate_stop(member);
         return;
     }
-    end_group_state_replication(member);
+    replicate_stop(member);
     member->has = POOL_OTHERS;
 }
 
-static void begin_group_release(struct pool_member *member)
+static void begin_release(struct pool_member *member)
 {
     struct pool *pool = member->pool;
     char why[GROUP_TEXT_MAX];
 
     snprintf(
         why, sizeof why, "controller %s takes over the group",
-        find_assigned_controller(pool, pool_get_group_config(member)->group));
-    log_controller_pool_message(pool, WORLD_INFO, member, why);
-    stop_managing_group(member, POOL_RELEASING, why);
-    release_group_if_state_saved(member);
+        find_assigned_controller(pool, pool_member_site(member)->group));
+    log_message(pool, WORLD_INFO, member, why);
+    drop_group(member, POOL_RELEASING, why);
+    try_release(member);
 }
 
 static void release_reassigned_groups(struct pool *pool)
@@ -242,18 +240,17 @@ static void release_reassigned_groups(struct pool *pool)
         struct pool_member *member = pool->member[i];
 
         if (member->has == POOL_RELEASING) {
-            release_group_if_state_saved(member);
+            try_release(member);
         } else if (
-            member->has == POOL_OURS && !member->wanted && is_group_state_saved_in_etcd(member) &&
+            member->has == POOL_OURS && !member->wanted && replicate_is_saved(member) &&
             !pool->setup.busy(pool->setup.arg, i)) {
-            begin_group_release(member);
+            begin_release(member);
             released++;
         }
     }
 }
 
-static void on_group_acquire_retry_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_acquire_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -263,7 +260,7 @@ static void on_group_acquire_retry_timer(
     acquire_assigned_groups(pool);
 }
 
-static void on_group_acquire_reply(void *arg, uint64_t request, const struct world_result *result)
+static void on_acquire_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
     struct pool *pool = member->pool;
@@ -276,12 +273,12 @@ static void on_group_acquire_reply(void *arg, uint64_t request, const struct wor
     if (result->outcome == WORLD_OK && pool->proven) {
         member->has = POOL_OURS;
         pool->n_here++;
-        begin_group_state_replication(member, result->out, result->value);
+        replicate_start(member, result->out, result->value);
     }
     acquire_assigned_groups(pool);
 }
 
-static bool should_acquire_group(const struct pool_member *member, int64_t now)
+static bool should_acquire(const struct pool_member *member, int64_t now)
 {
     return member->wanted && member->has == POOL_OTHERS && member->again_ms <= now;
 }
@@ -297,29 +294,29 @@ static void acquire_assigned_groups(struct pool *pool)
         struct pool_member *member = pool->member[pool->next];
 
         pool->next = (pool->next + 1) % pool->setup.n_groups;
-        if (should_acquire_group(member, now)) {
+        if (should_acquire(member, now)) {
             member->has = POOL_ACQUIRING;
             pool->n_acquiring++;
-            member->request = pool_send_etcd_request(
-                pool, WORLD_POOL_ACQUIRE, member, NULL, pool->setup.renew_ms,
-                on_group_acquire_reply, member);
+            member->request = pool_send_request(
+                pool, WORLD_POOL_ACQUIRE, member, NULL, pool->setup.renew_ms, on_acquire_reply,
+                member);
         }
-        later = later || should_acquire_group(member, INT64_MAX);
+        later = later || should_acquire(member, INT64_MAX);
     }
     if (later && pool->retry == 0) {
-        pool->retry = pool_start_timer(pool, POOL_REFUSED_MS, on_group_acquire_retry_timer, pool);
+        pool->retry = pool_start_timer(pool, POOL_REFUSED_MS, on_acquire_timer, pool);
     }
 }
 
-static int64_t controller_lease_deadline_ms(const struct pool *pool, int64_t sent_ms)
+static int64_t lease_deadline_ms(const struct pool *pool, int64_t sent_ms)
 {
     return sent_ms + pool->setup.ttl_ms - pool->setup.stop_ms;
 }
 
 /* Returns true if the lease ran out while the process was stalled, before its timer could fire. */
-static bool is_controller_lease_overdue(const struct pool *pool)
+static bool is_lease_overdue(const struct pool *pool)
 {
-    return pool->proven && pool_now_ms(pool) >= controller_lease_deadline_ms(pool, pool->good_ms);
+    return pool->proven && pool_now_ms(pool) >= lease_deadline_ms(pool, pool->good_ms);
 }
 
 static void ignore_result(void *arg, uint64_t request, const struct world_result *result)
@@ -332,60 +329,57 @@ static void ignore_result(void *arg, uint64_t request, const struct world_result
 /* Starts an I/O request, but silently drops a group's request once this controller's lease is
  * overdue. After a process stall, queued replies may be handled before the lease's timer fires, and
  * must not cause further commands. */
-static uint64_t start_request_if_lease_valid(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct pool *pool = (struct pool *)world;
 
-    return request->group != NULL && is_controller_lease_overdue(pool)
+    return request->group != NULL && is_lease_overdue(pool)
                ? pool_start_timer(pool, request->timeout_ms, ignore_result, NULL)
-               : world_start_io_request(pool_underlying_io_interface(pool), request, done, arg);
+               : world_start(pool_inner_world(pool), request, done, arg);
 }
 
-static void on_controller_lease_renew_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_renewal_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    renew_controller_lease(pool);
+    renew_lease(pool);
 }
 
-static void schedule_controller_lease_renewal(struct pool *pool)
+static void schedule_renewal(struct pool *pool)
 {
     pool->pause = pool_start_timer(
-        pool, pool->sent_ms + pool->setup.renew_ms - pool_now_ms(pool),
-        on_controller_lease_renew_timer, pool);
+        pool, pool->sent_ms + pool->setup.renew_ms - pool_now_ms(pool), on_renewal_timer, pool);
 }
 
-static void on_old_lease_revoked(void *arg, uint64_t request, const struct world_result *result)
+static void on_revoke_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->renewal = 0;
-    schedule_controller_lease_renewal(pool);
+    schedule_renewal(pool);
 }
 
-static void revoke_old_lease_on_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_revoke_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    pool->renewal = pool_send_etcd_request(
-        pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_old_lease_revoked, pool);
+    pool->renewal =
+        pool_send_request(pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_revoke_reply, pool);
 }
 
 /* Gives up all groups when this controller's etcd lease could not be renewed in time. etcd may
  * still hold the lease, so it is replaced with a new one. The old lease is revoked after stop_ms,
  * when commands that were running on the nodes have ended. */
-static void abandon_controller_lease(struct pool *pool, const char *why)
+static void abandon_lease(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 96];
 
@@ -393,27 +387,26 @@ static void abandon_controller_lease(struct pool *pool, const char *why)
     pool_cancel_request(pool, &pool->end);
     pool_cancel_request(pool, &pool->pause);
     pool_cancel_request(pool, &pool->renewal);
-    pool->pause = pool_start_timer(pool, pool->setup.stop_ms, revoke_old_lease_on_timer, pool);
+    pool->pause = pool_start_timer(pool, pool->setup.stop_ms, on_revoke_timer, pool);
     snprintf(
         text, sizeof text,
         "this controller has given up its %d group(s), for others to take over: %s", pool->n_here,
         why);
-    log_controller_pool_message(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
-    stop_managing_all_groups(pool, why);
+    log_message(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
+    drop_all_groups(pool, why);
 }
 
-static void on_controller_lease_deadline(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_lease_deadline(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->end = 0;
-    abandon_controller_lease(pool, pool->why[0] != '\0' ? pool->why : "etcd does not answer");
+    abandon_lease(pool, pool->why[0] != '\0' ? pool->why : "etcd does not answer");
 }
 
-static void handle_controller_lease_renewed(struct pool *pool, const char *names)
+static void handle_renewed(struct pool *pool, const char *names)
 {
     char text[128];
     int before = pool->n_names;
@@ -424,20 +417,19 @@ static void handle_controller_lease_renewed(struct pool *pool, const char *names
     pool->silent = false;
     pool_cancel_request(pool, &pool->end);
     pool->end = pool_start_timer(
-        pool, controller_lease_deadline_ms(pool, pool->good_ms) - pool_now_ms(pool),
-        on_controller_lease_deadline, pool);
-    parse_controllers_and_assign_groups(pool, names);
+        pool, lease_deadline_ms(pool, pool->good_ms) - pool_now_ms(pool), on_lease_deadline, pool);
+    assign_groups(pool, names);
     if (before != pool->n_names) {
         snprintf(
             text, sizeof text, "%d controller(s) share %d group(s)", pool->n_names,
             pool->setup.n_groups);
-        log_controller_pool_message(pool, WORLD_INFO, NULL, text);
+        log_message(pool, WORLD_INFO, NULL, text);
     }
     release_reassigned_groups(pool);
     acquire_assigned_groups(pool);
 }
 
-static void record_lease_renewal_error(struct pool *pool, const char *why)
+static void record_renewal_error(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 32];
 
@@ -445,42 +437,40 @@ static void record_lease_renewal_error(struct pool *pool, const char *why)
     if (!pool->silent) {
         pool->silent = true;
         snprintf(text, sizeof text, "this controller's etcd lease is not renewed: %s", pool->why);
-        log_controller_pool_message(pool, WORLD_WARNING, NULL, text);
+        log_message(pool, WORLD_WARNING, NULL, text);
     }
 }
 
-static void on_controller_lease_renew_reply(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_renewal_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
     /* The machine may have stalled since the renewal was sent. */
-    bool in_time = pool_now_ms(pool) < controller_lease_deadline_ms(pool, pool->sent_ms) &&
-                   !is_controller_lease_overdue(pool);
+    bool in_time =
+        pool_now_ms(pool) < lease_deadline_ms(pool, pool->sent_ms) && !is_lease_overdue(pool);
 
     (void)request;
     pool->renewal = 0;
-    schedule_controller_lease_renewal(pool);
+    schedule_renewal(pool);
     if (result->outcome == WORLD_OK && in_time) {
-        handle_controller_lease_renewed(pool, result->out);
+        handle_renewed(pool, result->out);
         return;
     }
-    record_lease_renewal_error(
+    record_renewal_error(
         pool, result->outcome == WORLD_OK ? "etcd's reply to the lease renewal came too late"
                                           : result->detail);
     if (result->outcome == WORLD_FAIL && pool->proven) {
-        abandon_controller_lease(pool, result->detail);
+        abandon_lease(pool, result->detail);
     }
 }
 
-static void renew_controller_lease(struct pool *pool)
+static void renew_lease(struct pool *pool)
 {
     pool->sent_ms = pool_now_ms(pool);
-    pool->renewal = pool_send_etcd_request(
-        pool, WORLD_POOL_RENEW, NULL, pool->groups, pool->setup.renew_ms,
-        on_controller_lease_renew_reply, pool);
+    pool->renewal = pool_send_request(
+        pool, WORLD_POOL_RENEW, NULL, pool->groups, pool->setup.renew_ms, on_renewal_reply, pool);
 }
 
-void controller_pool_add_groups(struct pool *pool, const struct site *group, int n_groups)
+void pool_add_groups(struct pool *pool, const struct site *group, int n_groups)
 {
     pool->member =
         memory_resize((void *)pool->member, ((size_t)n_groups + 1) * sizeof(struct pool_member *));
@@ -494,23 +484,23 @@ void controller_pool_add_groups(struct pool *pool, const struct site *group, int
     hash_group_names(pool);
 }
 
-struct pool *controller_pool_new(const struct pool_setup *setup)
+struct pool *pool_new(const struct pool_setup *setup)
 {
     struct pool *pool = memory_calloc(1, sizeof *pool);
 
     pool->client = lease_client_new(setup->world, setup->self, 0);
-    world_proxy_init(&pool->front, lease_client_get_io_interface(pool->client));
-    pool->front.ops.start = start_request_if_lease_valid;
-    pool->front.ops.record = replicate_write_journal_and_etcd_state;
+    world_proxy_init(&pool->front, lease_client_world(pool->client));
+    pool->front.ops.start = start_request;
+    pool->front.ops.record = replicate_write;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
     pool->setup.n_groups = 0;
-    controller_pool_add_groups(pool, setup->group, setup->n_groups);
-    renew_controller_lease(pool);
+    pool_add_groups(pool, setup->group, setup->n_groups);
+    renew_lease(pool);
     return pool;
 }
 
-static void cancel_etcd_requests_and_timers(struct pool *pool)
+static void cancel_requests(struct pool *pool)
 {
     int i;
 
@@ -523,18 +513,18 @@ static void cancel_etcd_requests_and_timers(struct pool *pool)
     }
 }
 
-void controller_pool_free(struct pool *pool)
+void pool_free(struct pool *pool)
 {
     int i;
 
     if (pool == NULL) {
         return;
     }
-    cancel_etcd_requests_and_timers(pool);
+    cancel_requests(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
         pool->member[i]->has = POOL_OTHERS;
         /* the journal is already flushed; this runs the callbacks of pending writes */
-        end_group_state_replication(pool->member[i]);
+        replicate_stop(pool->member[i]);
     }
     lease_client_free(pool->client);
     for (i = 0; i < pool->setup.n_groups; i++) {
@@ -544,8 +534,7 @@ void controller_pool_free(struct pool *pool)
     memory_free(pool);
 }
 
-static void on_lease_revoked_at_shutdown(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_shutdown_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -555,33 +544,32 @@ static void on_lease_revoked_at_shutdown(
     pool->ended(pool->ended_arg);
 }
 
-static bool is_state_of_all_groups_saved(const struct pool *pool)
+static bool are_all_groups_saved(const struct pool *pool)
 {
     int i = 0;
 
-    while (i < pool->setup.n_groups && is_group_state_saved_in_etcd(pool->member[i])) {
+    while (i < pool->setup.n_groups && replicate_is_saved(pool->member[i])) {
         i++;
     }
     return i == pool->setup.n_groups;
 }
 
-static void revoke_lease_once_state_saved(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_shutdown_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    if (!is_state_of_all_groups_saved(pool) && pool_now_ms(pool) < pool->end_at_ms) {
-        pool->pause = pool_start_timer(pool, END_POLL_MS, revoke_lease_once_state_saved, pool);
+    if (!are_all_groups_saved(pool) && pool_now_ms(pool) < pool->end_at_ms) {
+        pool->pause = pool_start_timer(pool, END_POLL_MS, on_shutdown_timer, pool);
         return;
     }
-    pool->renewal = pool_send_etcd_request(
-        pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_lease_revoked_at_shutdown, pool);
+    pool->renewal = pool_send_request(
+        pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_shutdown_reply, pool);
 }
 
-void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg)
+void pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg)
 {
     bool busy = false; /* a command may still be running on a node */
     int i;
@@ -589,37 +577,34 @@ void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void 
     pool->proven = false;
     pool->ended = done;
     pool->ended_arg = arg;
-    cancel_etcd_requests_and_timers(pool);
+    cancel_requests(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i]->has == POOL_OURS) {
             busy = busy || pool->setup.busy(pool->setup.arg, i);
-            stop_managing_group(
-                pool->member[i], POOL_RELEASING, "this controller is shutting down");
+            drop_group(pool->member[i], POOL_RELEASING, "this controller is shutting down");
         }
     }
     pool->end_at_ms = pool_now_ms(pool) + END_SAVE_MS;
-    pool->pause =
-        pool_start_timer(pool, busy ? pool->setup.stop_ms : 0, revoke_lease_once_state_saved, pool);
+    pool->pause = pool_start_timer(pool, busy ? pool->setup.stop_ms : 0, on_shutdown_timer, pool);
 }
 
-struct world *controller_pool_io_interface(struct pool *pool)
+struct world *pool_world(struct pool *pool)
 {
     return &pool->front.world;
 }
 
-void controller_pool_get_state(const struct pool *pool, struct pool_state *state)
+void pool_get_state(const struct pool *pool, struct pool_state *state)
 {
-    *state = (struct pool_state){
-        .n_controllers = pool->n_names,
-        .n_groups = pool->setup.n_groups,
-        .n_here = pool->n_here,
-        .proven_ms = pool->proven ? controller_lease_deadline_ms(pool, pool->good_ms) : 0,
-        .other = pool->other,
-        .why = pool->why};
+    *state =
+        (struct pool_state){.n_controllers = pool->n_names,
+                            .n_groups = pool->setup.n_groups,
+                            .n_here = pool->n_here,
+                            .proven_ms = pool->proven ? lease_deadline_ms(pool, pool->good_ms) : 0,
+                            .other = pool->other,
+                            .why = pool->why};
 }
 
-uint64_t controller_pool_hash_state(
-    const struct pool *pool, const struct lease_names *names, uint64_t hash)
+uint64_t pool_hash(const struct pool *pool, const struct lease_names *names, uint64_t hash)
 {
     hash = hash_mix(hash, (uint64_t)pool->n_names << 1 | pool->proven);
     for (int i = 0; i < pool->setup.n_groups; i++) {
@@ -627,25 +612,24 @@ uint64_t controller_pool_hash_state(
         int64_t rest_ms = member->again_ms - pool_now_ms(pool);
 
         hash = hash_mix(
-            hash, (uint64_t)member->has << 2 | member->wanted << 1 |
-                      is_group_state_saved_in_etcd(member));
+            hash, (uint64_t)member->has << 2 | member->wanted << 1 | replicate_is_saved(member));
         hash = hash_mix(hash, (uint64_t)(rest_ms > 0 ? rest_ms : 0));
         hash = hash_mix(hash, names->revision(names->arg, member->revision));
     }
-    return lease_client_hash_state(pool->client, names, hash);
+    return lease_client_hash(pool->client, names, hash);
 }
 
-const char *pool_own_controller_name(const struct pool *pool)
+const char *pool_own_name(const struct pool *pool)
 {
     return pool->self;
 }
 
-const char *pool_get_controller_name_by_index(const struct pool *pool, int i)
+const char *pool_controller_name(const struct pool *pool, int i)
 {
     return pool->name[i];
 }
 
-struct pool_member *pool_find_group_by_name(const struct pool *pool, const char *group)
+struct pool_member *pool_find_group(const struct pool *pool, const char *group)
 {
     int i;
 
@@ -659,7 +643,7 @@ struct pool_member *pool_find_group_by_name(const struct pool *pool, const char 
 
 const char *pool_assigned_controller(const struct pool *pool, const char *group)
 {
-    if (pool_find_group_by_name(pool, group) == NULL) {
+    if (pool_find_group(pool, group) == NULL) {
         return NULL;
     }
     return pool->n_names > 0 ? find_assigned_controller(pool, group) : "";

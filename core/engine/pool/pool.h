@@ -35,8 +35,7 @@ struct pool;
 typedef void pool_acquired_fn(void *arg, int group, bool known, struct group_memory *memory);
 /* Raises the journal record and move numbers of a group's saved state `memory` to at least those of
  * the local journal's state `own`. For use in a pool_acquired_fn. */
-void pool_keep_highest_record_and_move_id(
-    struct group_memory *memory, const struct group_memory *own);
+void replicate_merge_counters(struct group_memory *memory, const struct group_memory *own);
 /* Called when this controller loses a group. The callback must free the group's controller. */
 typedef void pool_lost_fn(void *arg, int group, const char *why);
 /* Returns true if the group has an operation in progress, and so can't be released now. */
@@ -56,22 +55,22 @@ struct pool_setup {
     void *arg;
 };
 
-struct pool *controller_pool_new(const struct pool_setup *setup);
+struct pool *pool_new(const struct pool_setup *setup);
 
 /* Replaces the borrowed groups after a reload: first the old ones in their old order, then any new
  * ones. New groups are assigned from the next renewal on; old ones keep their controllers. */
-void controller_pool_add_groups(struct pool *pool, const struct site *group, int n_groups);
+void pool_add_groups(struct pool *pool, const struct site *group, int n_groups);
 
 /* Frees the controller pool (may be NULL), after its controllers and the journal; no callbacks. */
-void controller_pool_free(struct pool *pool);
+void pool_free(struct pool *pool);
 
 /* Returns the I/O interface that the controllers of the shared groups must use. */
-struct world *controller_pool_io_interface(struct pool *pool);
+struct world *pool_world(struct pool *pool);
 
 /* Gives up all groups and revokes the lease, so that other controllers take over. Waits up to 2 s
  * for the state to be saved, and for `stop_ms` if a group was busy. Calls `done` when the store has
- * replied or timed out; after that, only controller_pool_free may be called. */
-void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg);
+ * replied or timed out; after that, only pool_free may be called. */
+void pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg);
 
 struct pool_state {
     int n_controllers; /* registered controllers, including this one; 0: not known yet */
@@ -80,16 +79,15 @@ struct pool_state {
     const char *other; /* name of a controller that is configured with other groups, or "" */
     const char *why;   /* why this controller has no groups, or the last error; or "" */
 };
-void controller_pool_get_state(const struct pool *pool, struct pool_state *state);
+void pool_get_state(const struct pool *pool, struct pool_state *state);
 
 /* Mixes all state that determines the controller pool's behaviour into the simulator's `hash`. */
-uint64_t controller_pool_hash_state(
-    const struct pool *pool, const struct lease_names *names, uint64_t hash);
+uint64_t pool_hash(const struct pool *pool, const struct lease_names *names, uint64_t hash);
 
-const char *pool_own_controller_name(const struct pool *pool);
+const char *pool_own_name(const struct pool *pool);
 
 /* Returns the name of registered controller `i` (0 to n_controllers - 1), sorted by name. */
-const char *pool_get_controller_name_by_index(const struct pool *pool, int i);
+const char *pool_controller_name(const struct pool *pool, int i);
 
 /* Returns the name of the controller to which the group is assigned; "" if no controller is known
  * to be registered, NULL if there is no such group. */

@@ -10,13 +10,12 @@
 
 #define SAVED_STATE_VERSION 2
 
-static json_t *node_index_to_json_name(const struct site *group, int node)
+static json_t *node_to_json(const struct site *group, int node)
 {
-    return node >= 0 && node < group->n_nodes ? text_to_json_string(group->node[node].name)
-                                              : json_null();
+    return node >= 0 && node < group->n_nodes ? text_to_json(group->node[node].name) : json_null();
 }
 
-static json_t *unfinished_move_to_json(const struct group_open_move *open, const struct site *group)
+static json_t *open_move_to_json(const struct group_open_move *open, const struct site *group)
 {
     if (open->kind == GROUP_MOVE_NONE) {
         return json_null();
@@ -24,7 +23,7 @@ static json_t *unfinished_move_to_json(const struct group_open_move *open, const
     return json_pack(
         "{s:I, s:s, s:o, s:b}", "id", (json_int_t)open->id, "kind",
         group_move_kind_name((enum group_move_kind)open->kind), "target",
-        node_index_to_json_name(group, open->target), "by_operator", (int)open->by_operator);
+        node_to_json(group, open->target), "by_operator", (int)open->by_operator);
 }
 
 static json_t *timestamps_to_json(const int64_t *time, int count)
@@ -54,35 +53,34 @@ static json_t *alarm_times_to_json(const int64_t *time, const struct site *group
     return all;
 }
 
-static json_t *drill_state_to_json(const struct group_drills *drills)
+static json_t *drills_to_json(const struct group_drills *drills)
 {
     return json_pack(
         "{s:I, s:o, s:b, s:I, s:b, s:[I, I], s:o}", "at", (json_int_t)drills->at_ms, "why",
-        text_to_json_string(drills->why), "open", (int)drills->open, "last",
-        (json_int_t)drills->last_ms, "done", (int)drills->done, "outage",
-        (json_int_t)drills->outage_ms[0], (json_int_t)drills->outage_ms[1], "text",
-        text_to_json_string(drills->last));
+        text_to_json(drills->why), "open", (int)drills->open, "last", (json_int_t)drills->last_ms,
+        "done", (int)drills->done, "outage", (json_int_t)drills->outage_ms[0],
+        (json_int_t)drills->outage_ms[1], "text", text_to_json(drills->last));
 }
 
-static json_t *maintenance_times_to_json(const struct group_maintenance_wall *wall)
+static json_t *maintenance_to_json(const struct group_maintenance_wall *wall)
 {
     return json_pack(
         "{s:I, s:I, s:I}", "since", (json_int_t)wall->since_ms, "until", (json_int_t)wall->until_ms,
         "reminded", (json_int_t)wall->reminded_ms);
 }
 
-static json_t *last_failed_start_to_json(const struct group_start_failure *failure)
+static json_t *failed_start_to_json(const struct group_start_failure *failure)
 {
     if (failure->step[0] == '\0') {
         return NULL;
     }
     return json_pack(
-        "{s:o, s:o, s:I}", "step", text_to_json_string(failure->step), "error",
-        text_to_json_string(failure->error), "time", (json_int_t)failure->wall_ms);
+        "{s:o, s:o, s:I}", "step", text_to_json(failure->step), "error",
+        text_to_json(failure->error), "time", (json_int_t)failure->wall_ms);
 }
 
 /* Encodes per server: if it may run the service, maintenance, fencing token, last failed start. */
-static json_t *server_states_to_json(const struct group_memory *memory, const struct site *group)
+static json_t *servers_to_json(const struct group_memory *memory, const struct site *group)
 {
     json_t *all = json_object();
     int i;
@@ -92,37 +90,36 @@ static json_t *server_states_to_json(const struct group_memory *memory, const st
             all, group->node[i].name,
             json_pack(
                 "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
-                "maintenance", text_to_json_string(memory->maintenance[i]), "leaving",
+                "maintenance", text_to_json(memory->maintenance[i]), "leaving",
                 (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "has_token",
                 (int)memory->has_token[i], "token_endpoint", (json_int_t)memory->token_endpoint[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
-                maintenance_times_to_json(&memory->maintenance_wall[i]), "start_failure",
-                last_failed_start_to_json(&memory->start_failure[i])));
+                maintenance_to_json(&memory->maintenance_wall[i]), "start_failure",
+                failed_start_to_json(&memory->start_failure[i])));
     }
     return all;
 }
 
-char *saved_state_to_json_text(const struct group_memory *memory, const struct site *group)
+char *saved_state_format(const struct group_memory *memory, const struct site *group)
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "version",
         SAVED_STATE_VERSION, "seq", (json_int_t)memory->seq_max, "move_id",
         (json_int_t)memory->move_id_max, "epoch", (json_int_t)memory->epoch, "token",
-        json_sprintf("%016" PRIx64, memory->token), "owner",
-        node_index_to_json_name(group, memory->owner), "paused", (int)memory->paused, "paused_why",
-        text_to_json_string(memory->paused_why), "open",
-        unfinished_move_to_json(&memory->open, group), "moves",
+        json_sprintf("%016" PRIx64, memory->token), "owner", node_to_json(group, memory->owner),
+        "paused", (int)memory->paused, "paused_why", text_to_json(memory->paused_why), "open",
+        open_move_to_json(&memory->open, group), "moves",
         timestamps_to_json(memory->move_wall_ms, memory->n_moves), "granted",
         (json_int_t)memory->granted_wall_ms, "alerts",
         alarm_times_to_json(memory->alert_wall_ms, group), "drills",
-        drill_state_to_json(&memory->drills), "forced",
-        node_index_to_json_name(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
-        "servers", server_states_to_json(memory, group));
+        drills_to_json(&memory->drills), "forced",
+        node_to_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
+        servers_to_json(memory, group));
     size_t len;
     char *text;
 
     if (memory->start_record != NULL) {
-        json_object_set_new(object, "start_record", text_to_json_string(memory->start_record));
+        json_object_set_new(object, "start_record", text_to_json(memory->start_record));
     }
     len = json_dumpb(object, NULL, 0, JSON_COMPACT);
     text = memory_calloc(len + 1, 1);
@@ -143,8 +140,7 @@ static void copy_string_field(char *to, size_t size, const json_t *object, const
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static struct group_open_move unfinished_move_from_json(
-    const json_t *open, const struct site *group)
+static struct group_open_move open_move_from_json(const json_t *open, const struct site *group)
 {
     return (struct group_open_move){
         (int)group_parse_move_kind(json_string_value(json_object_get(open, "kind"))),
@@ -153,7 +149,7 @@ static struct group_open_move unfinished_move_from_json(
         json_is_true(json_object_get(open, "by_operator"))};
 }
 
-static void move_and_alarm_times_from_json(
+static void times_from_json(
     const json_t *object, const struct site *group, struct group_memory *memory)
 {
     const json_t *moves = json_object_get(object, "moves"), *one;
@@ -177,15 +173,14 @@ static void move_and_alarm_times_from_json(
     }
 }
 
-static enum group_belief assumed_service_state_from_json(const json_t *server)
+static enum group_belief belief_from_json(const json_t *server)
 {
     int64_t belief = get_integer_field(server, "belief");
 
     return belief >= 0 && belief <= GROUP_CLEAR ? (enum group_belief)belief : GROUP_MAY_RUN;
 }
 
-static void server_states_from_json(
-    json_t *object, const struct site *group, struct group_memory *memory)
+static void servers_from_json(json_t *object, const struct site *group, struct group_memory *memory)
 {
     const char *name;
     json_t *value;
@@ -205,7 +200,7 @@ static void server_states_from_json(
             copy_string_field(memory->start_failure[node].error, GROUP_TEXT_MAX, failure, "error");
             memory->start_failure[node].wall_ms = get_integer_field(failure, "time");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
-            memory->belief[node] = assumed_service_state_from_json(value);
+            memory->belief[node] = belief_from_json(value);
             memory->belief_scope[node] = (uint32_t)get_integer_field(value, "scope");
             memory->token_endpoint[node] = (uint32_t)get_integer_field(value, "token_endpoint");
             memory->token_directory[node] = (uint32_t)get_integer_field(value, "token_directory");
@@ -214,7 +209,7 @@ static void server_states_from_json(
     }
 }
 
-static void drill_state_from_json(const json_t *object, struct group_drills *drills)
+static void drills_from_json(const json_t *object, struct group_drills *drills)
 {
     const json_t *outage = json_object_get(object, "outage");
 
@@ -233,22 +228,21 @@ static bool is_counter_in_range(int64_t value)
     return value >= 0 && value <= GROUP_NUMBER_MAX;
 }
 
-void saved_state_from_json_text(
-    const char *text, const struct site *group, struct group_memory *memory)
+void saved_state_parse(const char *text, const struct site *group, struct group_memory *memory)
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
     const char *owner = json_string_value(json_object_get(object, "owner"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
-    group_memory_init_empty(memory);
+    group_memory_init(memory);
     memory->seq_max = get_integer_field(object, "seq");
     memory->move_id_max = get_integer_field(object, "move_id");
     memory->epoch = get_integer_field(object, "epoch");
     if (get_integer_field(object, "version") != SAVED_STATE_VERSION ||
         !is_counter_in_range(memory->seq_max) || !is_counter_in_range(memory->move_id_max) ||
         !is_counter_in_range(memory->epoch)) {
-        group_memory_init_empty(memory);
+        group_memory_init(memory);
         memory->paused = true;
         snprintf(
             memory->paused_why, sizeof memory->paused_why,
@@ -266,12 +260,12 @@ void saved_state_from_json_text(
     memory->forced_node =
         names_find(NODES_OF(group), json_string_value(json_object_get(object, "forced")));
     memory->forced = memory->forced_node != GROUP_NOBODY;
-    memory->open = unfinished_move_from_json(json_object_get(object, "open"), group);
+    memory->open = open_move_from_json(json_object_get(object, "open"), group);
     memory_replace_string(
         &memory->start_record, json_string_value(json_object_get(object, "start_record")));
-    move_and_alarm_times_from_json(object, group, memory);
-    server_states_from_json(json_object_get(object, "servers"), group, memory);
-    drill_state_from_json(json_object_get(object, "drills"), &memory->drills);
+    times_from_json(object, group, memory);
+    servers_from_json(json_object_get(object, "servers"), group, memory);
+    drills_from_json(json_object_get(object, "drills"), &memory->drills);
     if (owner != NULL && memory->owner == GROUP_NOBODY) {
         memory->paused = true;
         snprintf(

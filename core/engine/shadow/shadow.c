@@ -25,7 +25,7 @@ struct shadow {
     struct blocked *blocked;
 };
 
-bool shadow_mode_blocks_request(const struct world_request *request)
+bool shadow_blocks_request(const struct world_request *request)
 {
     switch (request->kind) {
     case WORLD_SLEEP:
@@ -67,19 +67,19 @@ bool shadow_mode_blocks_request(const struct world_request *request)
 static void describe_exec_request(const struct world_request *request, char *text, size_t size)
 {
     const char *const *argv = request->u.exec.argv;
-    const char *node = world_request_target_node(request);
+    const char *node = world_request_node(request);
     struct text_buffer out = {text, size, 0};
     char *c;
 
-    text_appendf_truncating(&out, "would run on %s", node == NULL ? "the controller" : node);
+    text_append(&out, "would run on %s", node == NULL ? "the controller" : node);
     if (request->u.exec.effect != NULL) {
-        text_appendf_truncating(&out, " (%s)", request->u.exec.effect);
+        text_append(&out, " (%s)", request->u.exec.effect);
     }
-    text_appendf_truncating(&out, ":");
+    text_append(&out, ":");
     for (; *argv != NULL && out.len < size; argv++) {
         bool quote = **argv == '\0' || strpbrk(*argv, " \t\n\"'$;&|<>()") != NULL;
 
-        text_appendf_truncating(&out, quote ? " '%s'" : " %s", *argv);
+        text_append(&out, quote ? " '%s'" : " %s", *argv);
     }
     while ((c = strpbrk(text, "\n\t")) != NULL) {
         *c = ' ';
@@ -162,15 +162,15 @@ static void log_blocked_request(
     shadow->front.behind->ops->log(shadow->front.behind, &line);
 }
 
-static uint64_t shadow_start_request(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct shadow *shadow = (struct shadow *)world;
     struct world_request pause = {.kind = WORLD_SLEEP, .timeout_ms = 1, .group = request->group};
     struct blocked *blocked;
 
-    if (!shadow_mode_blocks_request(request)) {
-        return world_start_io_request(shadow->front.behind, request, done, arg);
+    if (!shadow_blocks_request(request)) {
+        return world_start(shadow->front.behind, request, done, arg);
     }
     blocked = memory_calloc(1, sizeof *blocked);
     blocked->shadow = shadow;
@@ -180,17 +180,16 @@ static uint64_t shadow_start_request(
     shadow_describe_request(request, blocked->text, sizeof blocked->text);
     log_blocked_request(shadow, request, blocked->text);
     DL_APPEND(shadow->blocked, blocked);
-    blocked->id =
-        world_start_io_request(shadow->front.behind, &pause, complete_blocked_request, blocked);
+    blocked->id = world_start(shadow->front.behind, &pause, complete_blocked_request, blocked);
     return blocked->id;
 }
 
-static void shadow_cancel_request(struct world *world, uint64_t request)
+static void cancel_request(struct world *world, uint64_t request)
 {
     struct shadow *shadow = (struct shadow *)world;
     struct blocked *blocked;
 
-    world_cancel_io_request(shadow->front.behind, request);
+    world_cancel(shadow->front.behind, request);
     DL_SEARCH_SCALAR(shadow->blocked, blocked, id, request);
     if (blocked != NULL) {
         DL_DELETE(shadow->blocked, blocked);
@@ -203,8 +202,8 @@ struct world *shadow_new(struct world *behind)
     struct shadow *shadow = memory_calloc(1, sizeof *shadow);
 
     world_proxy_init(&shadow->front, behind);
-    shadow->front.ops.start = shadow_start_request;
-    shadow->front.ops.cancel = shadow_cancel_request;
+    shadow->front.ops.start = start_request;
+    shadow->front.ops.cancel = cancel_request;
     return &shadow->front.world;
 }
 
@@ -216,7 +215,7 @@ void shadow_free(struct world *world)
         return;
     }
     while (shadow->blocked != NULL) {
-        shadow_cancel_request(world, shadow->blocked->id);
+        cancel_request(world, shadow->blocked->id);
     }
     memory_free(shadow);
 }

@@ -27,7 +27,7 @@ struct world *shadow_new(struct world *behind);
 void shadow_free(struct world *world);
 
 /* Returns true if the I/O request could change anything, so that shadow mode must skip it. */
-bool shadow_mode_blocks_request(const struct world_request *request);
+bool shadow_blocks_request(const struct world_request *request);
 
 /* Describes a request, e.g. "would run on server01 (address.add): ip address add …". */
 void shadow_describe_request(const struct world_request *request, char *text, size_t size);

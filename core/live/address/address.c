@@ -50,7 +50,7 @@ struct address {
 
 /* ---- libnl callbacks ---- */
 
-static int on_netlink_done_or_ack(struct nl_msg *message, void *arg)
+static int on_netlink_done(struct nl_msg *message, void *arg)
 {
     (void)message;
     ((struct address *)arg)->reply_done = true;
@@ -67,7 +67,7 @@ static int on_netlink_error(struct sockaddr_nl *from, struct nlmsgerr *error, vo
     return NL_STOP;
 }
 
-static void record_address_if_matching(struct nl_object *object, void *arg)
+static void match_address(struct nl_object *object, void *arg)
 {
     struct address *address = arg;
     struct rtnl_addr *each = (struct rtnl_addr *)object;
@@ -85,15 +85,15 @@ static void record_address_if_matching(struct nl_object *object, void *arg)
     address->n_found++;
 }
 
-static int on_netlink_address_entry(struct nl_msg *message, void *arg)
+static int on_netlink_entry(struct nl_msg *message, void *arg)
 {
-    nl_msg_parse(message, record_address_if_matching, arg);
+    nl_msg_parse(message, match_address, arg);
     return NL_OK;
 }
 
 /* ---- Netlink requests ---- */
 
-static void send_netlink_message(struct address *address, struct nl_msg *message)
+static void send_message(struct address *address, struct nl_msg *message)
 {
     int sent;
 
@@ -107,7 +107,7 @@ static void send_netlink_message(struct address *address, struct nl_msg *message
     }
 }
 
-static void request_address_list(struct address *address)
+static void request_list(struct address *address)
 {
     struct nl_msg *message = nlmsg_alloc_simple(RTM_GETADDR, NLM_F_DUMP);
     struct ifaddrmsg body = {.ifa_family = (unsigned char)address->family};
@@ -115,10 +115,10 @@ static void request_address_list(struct address *address)
     address->stage = STAGE_LIST;
     address->n_found = 0;
     nlmsg_append(message, &body, sizeof body, NLMSG_ALIGNTO);
-    send_netlink_message(address, message);
+    send_message(address, message);
 }
 
-static struct rtnl_addr *build_rtnl_addr(const struct address *address, int prefix_len)
+static struct rtnl_addr *build_address(const struct address *address, int prefix_len)
 {
     struct nl_addr *local = nl_addr_build(address->family, address->ip, address->ip_len);
     struct rtnl_addr *object = rtnl_addr_alloc();
@@ -142,9 +142,9 @@ static struct rtnl_addr *build_rtnl_addr(const struct address *address, int pref
     return object;
 }
 
-static void request_address_add_or_delete(struct address *address, int prefix_len)
+static void request_change(struct address *address, int prefix_len)
 {
-    struct rtnl_addr *object = build_rtnl_addr(address, prefix_len);
+    struct rtnl_addr *object = build_address(address, prefix_len);
     struct nl_msg *message = NULL;
 
     address->stage = STAGE_CHANGE;
@@ -152,7 +152,7 @@ static void request_address_add_or_delete(struct address *address, int prefix_le
         address_reset_connections(address->family, address->ip);
     }
     if (address->op == WORLD_ADDRESS_DELETE && address->family == AF_INET) {
-        address_enable_promote_secondaries((unsigned)address->index);
+        address_promote_secondaries((unsigned)address->index);
     }
     if ((address->op == WORLD_ADDRESS_ADD
              ? rtnl_addr_build_add_request(object, NLM_F_CREATE | NLM_F_EXCL, &message)
@@ -161,7 +161,7 @@ static void request_address_add_or_delete(struct address *address, int prefix_le
         address->error = EINVAL;
     } else {
         nlmsg_hdr(message)->nlmsg_flags |= NLM_F_ACK;
-        send_netlink_message(address, message);
+        send_message(address, message);
     }
     rtnl_addr_put(object);
 }
@@ -170,9 +170,9 @@ static void request_address_add_or_delete(struct address *address, int prefix_le
  * again if it had just been removed, and two nodes might then have it. An invalid prefix length
  * prevents that: the kernel checks the length when it adds an address, but not when it changes
  * one. */
-static void deprecate_ipv6_address(struct address *address)
+static void deprecate_address(struct address *address)
 {
-    struct rtnl_addr *object = build_rtnl_addr(address, address->found_len[0]);
+    struct rtnl_addr *object = build_address(address, address->found_len[0]);
     struct nl_msg *message = NULL;
 
     address->stage = STAGE_DEPRECATE;
@@ -181,14 +181,14 @@ static void deprecate_ipv6_address(struct address *address)
     if (rtnl_addr_build_add_request(object, NLM_F_REPLACE, &message) == 0) {
         ((struct ifaddrmsg *)nlmsg_data(nlmsg_hdr(message)))->ifa_prefixlen = UINT8_MAX;
         nlmsg_hdr(message)->nlmsg_flags |= NLM_F_ACK;
-        send_netlink_message(address, message);
+        send_message(address, message);
     }
     rtnl_addr_put(object);
 }
 
 /* ---- Handling netlink replies ---- */
 
-static void end_request_with_netlink_error(struct address *address)
+static void report_error(struct address *address)
 {
     const char *verb = address->stage == STAGE_LIST          ? "looked up"
                        : address->op == WORLD_ADDRESS_DELETE ? "removed"
@@ -200,7 +200,7 @@ static void end_request_with_netlink_error(struct address *address)
         strerror(address->error), address->error == EPERM ? " (needs CAP_NET_ADMIN)" : "");
 }
 
-static bool has_address_without_dad_failure(const struct address *address)
+static bool is_usable(const struct address *address)
 {
     for (int i = 0; i < address->n_found; i++) {
         if ((address->found_flags[i] & IFA_F_DADFAILED) == 0) {
@@ -210,11 +210,11 @@ static bool has_address_without_dad_failure(const struct address *address)
     return false;
 }
 
-static void announce_address_and_end_request(struct address *address)
+static void finish_announcement(struct address *address)
 {
     char why[160] = "not announced: another host uses the address (dadfailed)";
     bool sent =
-        (address->n_found == 0 || has_address_without_dad_failure(address)) &&
+        (address->n_found == 0 || is_usable(address)) &&
         announce_address(
             address->head.live->announcer, address->index, &address->sockaddr, why, sizeof why);
     bool announce_only = address->op == WORLD_ADDRESS_ANNOUNCE;
@@ -228,7 +228,7 @@ static void announce_address_and_end_request(struct address *address)
         address->text, what, address->interface, sent ? "" : ", but ", sent ? "" : why);
 }
 
-static void end_request_with_address_presence(struct address *address)
+static void finish_check(struct address *address)
 {
     if (address->n_found == 0) {
         live_request_end_printf(
@@ -236,13 +236,11 @@ static void end_request_with_address_presence(struct address *address)
     } else {
         live_request_end_printf(
             &address->head, WORLD_OK, -1, "%s is on %s%s", address->text, address->interface,
-            has_address_without_dad_failure(address)
-                ? ""
-                : ", but unusable: another host uses the address (dadfailed)");
+            is_usable(address) ? "" : ", but unusable: another host uses the address (dadfailed)");
     }
 }
 
-static void end_request_with_removal_result(struct address *address)
+static void finish_removal(struct address *address)
 {
     if (address->n_found != 0) { /* the address is still listed after its deletion */
         live_request_end_printf(
@@ -256,45 +254,45 @@ static void end_request_with_removal_result(struct address *address)
 
 /* This function and the next two return true if they sent a further netlink request, and false if
  * they ended the request to add, delete, check or announce the IP address. */
-static bool deprecate_or_announce_address(struct address *address)
+static bool activate_address(struct address *address)
 {
-    if (address->family == AF_INET6 && has_address_without_dad_failure(address) &&
+    if (address->family == AF_INET6 && is_usable(address) &&
         (address->found_flags[0] & IFA_F_DEPRECATED) == 0) {
-        deprecate_ipv6_address(address);
+        deprecate_address(address);
         return true;
     }
-    announce_address_and_end_request(address);
+    finish_announcement(address);
     return false;
 }
 
-static bool handle_address_list_reply(struct address *address)
+static bool handle_list_reply(struct address *address)
 {
     if (address->error != 0) {
-        end_request_with_netlink_error(address);
+        report_error(address);
         return false;
     }
     switch (address->op) {
     case WORLD_ADDRESS_ADD:
-        if (!has_address_without_dad_failure(address)) {
-            request_address_add_or_delete(address, address->prefix_len);
+        if (!is_usable(address)) {
+            request_change(address, address->prefix_len);
             return true;
         }
-        return deprecate_or_announce_address(address);
+        return activate_address(address);
     case WORLD_ADDRESS_DELETE:
         if (address->n_found > 0 && address->n_deleted < ADDRESS_FOUND_MAX) {
-            request_address_add_or_delete(address, address->found_len[0]);
+            request_change(address, address->found_len[0]);
             return true;
         }
-        end_request_with_removal_result(address);
+        finish_removal(address);
         break;
     case WORLD_ADDRESS_PRESENT:
-        end_request_with_address_presence(address);
+        finish_check(address);
         break;
     case WORLD_ADDRESS_ANNOUNCE:
         if (address->n_found > 0) {
-            return deprecate_or_announce_address(address);
+            return activate_address(address);
         }
-        end_request_with_address_presence(address);
+        finish_check(address);
         break;
     case WORLD_ADDRESS_UNIQUE: /* handled by address_conflict.c */
         abort();
@@ -302,19 +300,19 @@ static bool handle_address_list_reply(struct address *address)
     return false;
 }
 
-static bool handle_address_change_reply(struct address *address)
+static bool handle_change_reply(struct address *address)
 {
     bool fine = address->error == 0 || address->stage == STAGE_DEPRECATE ||
                 (address->op == WORLD_ADDRESS_ADD && address->error == EEXIST) ||
                 (address->op == WORLD_ADDRESS_DELETE && address->error == EADDRNOTAVAIL);
 
     if (!fine) {
-        end_request_with_netlink_error(address);
+        report_error(address);
     } else if (address->op != WORLD_ADDRESS_DELETE) {
-        announce_address_and_end_request(address);
+        finish_announcement(address);
     } else {
         address->n_deleted++;
-        request_address_list(address);
+        request_list(address);
         return true;
     }
     return false;
@@ -322,7 +320,7 @@ static bool handle_address_change_reply(struct address *address)
 
 /* Reads and handles the available netlink replies. The kernel replies during sendmsg, so only the
  * rest of a long address list has to wait for the socket to become readable. */
-static void process_netlink_replies(struct address *address)
+static void process_replies(struct address *address)
 {
     bool more = true;
 
@@ -337,27 +335,27 @@ static void process_netlink_replies(struct address *address)
             address->error = received == -NLE_DUMP_INTR ? EAGAIN : EIO;
         }
         if (address->reply_done) {
-            more = address->stage == STAGE_LIST ? handle_address_list_reply(address)
-                                                : handle_address_change_reply(address);
+            more = address->stage == STAGE_LIST ? handle_list_reply(address)
+                                                : handle_change_reply(address);
         }
     }
 }
 
-static void on_netlink_socket_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct address *address = arg;
 
     (void)fd;
     (void)what;
     if (!address->head.ended) {
-        process_netlink_replies(address);
+        process_replies(address);
     }
 }
 
 /* ---- Starting and stopping a request ---- */
 
 /* Parses an address such as "10.0.0.9/24". The default prefix length is 32, or 128 for IPv6. */
-static bool parse_cidr_address(struct address *address, const char *text)
+static bool parse_cidr(struct address *address, const char *text)
 {
     struct nl_addr *parsed = NULL;
 
@@ -382,7 +380,7 @@ static bool parse_cidr_address(struct address *address, const char *text)
     return address->ip != NULL;
 }
 
-static bool open_netlink_socket(struct address *address)
+static bool open_socket(struct address *address)
 {
     struct nl_sock *sock = address->socket = nl_socket_alloc();
 
@@ -390,25 +388,25 @@ static bool open_netlink_socket(struct address *address)
     if (nl_connect(sock, NETLINK_ROUTE) != 0 || nl_socket_set_nonblocking(sock) != 0) {
         return false;
     }
-    nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, on_netlink_address_entry, address);
-    nl_socket_modify_cb(sock, NL_CB_FINISH, NL_CB_CUSTOM, on_netlink_done_or_ack, address);
-    nl_socket_modify_cb(sock, NL_CB_ACK, NL_CB_CUSTOM, on_netlink_done_or_ack, address);
+    nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, on_netlink_entry, address);
+    nl_socket_modify_cb(sock, NL_CB_FINISH, NL_CB_CUSTOM, on_netlink_done, address);
+    nl_socket_modify_cb(sock, NL_CB_ACK, NL_CB_CUSTOM, on_netlink_done, address);
     nl_socket_modify_err_cb(sock, NL_CB_CUSTOM, on_netlink_error, address);
     event_assign(
         &address->event, address->head.live->base, nl_socket_get_fd(sock), EV_READ | EV_PERSIST,
-        on_netlink_socket_readable, address);
+        on_readable, address);
     address->listening = event_add(&address->event, NULL) == 0;
     return address->listening;
 }
 
-static bool start_local_ip_address_request(
+static bool address_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct address *address = (struct address *)request;
     const char *interface = wanted->u.address.interface;
     const char *text = wanted->u.address.address;
 
-    if (text == NULL || !parse_cidr_address(address, text)) {
+    if (text == NULL || !parse_cidr(address, text)) {
         snprintf(why, why_size, "\"%.100s\" is not an address", text != NULL ? text : "");
         return false;
     }
@@ -427,19 +425,19 @@ static bool start_local_ip_address_request(
     if (address->op == WORLD_ADDRESS_ADD && wanted->u.address.label != NULL) {
         snprintf(address->label, sizeof address->label, "%s", wanted->u.address.label);
     }
-    if (!open_netlink_socket(address)) {
+    if (!open_socket(address)) {
         snprintf(why, why_size, "can't open a netlink socket: %s", strerror(errno));
         return false;
     }
     if (address->op == WORLD_ADDRESS_DELETE) {
-        announce_cancel_for_address(request->live->announcer, address->index, &address->sockaddr);
+        announce_cancel(request->live->announcer, address->index, &address->sockaddr);
     }
-    request_address_list(address);
-    process_netlink_replies(address);
+    request_list(address);
+    process_replies(address);
     return true;
 }
 
-static void close_request_netlink_socket(struct live_request *request)
+static void address_stop(struct live_request *request)
 {
     struct address *address = (struct address *)request;
 
@@ -451,8 +449,8 @@ static void close_request_netlink_socket(struct live_request *request)
 
 const struct live_kind live_kind_address = {
     .size = sizeof(struct address),
-    .start = start_local_ip_address_request,
-    .stop = close_request_netlink_socket,
+    .start = address_start,
+    .stop = address_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -36,13 +36,13 @@ struct ndp_message {
     unsigned char mac[ETH_ALEN];
 };
 
-static void report_no_address_conflict(struct conflict *conflict)
+static void report_no_conflict(struct conflict *conflict)
 {
     live_request_end_printf(
         &conflict->head, WORLD_OK, -1, "no other machine answers for %s", conflict->text);
 }
 
-static void report_address_conflict(struct conflict *conflict, const char *mac)
+static void report_conflict(struct conflict *conflict, const char *mac)
 {
     char detail[128];
     struct world_result result = {
@@ -58,7 +58,7 @@ static void report_address_conflict(struct conflict *conflict, const char *mac)
 }
 
 /* Returns the Ethernet interface that has `index` or `mac` (which may be NULL), or NULL. */
-static const struct sockaddr_ll *find_ethernet_interface(
+static const struct sockaddr_ll *find_interface(
     const struct conflict *conflict, int index, const unsigned char *mac)
 {
     for (const struct ifaddrs *each = conflict->links; each != NULL; each = each->ifa_next) {
@@ -112,7 +112,7 @@ static bool send_neighbour_solicitation(struct conflict *conflict, const struct 
 }
 
 /* Reads one packet. Returns true, and the sender's `mac`, if it is a reply for the probed IP. */
-static bool read_arp_or_ndp_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
+static bool read_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
 {
     struct ether_arp arp = {0};
     struct ndp_message ndp = {0};
@@ -134,7 +134,7 @@ static bool read_arp_or_ndp_reply(const struct conflict *conflict, unsigned char
 
 /* Handles a reply or the timeout. Replies from the node's own interfaces are ignored; they arrive
  * by multicast loopback, or if two interfaces are on one network. */
-static void on_conflict_reply_or_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_socket_event(evutil_socket_t fd, short what, void *arg)
 {
     struct conflict *conflict = arg;
     unsigned char m[ETH_ALEN];
@@ -142,12 +142,11 @@ static void on_conflict_reply_or_timeout(evutil_socket_t fd, short what, void *a
 
     (void)fd;
     if ((what & EV_TIMEOUT) != 0) {
-        report_no_address_conflict(conflict);
-    } else if (
-        read_arp_or_ndp_reply(conflict, m) && find_ethernet_interface(conflict, 0, m) == NULL) {
+        report_no_conflict(conflict);
+    } else if (read_reply(conflict, m) && find_interface(conflict, 0, m) == NULL) {
         snprintf(
             mac, sizeof mac, "%02x:%02x:%02x:%02x:%02x:%02x", m[0], m[1], m[2], m[3], m[4], m[5]);
-        report_address_conflict(conflict, mac);
+        report_conflict(conflict, mac);
     }
 }
 
@@ -161,14 +160,14 @@ static bool has_carrier(const struct conflict *conflict, const char *interface)
     return true; /* An alias such as eth0:1 has no link entry of its own. */
 }
 
-static bool send_conflict_probe_and_listen(
+static bool start_probe(
     struct conflict *conflict, const char *interface, char *why, size_t why_size)
 {
     struct event_base *base = conflict->head.live->base;
     const struct sockaddr_ll *link = NULL;
 
     if (getifaddrs(&conflict->links) == 0) {
-        link = find_ethernet_interface(conflict, (int)if_nametoindex(interface), NULL);
+        link = find_interface(conflict, (int)if_nametoindex(interface), NULL);
     }
     if (link == NULL) {
         snprintf(why, why_size, "this host has no Ethernet interface %.100s", interface);
@@ -188,14 +187,14 @@ static bool send_conflict_probe_and_listen(
         return false;
     }
     conflict->readable =
-        event_new(base, conflict->fd, EV_READ | EV_PERSIST, on_conflict_reply_or_timeout, conflict);
-    conflict->timer = evtimer_new(base, on_conflict_reply_or_timeout, conflict);
+        event_new(base, conflict->fd, EV_READ | EV_PERSIST, on_socket_event, conflict);
+    conflict->timer = evtimer_new(base, on_socket_event, conflict);
     event_add(conflict->readable, NULL);
     event_add(conflict->timer, &(struct timeval){CONFLICT_LISTEN_S, 0});
     return true;
 }
 
-static bool address_conflict_check_start(
+static bool conflict_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct conflict *conflict = (struct conflict *)request;
@@ -208,10 +207,10 @@ static bool address_conflict_check_start(
         snprintf(why, why_size, "\"%.100s\" is not an address", address);
         return false;
     }
-    return send_conflict_probe_and_listen(conflict, wanted->u.address.interface, why, why_size);
+    return start_probe(conflict, wanted->u.address.interface, why, why_size);
 }
 
-static void address_conflict_check_stop(struct live_request *request)
+static void conflict_stop(struct live_request *request)
 {
     struct conflict *conflict = (struct conflict *)request;
 
@@ -229,8 +228,8 @@ static void address_conflict_check_stop(struct live_request *request)
 
 const struct live_kind live_kind_address_conflict = {
     .size = sizeof(struct conflict),
-    .start = address_conflict_check_start,
-    .stop = address_conflict_check_stop,
+    .start = conflict_start,
+    .stop = conflict_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -185,7 +185,7 @@ static bool send_neighbour_advertisement(int index, const struct sockaddr_in6 *a
     return sent;
 }
 
-static bool send_arp_or_ndp_announcement(
+static bool send_announcement(
     struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     return address->ss_family == AF_INET
@@ -200,7 +200,7 @@ static void announcement_free(struct announcement *announcement)
     free(announcement);
 }
 
-static void repeat_address_announcement(evutil_socket_t fd, short what, void *arg)
+static void repeat_announcement(evutil_socket_t fd, short what, void *arg)
 {
     struct announcement *announcement = arg;
 
@@ -210,8 +210,7 @@ static void repeat_address_announcement(evutil_socket_t fd, short what, void *ar
         announcement_free(announcement);
         return;
     }
-    send_arp_or_ndp_announcement(
-        announcement->announcer, announcement->index, &announcement->address);
+    send_announcement(announcement->announcer, announcement->index, &announcement->address);
     if (++announcement->sent == ANNOUNCE_REPEATS) {
         announcement_free(announcement);
     } else {
@@ -245,7 +244,7 @@ bool announce_address(
         snprintf(why, why_size, "the address is not on this host");
         return false;
     }
-    sent = send_arp_or_ndp_announcement(announcer, index, address);
+    sent = send_announcement(announcer, index, address);
     if (!sent) {
         snprintf(
             why, why_size, "not announced: %s",
@@ -257,8 +256,7 @@ bool announce_address(
         announcement->index = index;
         announcement->address = *address;
         event_assign(
-            &announcement->timer, announcer->base, -1, 0, repeat_address_announcement,
-            announcement);
+            &announcement->timer, announcer->base, -1, 0, repeat_announcement, announcement);
         DL_APPEND(announcer->running, announcement);
     }
     announcement->sent = 0;
@@ -266,8 +264,7 @@ bool announce_address(
     return sent;
 }
 
-void announce_cancel_for_address(
-    struct announcer *announcer, int index, const struct sockaddr_storage *address)
+void announce_cancel(struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     struct announcement *announcement = find_announcement(announcer, index, address);
 

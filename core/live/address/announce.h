@@ -25,7 +25,7 @@ bool announce_address(
     size_t why_size);
 
 /* Cancels the pending announcements of an address that is about to be removed. */
-void announce_cancel_for_address(
+void announce_cancel(
     struct announcer *announcer, int index, const struct sockaddr_storage *address);
 
 #endif

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool parse_endpoint_url(struct store_endpoint *endpoint, const char *text)
+static bool parse_endpoint(struct store_endpoint *endpoint, const char *text)
 {
     bool good =
         curl_parse_origin(text, 0, &endpoint->origin) &&
@@ -18,7 +18,7 @@ static bool parse_endpoint_url(struct store_endpoint *endpoint, const char *text
     return good;
 }
 
-struct store *store_create_etcd_client(struct live *live, char *why, size_t why_size)
+struct store *store_new(struct live *live, char *why, size_t why_size)
 {
     const struct config_etcd *etcd = config_etcd(live->config);
     struct store *store;
@@ -30,34 +30,33 @@ struct store *store_create_etcd_client(struct live *live, char *why, size_t why_
     store = calloc(1, sizeof *store);
     store->live = live;
     for (int i = 0; i < etcd->n_endpoints && store->n_endpoints < STORE_ENDPOINTS_MAX; i++) {
-        if (!parse_endpoint_url(&store->endpoint[store->n_endpoints], etcd->endpoint[i])) {
+        if (!parse_endpoint(&store->endpoint[store->n_endpoints], etcd->endpoint[i])) {
             snprintf(
                 why, why_size, "\"%.200s\" is not a valid etcd endpoint URL", etcd->endpoint[i]);
-            store_free_etcd_client(store);
+            store_free(store);
             return NULL;
         }
-        store_init_etcd_login(&store->endpoint[i].login, store, i);
+        store_login_init(&store->endpoint[i].login, store, i);
         store->n_endpoints++;
     }
     store->auth_disabled = etcd->user == NULL;
     return store;
 }
 
-void store_free_etcd_client(struct store *store)
+void store_free(struct store *store)
 {
     if (store == NULL) {
         return;
     }
     for (int i = 0; i < store->n_endpoints; i++) {
-        store_reset_etcd_login_attempt(&store->endpoint[i].login);
+        store_login_reset(&store->endpoint[i].login);
         free(store->endpoint[i].address_cache);
     }
     explicit_bzero(store->token, sizeof store->token);
     free(store);
 }
 
-static void set_etcd_http_headers(
-    const struct store *store, struct curl_transfer *transfer, bool post)
+static void set_headers(const struct store *store, struct curl_transfer *transfer, bool post)
 {
     char line[ETCD_TOKEN_MAX + 32];
 
@@ -72,7 +71,7 @@ static void set_etcd_http_headers(
     }
 }
 
-bool store_start_etcd_transfer(
+bool store_start_transfer(
     struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
     const char *post, curl_done_fn *done, char *why, size_t why_size)
 {
@@ -91,8 +90,8 @@ bool store_start_etcd_transfer(
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 1L);
     curl_easy_setopt(easy, CURLOPT_TCP_NODELAY, 1L);
-    curl_transfer_set_body_buffering(transfer, STORE_BODY_MAX - 1);
-    curl_transfer_set_tls_verification(transfer, true, etcd->ca_file);
+    curl_transfer_buffer_body(transfer, STORE_BODY_MAX - 1);
+    curl_transfer_set_verify(transfer, true, etcd->ca_file);
     if (etcd->certificate_file != NULL) {
         curl_easy_setopt(easy, CURLOPT_SSLCERT, etcd->certificate_file);
         curl_easy_setopt(easy, CURLOPT_SSLKEY, etcd->key_file);
@@ -101,6 +100,6 @@ bool store_start_etcd_transfer(
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(post));
         curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, post);
     }
-    set_etcd_http_headers(store, transfer, post != NULL);
+    set_headers(store, transfer, post != NULL);
     return curl_transfer_start(transfer, to->origin.host, to->origin.port, false, why, why_size);
 }

@@ -23,9 +23,9 @@
 
 /* Creates the etcd client. Returns NULL and fills `why` if <etcd> is missing or a URL is
  * invalid. */
-struct store *store_create_etcd_client(struct live *live, char *why, size_t why_size);
+struct store *store_new(struct live *live, char *why, size_t why_size);
 /* Frees the etcd client. All calls and streams must have been stopped. Accepts NULL. */
-void store_free_etcd_client(struct store *store);
+void store_free(struct store *store);
 
 /* Receives the result of an etcd call from the server `endpoint`. `text` is the response body if
  * `meaning` is ETCD_GOOD, ETCD_NO_LEASE or ETCD_LEASE_THERE, and otherwise an error message. May
@@ -36,19 +36,19 @@ typedef void store_done_fn(
 /* Starts a call to etcd, and takes ownership of the malloc'd `body`. `path` is a constant string,
  * relative to the gateway path. With `refusal_is_final`, the call ends as soon as one server
  * refuses it, unless another may have executed it. `done` is never called synchronously. */
-struct store_call *store_start_etcd_call(
+struct store_call *store_call_start(
     struct store *store, const char *path, char *body, bool refusal_is_final, store_done_fn *done,
     void *arg);
-void store_cancel_and_free_etcd_call(struct store_call *call); /* accepts NULL */
+void store_call_cancel(struct store_call *call); /* accepts NULL */
 /* Formats the message for an etcd timeout, with the last error of `call`, which may be NULL. */
-void store_format_etcd_timeout_error(
+void store_call_format_timeout(
     const struct store_call *call, int64_t timeout_ms, char *text, size_t size);
 
 /* Called from the event loop if a watched etcd key has changed, or the watch has `ended`. The
  * callee then stops the watch. A watch connects to the etcd server that responded last. */
 typedef void store_watch_fn(void *arg, bool ended);
-struct store_stream *store_start_etcd_watch(
+struct store_stream *store_stream_start(
     struct store *store, char *body, store_watch_fn *on_event, void *arg);
-void store_stop_etcd_watch(struct store_stream *stream); /* accepts NULL */
+void store_stream_stop(struct store_stream *stream); /* accepts NULL */
 
 #endif

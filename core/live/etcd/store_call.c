@@ -43,8 +43,8 @@ struct store_call {
     struct store_call *prev, *next;
 };
 
-static void send_next_etcd_request(struct attempt *attempt);
-static void try_next_etcd_server(struct store_call *call);
+static void advance_attempt(struct attempt *attempt);
+static void try_next_server(struct store_call *call);
 
 static int get_endpoint_index(const struct attempt *attempt)
 {
@@ -53,14 +53,14 @@ static int get_endpoint_index(const struct attempt *attempt)
 
 /* Returns true for etcd's key-value calls. etcd checks no auth token for lease renewals and most
  * status queries. */
-static bool needs_etcd_auth_token(const struct store_call *call)
+static bool needs_token(const struct store_call *call)
 {
     return strncmp(call->path, "/kv/", strlen("/kv/")) == 0;
 }
 
 /* Switches an unresponsive endpoint between its cached addresses and a new DNS lookup. A working
  * endpoint keeps using the cache, so that a DNS outage does not make etcd unreachable. */
-static void toggle_cached_or_fresh_dns_lookup(const struct attempt *attempt)
+static void toggle_dns_cache(const struct attempt *attempt)
 {
     struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
 
@@ -69,8 +69,7 @@ static void toggle_cached_or_fresh_dns_lookup(const struct attempt *attempt)
 
 /* ---- Ending an attempt ---- */
 
-static void deliver_etcd_call_result(
-    struct attempt *attempt, enum etcd_meaning meaning, const char *text)
+static void finish_call(struct attempt *attempt, enum etcd_meaning meaning, const char *text)
 {
     struct store_call *call = attempt->call;
 
@@ -79,7 +78,7 @@ static void deliver_etcd_call_result(
 }
 
 /* Returns true if the call has failed on every etcd server in this round of retries. */
-static bool have_all_etcd_servers_failed(const struct store_call *call)
+static bool have_all_failed(const struct store_call *call)
 {
     for (int i = 0; i < call->store->n_endpoints; i++) {
         if (call->attempt[i].stage != STAGE_FAILED) {
@@ -89,7 +88,7 @@ static bool have_all_etcd_servers_failed(const struct store_call *call)
     return true;
 }
 
-static void fail_attempt_and_try_next_server(struct attempt *attempt, const char *why)
+static void fail_attempt(struct attempt *attempt, const char *why)
 {
     struct store_call *call = attempt->call;
     struct store *store = call->store;
@@ -99,7 +98,7 @@ static void fail_attempt_and_try_next_server(struct attempt *attempt, const char
         why);
     curl_transfer_fini(&attempt->transfer);
     attempt->stage = STAGE_FAILED;
-    if (have_all_etcd_servers_failed(call)) {
+    if (have_all_failed(call)) {
         for (int i = 0; i < store->n_endpoints; i++) {
             call->attempt[i].stage = STAGE_IDLE;
             call->attempt[i].token_renewed = false;
@@ -108,26 +107,26 @@ static void fail_attempt_and_try_next_server(struct attempt *attempt, const char
         call->first = (call->first + 1) % store->n_endpoints;
         util_set_timer_ms(&call->timer, STORE_RETRY_MS);
     } else {
-        try_next_etcd_server(call);
+        try_next_server(call);
     }
 }
 
 /* ---- Stages of an attempt ---- */
 
-static void handle_etcd_version_response(struct attempt *attempt, const char *body)
+static void handle_version(struct attempt *attempt, const char *body)
 {
     struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
     char why[ETCD_DETAIL_MAX];
 
-    endpoint->gateway = etcd_api_prefix_for_version(body, why, sizeof why);
+    endpoint->gateway = etcd_choose_api(body, why, sizeof why);
     if (endpoint->gateway == NULL) {
-        fail_attempt_and_try_next_server(attempt, why);
+        fail_attempt(attempt, why);
         return;
     }
-    send_next_etcd_request(attempt);
+    advance_attempt(attempt);
 }
 
-static bool is_etcd_error_final(const struct attempt *attempt)
+static bool is_final_error(const struct attempt *attempt)
 {
     const struct store_call *call = attempt->call;
     int n_running = 0;
@@ -138,19 +137,19 @@ static bool is_etcd_error_final(const struct attempt *attempt)
     return call->refusal_is_final && !call->maybe_executed && n_running == 1;
 }
 
-static void handle_etcd_response(
+static void handle_response(
     struct attempt *attempt, enum etcd_meaning meaning, const char *body, const char *why)
 {
     struct store *store = attempt->call->store;
 
-    if (needs_etcd_auth_token(attempt->call)) {
+    if (needs_token(attempt->call)) {
         store->unanswered_us = 0;
     }
     switch (meaning) {
     case ETCD_GOOD:
     case ETCD_NO_LEASE:
     case ETCD_LEASE_THERE:
-        deliver_etcd_call_result(attempt, meaning, body);
+        finish_call(attempt, meaning, body);
         break;
     case ETCD_TOKEN:
         if (config_etcd(store->live->config)->user != NULL && !attempt->token_renewed) {
@@ -159,26 +158,26 @@ static void handle_etcd_response(
             if (attempt->token == store->n_tokens) { /* no newer auth token has arrived */
                 explicit_bzero(store->token, sizeof store->token);
             }
-            send_next_etcd_request(attempt);
+            advance_attempt(attempt);
             return;
         }
-        fail_attempt_and_try_next_server(attempt, why);
+        fail_attempt(attempt, why);
         break;
     case ETCD_REFUSED:
-        if (is_etcd_error_final(attempt)) {
-            deliver_etcd_call_result(attempt, meaning, why);
+        if (is_final_error(attempt)) {
+            finish_call(attempt, meaning, why);
             return;
         }
-        fail_attempt_and_try_next_server(attempt, why);
+        fail_attempt(attempt, why);
         break;
     default:
         attempt->call->maybe_executed = true;
-        fail_attempt_and_try_next_server(attempt, why);
+        fail_attempt(attempt, why);
         break;
     }
 }
 
-static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct attempt *attempt = (struct attempt *)transfer;
     char why[ETCD_DETAIL_MAX] = "", *body;
@@ -188,9 +187,9 @@ static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
     if (code != CURLE_OK) {
         attempt->call->maybe_executed =
             attempt->call->maybe_executed || attempt->stage == STAGE_CALL;
-        curl_transfer_classify_error(transfer, code, why, sizeof why);
-        toggle_cached_or_fresh_dns_lookup(attempt);
-        fail_attempt_and_try_next_server(attempt, why);
+        curl_transfer_classify(transfer, code, why, sizeof why);
+        toggle_dns_cache(attempt);
+        fail_attempt(attempt, why);
         return;
     }
     attempt->call->store->endpoint[get_endpoint_index(attempt)].resolve_again = false;
@@ -200,32 +199,32 @@ static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
     curl_transfer_fini(transfer);
     secret_redact(body, strlen(body), attempt->call->store->token); /* error responses are logged */
     if (attempt->stage == STAGE_VERSION) {
-        handle_etcd_version_response(attempt, body);
+        handle_version(attempt, body);
     } else {
         meaning = etcd_classify_response((int)status, body, why, sizeof why);
         /* may free the etcd call and `attempt` */
-        handle_etcd_response(attempt, meaning, body, why);
+        handle_response(attempt, meaning, body, why);
     }
     free(body);
 }
 
-static void send_etcd_http_request(struct attempt *attempt, const char *path, const char *post)
+static void send_request(struct attempt *attempt, const char *path, const char *post)
 {
     struct store *store = attempt->call->store;
     const char *gateway = store->endpoint[get_endpoint_index(attempt)].gateway;
     char full[96], why[ETCD_DETAIL_MAX];
 
     snprintf(full, sizeof full, "%s%s", post != NULL ? gateway : "", path);
-    if (!store_start_etcd_transfer(
-            store, &attempt->transfer, get_endpoint_index(attempt), full, post, on_etcd_http_done,
+    if (!store_start_transfer(
+            store, &attempt->transfer, get_endpoint_index(attempt), full, post, on_transfer_done,
             why, sizeof why)) {
-        toggle_cached_or_fresh_dns_lookup(attempt);
-        fail_attempt_and_try_next_server(attempt, why);
+        toggle_dns_cache(attempt);
+        fail_attempt(attempt, why);
     }
 }
 
 /* Sends the next request to one etcd server: the version query, a login, or the call itself. */
-static void send_next_etcd_request(struct attempt *attempt)
+static void advance_attempt(struct attempt *attempt)
 {
     struct store *store = attempt->call->store;
     char why[ETCD_DETAIL_MAX];
@@ -234,17 +233,17 @@ static void send_next_etcd_request(struct attempt *attempt)
     attempt->sent_us = live_uptime_us();
     if (store->endpoint[get_endpoint_index(attempt)].gateway == NULL) {
         attempt->stage = STAGE_VERSION;
-        send_etcd_http_request(attempt, "/version", NULL);
+        send_request(attempt, "/version", NULL);
     } else if (store->token[0] == 0 && !store->auth_disabled) {
         attempt->stage = STAGE_TOKEN;
-        if (!store_start_etcd_login(
+        if (!store_login_start(
                 &store->endpoint[get_endpoint_index(attempt)].login, why, sizeof why)) {
-            fail_attempt_and_try_next_server(attempt, why);
+            fail_attempt(attempt, why);
         }
     } else {
         attempt->stage = STAGE_CALL;
         attempt->token = store->n_tokens;
-        send_etcd_http_request(attempt, attempt->call->path, attempt->call->body);
+        send_request(attempt, attempt->call->path, attempt->call->body);
     }
 }
 
@@ -252,7 +251,7 @@ static void send_next_etcd_request(struct attempt *attempt)
 
 /* Returns true if the request to an etcd server is too recent to resend, which would discard its
  * response. */
-static bool is_etcd_request_recent(const struct attempt *attempt)
+static bool is_recent(const struct attempt *attempt)
 {
     return attempt->stage != STAGE_FAILED &&
            live_uptime_us() - attempt->sent_us < STORE_ATTEMPT_MS * INT64_C(1000);
@@ -260,14 +259,14 @@ static bool is_etcd_request_recent(const struct attempt *attempt)
 
 /* Restarts the oldest attempt when all servers have been tried and none has responded. A server may
  * have forwarded the call to a leader that has failed, and may know the new leader by now. */
-static void resend_oldest_etcd_request(struct store_call *call)
+static void resend_oldest(struct store_call *call)
 {
     struct attempt *oldest = NULL;
 
     for (int i = 0; i < call->store->n_endpoints; i++) {
         struct attempt *attempt = &call->attempt[i];
 
-        if (attempt->stage != STAGE_IDLE && !is_etcd_request_recent(attempt) &&
+        if (attempt->stage != STAGE_IDLE && !is_recent(attempt) &&
             (oldest == NULL || attempt->sent_us < oldest->sent_us)) {
             oldest = attempt;
         }
@@ -276,13 +275,13 @@ static void resend_oldest_etcd_request(struct store_call *call)
     if (oldest != NULL) {
         call->maybe_executed = call->maybe_executed || oldest->stage == STAGE_CALL;
         if (oldest->stage != STAGE_FAILED) {
-            toggle_cached_or_fresh_dns_lookup(oldest);
+            toggle_dns_cache(oldest);
         }
-        send_next_etcd_request(oldest);
+        advance_attempt(oldest);
     }
 }
 
-static void try_next_etcd_server(struct store_call *call)
+static void try_next_server(struct store_call *call)
 {
     int n = call->store->n_endpoints;
 
@@ -291,27 +290,27 @@ static void try_next_etcd_server(struct store_call *call)
 
         if (attempt->stage == STAGE_IDLE) {
             util_set_timer_ms(&call->timer, STORE_HEDGE_MS);
-            send_next_etcd_request(attempt);
+            advance_attempt(attempt);
             return;
         }
     }
 }
 
 /* Tries the next etcd server if the current one is slow, or retries all servers after a delay. */
-static void on_etcd_retry_timer(evutil_socket_t fd, short what, void *arg)
+static void on_retry(evutil_socket_t fd, short what, void *arg)
 {
     struct store_call *call = arg;
 
     (void)fd;
     (void)what;
     if (call->n_tried < call->store->n_endpoints) {
-        try_next_etcd_server(call);
+        try_next_server(call);
     } else {
-        resend_oldest_etcd_request(call);
+        resend_oldest(call);
     }
 }
 
-static bool is_call_waiting_for_etcd_login(const struct store_call *call)
+static bool awaits_login(const struct store_call *call)
 {
     int i = 0;
 
@@ -322,13 +321,13 @@ static bool is_call_waiting_for_etcd_login(const struct store_call *call)
 }
 
 /* Retries all etcd calls that waited for an auth token, beginning at the server that issued it. */
-void store_resume_calls_after_login(struct store *store, int endpoint)
+void store_call_on_login(struct store *store, int endpoint)
 {
     struct store_call *call;
 
     DL_FOREACH(store->calls, call)
     {
-        if (!is_call_waiting_for_etcd_login(call)) {
+        if (!awaits_login(call)) {
             continue;
         }
         for (int i = 0; i < store->n_endpoints; i++) {
@@ -338,25 +337,25 @@ void store_resume_calls_after_login(struct store *store, int endpoint)
         }
         call->first = endpoint;
         call->n_tried = 0;
-        try_next_etcd_server(call);
+        try_next_server(call);
     }
 }
 
-void store_try_next_etcd_after_failed_login(struct store *store, int endpoint, const char *why)
+void store_call_on_login_error(struct store *store, int endpoint, const char *why)
 {
     struct store_call *call;
 
     DL_FOREACH(store->calls, call)
     {
         if (call->attempt[endpoint].stage == STAGE_TOKEN) {
-            fail_attempt_and_try_next_server(&call->attempt[endpoint], why);
+            fail_attempt(&call->attempt[endpoint], why);
         }
     }
 }
 
 /* Discards the auth token if calls that use it have had no response for a while. A token contains a
  * position in etcd's log, and an etcd restored from a backup blocks until it reaches it again. */
-static void drop_token_if_etcd_unresponsive(struct store *store)
+static void drop_stale_token(struct store *store)
 {
     if (store->unanswered_us == 0) {
         store->unanswered_us = live_uptime_us();
@@ -366,7 +365,7 @@ static void drop_token_if_etcd_unresponsive(struct store *store)
     }
 }
 
-struct store_call *store_start_etcd_call(
+struct store_call *store_call_start(
     struct store *store, const char *path, char *body, bool refusal_is_final, store_done_fn *done,
     void *arg)
 {
@@ -374,8 +373,8 @@ struct store_call *store_start_etcd_call(
 
     call->store = store;
     call->path = path;
-    if (needs_etcd_auth_token(call)) {
-        drop_token_if_etcd_unresponsive(store);
+    if (needs_token(call)) {
+        drop_stale_token(store);
     }
     call->body = body;
     call->refusal_is_final = refusal_is_final;
@@ -385,13 +384,13 @@ struct store_call *store_start_etcd_call(
     for (int i = 0; i < store->n_endpoints; i++) {
         call->attempt[i].call = call;
     }
-    event_assign(&call->timer, store->live->base, -1, 0, on_etcd_retry_timer, call);
+    event_assign(&call->timer, store->live->base, -1, 0, on_retry, call);
     DL_APPEND(store->calls, call);
     util_set_timer_ms(&call->timer, 0);
     return call;
 }
 
-void store_cancel_and_free_etcd_call(struct store_call *call)
+void store_call_cancel(struct store_call *call)
 {
     if (call == NULL) {
         return;
@@ -405,14 +404,14 @@ void store_cancel_and_free_etcd_call(struct store_call *call)
     free(call);
 }
 
-void store_format_etcd_timeout_error(
+void store_call_format_timeout(
     const struct store_call *call, int64_t timeout_ms, char *text, size_t size)
 {
     const char *why = "";
 
     if (call != NULL && call->why[0] != 0) { /* report the last error even if a retry is running */
         why = call->why;
-    } else if (call != NULL && is_call_waiting_for_etcd_login(call)) {
+    } else if (call != NULL && awaits_login(call)) {
         why = "the login to etcd is still in progress";
     }
 

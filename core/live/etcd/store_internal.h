@@ -37,18 +37,18 @@ struct store {
 };
 
 /* Starts a POST, or a GET if `post` is NULL. On failure, returns false and fills `why`. */
-bool store_start_etcd_transfer(
+bool store_start_transfer(
     struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
     const char *post, curl_done_fn *done, char *why, size_t why_size);
 
 /* Starts a login at the endpoint, unless one is running. Its result goes to
- * store_resume_calls_after_login or store_try_next_etcd_after_failed_login. Returns false and fills
+ * store_call_on_login or store_call_on_login_error. Returns false and fills
  * `why` if no login is possible now. */
-bool store_start_etcd_login(struct store_login *login, char *why, size_t why_size);
-void store_init_etcd_login(struct store_login *login, struct store *store, int endpoint);
-void store_reset_etcd_login_attempt(struct store_login *login);
+bool store_login_start(struct store_login *login, char *why, size_t why_size);
+void store_login_init(struct store_login *login, struct store *store, int endpoint);
+void store_login_reset(struct store_login *login);
 
-void store_resume_calls_after_login(struct store *store, int endpoint);
-void store_try_next_etcd_after_failed_login(struct store *store, int endpoint, const char *why);
+void store_call_on_login(struct store *store, int endpoint);
+void store_call_on_login_error(struct store *store, int endpoint, const char *why);
 
 #endif

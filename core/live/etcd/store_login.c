@@ -12,7 +12,7 @@
 #define LOGIN_MAX_MS   32000
 #define LOGIN_RETRY_MS 1000 /* delay before a refused login is retried */
 
-static void reset_etcd_login_on_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct store_login *login = arg;
 
@@ -21,18 +21,18 @@ static void reset_etcd_login_on_timeout(evutil_socket_t fd, short what, void *ar
     if (login->running && login->timeout_ms < LOGIN_MAX_MS) {
         login->timeout_ms *= 2;
     }
-    store_reset_etcd_login_attempt(login);
+    store_login_reset(login);
 }
 
-void store_init_etcd_login(struct store_login *login, struct store *store, int endpoint)
+void store_login_init(struct store_login *login, struct store *store, int endpoint)
 {
     login->store = store;
     login->endpoint = endpoint;
     login->timeout_ms = LOGIN_FIRST_MS;
-    event_assign(&login->timer, store->live->base, -1, 0, reset_etcd_login_on_timeout, login);
+    event_assign(&login->timer, store->live->base, -1, 0, on_timeout, login);
 }
 
-void store_reset_etcd_login_attempt(struct store_login *login)
+void store_login_reset(struct store_login *login)
 {
     curl_transfer_fini(&login->transfer);
     event_del(&login->timer);
@@ -40,38 +40,37 @@ void store_reset_etcd_login_attempt(struct store_login *login)
     login->refused[0] = 0;
 }
 
-static void resume_etcd_calls_after_login(struct store_login *login)
+static void finish_login(struct store_login *login)
 {
     struct store *store = login->store;
 
     store->n_tokens++;
     login->timeout_ms = LOGIN_FIRST_MS;
     for (int i = 0; i < store->n_endpoints; i++) {
-        store_reset_etcd_login_attempt(&store->endpoint[i].login);
+        store_login_reset(&store->endpoint[i].login);
     }
-    store_resume_calls_after_login(store, login->endpoint);
+    store_call_on_login(store, login->endpoint);
 }
 
-static void handle_etcd_login_response(struct store_login *login, int status, const char *body)
+static void handle_response(struct store_login *login, int status, const char *body)
 {
     struct store *store = login->store;
     char why[ETCD_DETAIL_MAX] = "etcd returned no usable authentication token";
     enum etcd_meaning meaning = etcd_classify_response(status, body, why, sizeof why);
 
-    store_reset_etcd_login_attempt(login);
+    store_login_reset(login);
     store->auth_disabled = meaning == ETCD_NO_USERS;
-    if (store->auth_disabled ||
-        (meaning == ETCD_GOOD && etcd_parse_auth_token(body, store->token))) {
-        resume_etcd_calls_after_login(login);
+    if (store->auth_disabled || (meaning == ETCD_GOOD && etcd_parse_token(body, store->token))) {
+        finish_login(login);
         return;
     }
     snprintf(login->refused, sizeof login->refused, "login refused: %.400s", why);
     util_set_timer_ms(&login->timer, LOGIN_RETRY_MS);
-    store_try_next_etcd_after_failed_login(store, login->endpoint, login->refused);
+    store_call_on_login_error(store, login->endpoint, login->refused);
 }
 
 /* Redacts the password from a login response, because error responses are logged. */
-static void redact_etcd_password(const struct store_login *login, char *body)
+static void redact_password(const struct store_login *login, char *body)
 {
     const struct config *config = login->store->live->config;
     const char *secret = config_etcd(config)->password_secret;
@@ -83,31 +82,31 @@ static void redact_etcd_password(const struct store_login *login, char *body)
     explicit_bzero(password, sizeof password);
 }
 
-static void on_etcd_login_done(struct curl_transfer *transfer, CURLcode code)
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct store_login *login = (struct store_login *)transfer;
     char why[ETCD_DETAIL_MAX] = "", *body = login->transfer.body;
     long status = 0;
 
     if (code != CURLE_OK) {
-        curl_transfer_classify_error(transfer, code, why, sizeof why);
-        store_reset_etcd_login_attempt(login);
-        store_try_next_etcd_after_failed_login(login->store, login->endpoint, why);
+        curl_transfer_classify(transfer, code, why, sizeof why);
+        store_login_reset(login);
+        store_call_on_login_error(login->store, login->endpoint, why);
         return;
     }
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     login->transfer.body = NULL;
     if (body == NULL) {
-        handle_etcd_login_response(login, (int)status, "");
+        handle_response(login, (int)status, "");
         return;
     }
-    redact_etcd_password(login, body);
-    handle_etcd_login_response(login, (int)status, body);
+    redact_password(login, body);
+    handle_response(login, (int)status, body);
     explicit_bzero(body, strlen(body));
     free(body);
 }
 
-static char *build_etcd_login_request(const struct store *store, char *why, size_t why_size)
+static char *build_request(const struct store *store, char *why, size_t why_size)
 {
     const struct config *config = store->live->config;
     const struct config_etcd *etcd = config_etcd(config);
@@ -116,13 +115,13 @@ static char *build_etcd_login_request(const struct store *store, char *why, size
 
     if (etcd->password_secret == NULL ||
         secret_read(config, etcd->password_secret, password, why, why_size)) {
-        body = etcd_build_login_body(etcd->user, password);
+        body = etcd_build_login(etcd->user, password);
     }
     explicit_bzero(password, sizeof password);
     return body;
 }
 
-bool store_start_etcd_login(struct store_login *login, char *why, size_t why_size)
+bool store_login_start(struct store_login *login, char *why, size_t why_size)
 {
     char path[64], *body;
 
@@ -133,14 +132,14 @@ bool store_start_etcd_login(struct store_login *login, char *why, size_t why_siz
         snprintf(why, why_size, "%s", login->refused);
         return false;
     }
-    body = build_etcd_login_request(login->store, why, why_size);
+    body = build_request(login->store, why, why_size);
     if (body == NULL) {
         return false;
     }
     snprintf(
         path, sizeof path, "%s/auth/authenticate", login->store->endpoint[login->endpoint].gateway);
-    login->running = store_start_etcd_transfer(
-        login->store, &login->transfer, login->endpoint, path, body, on_etcd_login_done, why,
+    login->running = store_start_transfer(
+        login->store, &login->transfer, login->endpoint, path, body, on_transfer_done, why,
         why_size);
     explicit_bzero(body, strlen(body));
     free(body);

@@ -15,12 +15,12 @@ struct store_request {
     char text[ETCD_DETAIL_MAX + 320];
 };
 
-static const char *get_etcd_key_prefix(struct live *live)
+static const char *get_key_prefix(struct live *live)
 {
     return config_etcd(live->config)->prefix;
 }
 
-static void on_etcd_answer(
+static void on_response(
     void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
     struct store_request *pending = arg;
@@ -33,7 +33,7 @@ static void on_etcd_answer(
         result.outcome = WORLD_FAIL;
         snprintf(detail, sizeof detail, "%s", text);
     } else if (etcd_parse_response(
-                   get_etcd_key_prefix(pending->head.live), pending->wanted, meaning, text, &answer,
+                   get_key_prefix(pending->head.live), pending->wanted, meaning, text, &answer,
                    detail, sizeof detail)) {
         result.outcome = WORLD_OK;
         result.detail = "answered";
@@ -42,18 +42,18 @@ static void on_etcd_answer(
     kv_answer_fini(&answer);
 }
 
-static void on_etcd_watch_event(void *arg, bool ended)
+static void on_watch_event(void *arg, bool ended)
 {
     struct store_request *pending = arg;
 
-    store_stop_etcd_watch(pending->stream);
+    store_stream_stop(pending->stream);
     pending->stream = NULL;
     if (!ended) { /* a broken etcd watch times out, and the next read tries another server */
         live_request_end_printf(&pending->head, WORLD_OK, -1, "a watched key has changed");
     }
 }
 
-static bool start_etcd_request(
+static bool start_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct store_request *pending = (struct store_request *)request;
@@ -61,51 +61,50 @@ static bool start_etcd_request(
     const char *path;
     char *body;
 
-    if (live->store == NULL &&
-        (live->store = store_create_etcd_client(live, why, why_size)) == NULL) {
+    if (live->store == NULL && (live->store = store_new(live, why, why_size)) == NULL) {
         return false;
     }
     pending->wanted = wanted->u.store.call;
     pending->wanted->refs++;
     pending->timeout_ms = wanted->u.store.total_timeout_ms;
-    body = etcd_build_request(get_etcd_key_prefix(live), pending->wanted, &path);
+    body = etcd_build_request(get_key_prefix(live), pending->wanted, &path);
     if (pending->wanted->kind == KV_WATCH) {
-        pending->stream = store_start_etcd_watch(live->store, body, on_etcd_watch_event, pending);
+        pending->stream = store_stream_start(live->store, body, on_watch_event, pending);
         return true;
     }
-    pending->call = store_start_etcd_call(
-        live->store, path, body, pending->wanted->refusal_is_final, on_etcd_answer, pending);
+    pending->call = store_call_start(
+        live->store, path, body, pending->wanted->refusal_is_final, on_response, pending);
     return true;
 }
 
-static void on_etcd_request_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     struct store_request *pending = (struct store_request *)request;
 
-    store_format_etcd_timeout_error(
+    store_call_format_timeout(
         pending->call, pending->timeout_ms, pending->text, sizeof pending->text);
     result->detail = pending->text;
 }
 
-static void stop_etcd_request(struct live_request *request)
+static void stop_request(struct live_request *request)
 {
     struct store_request *pending = (struct store_request *)request;
 
-    store_cancel_and_free_etcd_call(pending->call);
-    store_stop_etcd_watch(pending->stream);
+    store_call_cancel(pending->call);
+    store_stream_stop(pending->stream);
     kv_call_unref(pending->wanted);
 }
 
 const struct live_kind live_kind_store = {
     .size = sizeof(struct store_request),
-    .start = start_etcd_request,
-    .stop = stop_etcd_request,
+    .start = start_request,
+    .stop = stop_request,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = on_etcd_request_timeout,
+    .at_deadline = on_timeout,
 };
 
 /* Combines the boot ID with the network namespace, because containers share the boot ID. */
-uint32_t live_hash_boot_id_and_netns(void)
+uint32_t live_hash_boot_id(void)
 {
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
     struct stat network;

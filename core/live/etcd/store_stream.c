@@ -13,12 +13,12 @@ struct store_stream {
     bool ended;
 };
 
-static void schedule_watch_callback(struct store_stream *stream)
+static void schedule_callback(struct store_stream *stream)
 {
     event_active(&stream->notify, EV_TIMEOUT, 0);
 }
 
-static void run_etcd_watch_callback(evutil_socket_t fd, short what, void *arg)
+static void run_callback(evutil_socket_t fd, short what, void *arg)
 {
     struct store_stream *stream = arg;
 
@@ -28,7 +28,7 @@ static void run_etcd_watch_callback(evutil_socket_t fd, short what, void *arg)
 }
 
 /* Buffers the watch response and handles each complete line (CURLOPT_WRITEFUNCTION). */
-static size_t on_etcd_watch_data(char *data, size_t item_size, size_t len, void *arg)
+static size_t on_data(char *data, size_t item_size, size_t len, void *arg)
 {
     struct store_stream *stream = arg;
     struct curl_transfer *t = &stream->transfer;
@@ -39,11 +39,11 @@ static size_t on_etcd_watch_data(char *data, size_t item_size, size_t len, void 
     }
     line = t->body;
     while ((end = memchr(line, '\n', t->body_len - (size_t)(line - t->body))) != NULL) {
-        enum etcd_stream kind = etcd_classify_watch_line(line, (size_t)(end - line));
+        enum etcd_stream kind = etcd_classify_watch(line, (size_t)(end - line));
 
         if (kind != ETCD_STREAM_QUIET) {
             stream->ended = stream->ended || kind == ETCD_STREAM_OVER;
-            schedule_watch_callback(stream);
+            schedule_callback(stream);
         }
         line = end + 1;
     }
@@ -52,16 +52,16 @@ static size_t on_etcd_watch_data(char *data, size_t item_size, size_t len, void 
     return item_size * len;
 }
 
-static void on_etcd_watch_closed(struct curl_transfer *transfer, CURLcode code)
+static void on_closed(struct curl_transfer *transfer, CURLcode code)
 {
     struct store_stream *stream = (struct store_stream *)transfer;
 
     (void)code;
     stream->ended = true;
-    schedule_watch_callback(stream);
+    schedule_callback(stream);
 }
 
-struct store_stream *store_start_etcd_watch(
+struct store_stream *store_stream_start(
     struct store *store, char *body, store_watch_fn *on_event, void *arg)
 {
     struct store_stream *stream = calloc(1, sizeof *stream);
@@ -70,15 +70,14 @@ struct store_stream *store_start_etcd_watch(
 
     stream->on_event = on_event;
     stream->arg = arg;
-    event_assign(&stream->notify, store->live->base, -1, 0, run_etcd_watch_callback, stream);
+    event_assign(&stream->notify, store->live->base, -1, 0, run_callback, stream);
     snprintf(path, sizeof path, "%s/watch", gateway != NULL ? gateway : "/v3");
-    if (!store_start_etcd_transfer(
-            store, &stream->transfer, store->last_good, path, body, on_etcd_watch_closed, why,
-            sizeof why)) {
+    if (!store_start_transfer(
+            store, &stream->transfer, store->last_good, path, body, on_closed, why, sizeof why)) {
         stream->ended = true;
-        schedule_watch_callback(stream);
+        schedule_callback(stream);
     } else {
-        curl_easy_setopt(stream->transfer.easy, CURLOPT_WRITEFUNCTION, on_etcd_watch_data);
+        curl_easy_setopt(stream->transfer.easy, CURLOPT_WRITEFUNCTION, on_data);
         /* Leave the pooled connection free for the read that follows a watch event. */
         curl_easy_setopt(stream->transfer.easy, CURLOPT_FRESH_CONNECT, 1L);
     }
@@ -86,7 +85,7 @@ struct store_stream *store_start_etcd_watch(
     return stream;
 }
 
-void store_stop_etcd_watch(struct store_stream *stream)
+void store_stream_stop(struct store_stream *stream)
 {
     if (stream == NULL) {
         return;

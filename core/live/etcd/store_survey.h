@@ -14,9 +14,8 @@ struct store_survey;
 typedef void store_survey_fn(void *arg, const struct etcd_report *report);
 
 /* Starts a health check of etcd. `done` is never called before this function returns. */
-struct store_survey *store_start_etcd_health_check(
-    struct live *live, store_survey_fn *done, void *arg);
+struct store_survey *store_survey_start(struct live *live, store_survey_fn *done, void *arg);
 /* Cancels and frees an etcd health check without calling `done`. Accepts NULL. */
-void store_cancel_etcd_health_check(struct store_survey *survey);
+void store_survey_cancel(struct store_survey *survey);
 
 #endif

@@ -40,7 +40,7 @@ struct children {
 
 /* ---- Exit of a child ---- */
 
-static void close_child_streams(struct child *child)
+static void close_streams(struct child *child)
 {
     streams_close(&child->streams);
     if (child->term != NULL) {
@@ -51,7 +51,7 @@ static void close_child_streams(struct child *child)
 
 static void child_free(struct child *child)
 {
-    close_child_streams(child);
+    close_streams(child);
     event_free(child->exited);
     if (child->watched >= 0) {
         close(child->watched);
@@ -68,13 +68,13 @@ void child_peek_output(const struct child *child, struct child_result *result)
 }
 
 /* Returns true if the child has ended, even if its exit status is unknown. */
-static bool has_child_ended(struct child *child, siginfo_t *info)
+static bool has_ended(struct child *child, siginfo_t *info)
 {
     return child->pid > 0 ? spawn_try_reap(child->pid, child->sweep || child->stopped, info)
-                          : runner_has_program_exited(child->watched, info);
+                          : runner_link_try_reap(child->watched, info);
 }
 
-static void on_child_exited(evutil_socket_t fd, short what, void *arg)
+static void on_exited(evutil_socket_t fd, short what, void *arg)
 {
     struct child *child = arg;
     struct child_result result;
@@ -82,12 +82,12 @@ static void on_child_exited(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    if (!has_child_ended(child, &info)) {
+    if (!has_ended(child, &info)) {
         return;
     }
     if (child->done != NULL) {
         event_del(child->exited);
-        streams_drain_and_close_output(&child->streams);
+        streams_drain(&child->streams);
         child_peek_output(child, &result);
         if (info.si_code == CLD_EXITED) {
             result.code = info.si_status;
@@ -99,7 +99,7 @@ static void on_child_exited(evutil_socket_t fd, short what, void *arg)
     child_free(child);
 }
 
-static void send_sigterm_on_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct child *child = arg;
 
@@ -109,43 +109,43 @@ static void send_sigterm_on_timeout(evutil_socket_t fd, short what, void *arg)
     if (child->pid > 0) {
         kill(-child->pid, SIGTERM);
     } else {
-        runner_send_control_byte(child->watched, RUNNER_TERM);
+        runner_link_signal(child->watched, RUNNER_TERM);
     }
 }
 
-bool child_queue_stdin_data(struct child *child, const char *data, size_t len)
+bool child_write_stdin(struct child *child, const char *data, size_t len)
 {
-    return streams_queue_stdin_data(&child->streams, data, len);
+    return streams_write_stdin(&child->streams, data, len);
 }
 
-void child_detach_and_close_pipes(struct child *child)
+void child_detach(struct child *child)
 {
     if (child != NULL) {
         assert(!child->stopped);
         child->stopped = true;
         child->done = NULL;
-        close_child_streams(child);
+        close_streams(child);
     }
 }
 
-void child_kill_and_detach(struct child *child)
+void child_kill(struct child *child)
 {
     if (child == NULL) {
         return;
     }
     if (child->pid == 0) {
-        runner_send_control_byte(child->watched, RUNNER_STOP);
+        runner_link_signal(child->watched, RUNNER_STOP);
     } else if (child->reaped) {
-        reaper_kill_program_tree(child->pid);
+        reaper_kill(child->pid);
     } else {
-        spawn_kill_process_group(child->pid);
+        spawn_kill_group(child->pid);
     }
-    child_detach_and_close_pipes(child);
+    child_detach(child);
 }
 
 /* ---- Start of a child ---- */
 
-static bool watch_child_exit(struct child *child, int64_t term_ms)
+static bool watch_exit(struct child *child, int64_t term_ms)
 {
     struct event_base *base = child->all->base;
     struct timeval poll = {0, CHILD_POLL_MS * 1000L};
@@ -154,10 +154,10 @@ static bool watch_child_exit(struct child *child, int64_t term_ms)
         child->watched = pidfd_open(child->pid, 0);
     }
     child->exited = event_new(
-        base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST,
-        on_child_exited, child);
+        base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST, on_exited,
+        child);
     if (term_ms > 0) {
-        child->term = event_new(base, -1, 0, send_sigterm_on_timeout, child);
+        child->term = event_new(base, -1, 0, on_timeout, child);
         util_set_timer_ms(child->term, term_ms);
     }
     return event_add(child->exited, child->watched >= 0 ? NULL : &poll) == 0;
@@ -170,8 +170,7 @@ static bool spawn_child(
     int failed;
 
     if (setup->runner != NULL) {
-        child->watched =
-            runner_request_program_spawn(setup->runner, &setup->program, pipes, why, why_size);
+        child->watched = runner_link_spawn(setup->runner, &setup->program, pipes, why, why_size);
         return child->watched >= 0;
     }
     failed = spawn_program(&setup->program, pipes, &child->pid);
@@ -218,10 +217,9 @@ struct child *child_start(
         return NULL;
     }
     DL_APPEND(children->list, child);
-    if (!watch_child_exit(child, setup->term_ms) ||
-        !streams_register_pipe_events(&child->streams, setup, &pipes)) {
+    if (!watch_exit(child, setup->term_ms) || !streams_start(&child->streams, setup, &pipes)) {
         snprintf(why, why_size, "can't watch %s: %s", setup->program.argv[0], strerror(errno));
-        child_kill_and_detach(child);
+        child_kill(child);
         spawn_pipes_close(&pipes);
         return NULL;
     }
@@ -241,7 +239,7 @@ struct children *children_new(struct event_base *base)
     return children;
 }
 
-void children_kill_all_and_free(struct children *children, int timeout_ms)
+void children_free(struct children *children, int timeout_ms)
 {
     const struct timespec pause = {0, 5000000};
     struct child *child, *next;
@@ -254,13 +252,13 @@ void children_kill_all_and_free(struct children *children, int timeout_ms)
     DL_FOREACH(children->list, child)
     {
         if (!child->stopped) {
-            child_kill_and_detach(child);
+            child_kill(child);
         }
     }
     for (waited_ms = 0; children->list != NULL; waited_ms += 5) {
         DL_FOREACH_SAFE(children->list, child, next)
         {
-            if (has_child_ended(child, &info) || waited_ms >= timeout_ms) {
+            if (has_ended(child, &info) || waited_ms >= timeout_ms) {
                 child_free(child);
             }
         }
@@ -273,7 +271,7 @@ void children_kill_all_and_free(struct children *children, int timeout_ms)
 
 /* ---- Formatting results ---- */
 
-void child_copy_last_line(const char *text, size_t len, char *line, size_t size)
+void child_last_line(const char *text, size_t len, char *line, size_t size)
 {
     size_t end = len, begin, n = 0;
 
@@ -290,11 +288,11 @@ void child_copy_last_line(const char *text, size_t len, char *line, size_t size)
     text_repair_utf8(line);
 }
 
-void child_format_exit_status(const struct child_result *result, char *text, size_t size)
+void child_format_exit(const struct child_result *result, char *text, size_t size)
 {
     char line[160];
 
-    child_copy_last_line(result->err, result->err_len, line, sizeof line);
+    child_last_line(result->err, result->err_len, line, sizeof line);
     if (result->signal != 0) {
         snprintf(text, size, "killed by signal %d (%s)", result->signal, strsignal(result->signal));
     } else if (result->code < 0) {

@@ -2,7 +2,7 @@
  *
  * Each child has its own session and process group, / as its directory, the given environment,
  * three pipes and no other descriptor. It is started by posix_spawn, which does not copy the
- * daemon's memory. `done` is called once when the child ends, unless child_kill_and_detach was
+ * daemon's memory. `done` is called once when the child ends, unless child_kill was
  * called first. The child is reaped here through a pidfd, or by the runner that started it and
  * reports its exit.
  *
@@ -40,7 +40,7 @@ struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool keep_stdin;            /* keep stdin open for child_queue_stdin_data */
+    bool keep_stdin;            /* keep stdin open for child_write_stdin */
     size_t output_max;          /* bytes to keep of stdout, and of stderr */
     size_t errors_min;          /* bytes of stderr to keep even if output_max is smaller */
     int64_t term_ms;            /* delay until the process group gets SIGTERM; 0: never */
@@ -59,7 +59,7 @@ struct child_setup {
 struct children *children_new(struct event_base *base);
 
 /* Kills all process groups and waits at most `timeout_ms` for the children. Calls no `done`. */
-void children_kill_all_and_free(struct children *children, int timeout_ms);
+void children_free(struct children *children, int timeout_ms);
 
 /* Starts a child process; `setup` need not outlive the call. Returns NULL with a message in `why`
  * on failure. `done` is never called before this function returns. */
@@ -68,22 +68,22 @@ struct child *child_start(
 
 /* Sends SIGKILL to the child's process group or, if program.reaped is set, to all its descendants.
  * `done` is not called, and the caller must not use `child` again. Accepts NULL. */
-void child_kill_and_detach(struct child *child);
+void child_kill(struct child *child);
 
-/* Like child_kill_and_detach, but only closes the pipes and lets the child exit by itself. Accepts
+/* Like child_kill, but only closes the pipes and lets the child exit by itself. Accepts
  * NULL. */
-void child_detach_and_close_pipes(struct child *child);
+void child_detach(struct child *child);
 
 /* Queues data for stdin (needs keep_stdin). Returns false if stdin is closed or the buffer full. */
-bool child_queue_stdin_data(struct child *child, const char *data, size_t len);
+bool child_write_stdin(struct child *child, const char *data, size_t len);
 
 /* Fills `result` with the output that the child has produced so far. */
 void child_peek_output(const struct child *child, struct child_result *result);
 
 /* Formats a child's result: "exit 3: <last line of stderr>", or "killed by signal 9 (Killed)". */
-void child_format_exit_status(const struct child_result *result, char *text, size_t size);
+void child_format_exit(const struct child_result *result, char *text, size_t size);
 
 /* Copies the last non-empty line of `text` to `line`, without control characters; "" if none. */
-void child_copy_last_line(const char *text, size_t len, char *line, size_t size);
+void child_last_line(const char *text, size_t len, char *line, size_t size);
 
 #endif

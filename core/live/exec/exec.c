@@ -21,7 +21,7 @@ struct exec {
     char **secrets;
 };
 
-static void copy_redacted_child_output(
+static void copy_output(
     const struct exec *exec, const struct child_result *child, struct world_result *result)
 {
     secrets_redact(exec->secrets, (char *)child->out, child->out_len);
@@ -33,20 +33,20 @@ static void copy_redacted_child_output(
     result->truncated = child->truncated;
 }
 
-static void on_local_program_exited(void *arg, const struct child_result *child)
+static void on_exited(void *arg, const struct child_result *child)
 {
     struct exec *exec = arg;
     char text[1024];
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = child->code, .detail = text};
 
     exec->child = NULL;
-    copy_redacted_child_output(exec, child, &result);
+    copy_output(exec, child, &result);
     if (child->timed_out) {
         snprintf(
             text, sizeof text, "timed out after %.6g s: the command was terminated",
             (double)exec->head.timeout_ms / 1000);
     } else {
-        child_format_exit_status(child, text, sizeof text);
+        child_format_exit(child, text, sizeof text);
         if (child->code >= 0 && !CHILD_CODE_NOT_RUN(child->code)) {
             result.outcome = child->code == 0 ? WORLD_OK : WORLD_FAIL;
         }
@@ -55,7 +55,7 @@ static void on_local_program_exited(void *arg, const struct child_result *child)
 }
 
 /* Stores the malloc'd "NAME=value" in `env`, replacing any earlier value of the variable. */
-static void set_env_variable(char **env, char *assignment)
+static void set_variable(char **env, char *assignment)
 {
     while (*env != NULL && strncmp(*env, assignment, strcspn(assignment, "=") + 1) != 0) {
         env++;
@@ -65,27 +65,26 @@ static void set_env_variable(char **env, char *assignment)
 }
 
 /* Builds the program's environment, including secrets. The caller frees it with
- * secrets_wipe_and_free. */
-static char **build_program_environment(const struct world_request *wanted, char *const *secrets)
+ * secrets_free. */
+static char **build_environment(const struct world_request *wanted, char *const *secrets)
 {
     const struct world_pair *pair = wanted->u.exec.env;
     int count = wanted->u.exec.n_env + wanted->u.exec.n_secrets;
     char **env = calloc((size_t)count + SPAWN_ENVIRONMENT_MAX, sizeof *env);
 
-    for (const char *const *common = spawn_build_default_environment(); *common != NULL; common++) {
-        set_env_variable(env, strdup(*common));
+    for (const char *const *common = spawn_default_environment(); *common != NULL; common++) {
+        set_variable(env, strdup(*common));
     }
     for (int i = 0; i < wanted->u.exec.n_env; i++) {
-        set_env_variable(env, text_format_alloc("%s=%s", pair[i].name, pair[i].value));
+        set_variable(env, text_format_alloc("%s=%s", pair[i].name, pair[i].value));
     }
     for (int i = 0; i < wanted->u.exec.n_secrets; i++) {
-        set_env_variable(
-            env, text_format_alloc("%s=%s", wanted->u.exec.secret[i].name, secrets[i]));
+        set_variable(env, text_format_alloc("%s=%s", wanted->u.exec.secret[i].name, secrets[i]));
     }
     return env;
 }
 
-static bool start_local_program(
+static bool exec_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct exec *exec = (struct exec *)request;
@@ -99,48 +98,48 @@ static bool start_local_program(
         .errors_min = EXEC_ERRORS_MIN,
         .term_ms = request->timeout_ms - (grace_ms < EXEC_GRACE_MS ? grace_ms : EXEC_GRACE_MS),
         .runner = request->live->runner,
-        .done = on_local_program_exited,
+        .done = on_exited,
         .arg = exec,
         .on_stdout = wanted->u.exec.on_output,
         .output_arg = wanted->u.exec.output_arg,
     };
     char **env = NULL;
 
-    exec->secrets = secrets_read_for_command(request->live->config, wanted, why, why_size);
+    exec->secrets = secrets_read(request->live->config, wanted, why, why_size);
     if (exec->secrets == NULL) {
         return false;
     }
     if (wanted->u.exec.n_env + wanted->u.exec.n_secrets > 0) {
-        env = build_program_environment(wanted, exec->secrets);
+        env = build_environment(wanted, exec->secrets);
         setup.program.env = (const char *const *)env;
     }
     exec->child = child_start(request->live->children, &setup, why, why_size);
-    secrets_wipe_and_free(env);
+    secrets_free(env);
     return exec->child != NULL;
 }
 
-static void collect_output_on_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     const struct exec *exec = (struct exec *)request;
     struct child_result child;
 
     child_peek_output(exec->child, &child);
-    copy_redacted_child_output(exec, &child, result);
+    copy_output(exec, &child, result);
 }
 
-static void kill_local_program(struct live_request *request)
+static void exec_stop(struct live_request *request)
 {
     struct exec *exec = (struct exec *)request;
 
-    child_kill_and_detach(exec->child);
-    secrets_wipe_and_free(exec->secrets);
+    child_kill(exec->child);
+    secrets_free(exec->secrets);
 }
 
 const struct live_kind live_kind_exec = {
     .size = sizeof(struct exec),
-    .start = start_local_program,
-    .stop = kill_local_program,
+    .start = exec_start,
+    .stop = exec_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
-    .at_deadline = collect_output_on_timeout,
+    .at_deadline = on_timeout,
 };

@@ -39,7 +39,7 @@ struct hook {
 
 /* ---- Collecting results ---- */
 
-static bool append_to_text_buffer(struct text *text, const char *piece, size_t len)
+static bool append_text(struct text *text, const char *piece, size_t len)
 {
     size_t room = sizeof text->at - 1 - text->len;
     size_t keep = len < room ? len : room;
@@ -51,19 +51,18 @@ static bool append_to_text_buffer(struct text *text, const char *piece, size_t l
 }
 
 /* Appends to the summary of failures: "10-mail: exit 1: no route; 20-web: timed out after 5 s". */
-static void append_to_failure_summary(struct hook *hook, const char *name, const char *what)
+static void append_failure(struct hook *hook, const char *name, const char *what)
 {
     if (hook->summary.len > 0) {
-        append_to_text_buffer(&hook->summary, "; ", 2);
+        append_text(&hook->summary, "; ", 2);
     }
-    append_to_text_buffer(&hook->summary, name, strlen(name));
-    append_to_text_buffer(&hook->summary, ": ", 2);
-    append_to_text_buffer(&hook->summary, what, strlen(what));
+    append_text(&hook->summary, name, strlen(name));
+    append_text(&hook->summary, ": ", 2);
+    append_text(&hook->summary, what, strlen(what));
 }
 
 /* Passes the result of one hook program to the request's optional `ended` callback. */
-static void report_single_hook_result(
-    struct hook *hook, const char *name, const struct world_hook_end *ended)
+static void report_result(struct hook *hook, const char *name, const struct world_hook_end *ended)
 {
     struct world_hook_end end = *ended;
 
@@ -77,46 +76,46 @@ static void report_single_hook_result(
     }
 }
 
-static void record_unknown_hook_outcome(struct hook *hook, const char *name, const char *why)
+static void record_unknown(struct hook *hook, const char *name, const char *why)
 {
     hook->n_unknown++;
-    append_to_failure_summary(hook, name, why);
+    append_failure(hook, name, why);
 }
 
 /* ---- Selecting the programs ---- */
 
-static void report_rejected_hook_file(struct hook *hook, const char *name, const char *why)
+static void report_rejected(struct hook *hook, const char *name, const char *why)
 {
     char text[512];
 
-    record_unknown_hook_outcome(hook, name, why);
-    report_single_hook_result(hook, name, &(struct world_hook_end){.detail = why});
+    record_unknown(hook, name, why);
+    report_result(hook, name, &(struct world_hook_end){.detail = why});
     snprintf(text, sizeof text, "%s/%s %s", hook->directory, name, why);
     live_log(hook->head.live, WORLD_WARNING, "hook", text);
 }
 
-static void collect_hook_programs(struct hook *hook)
+static void collect_programs(struct hook *hook)
 {
     struct hooks_folder folder;
     int i;
 
     hooks_scan_directory(hook->directory, &folder);
     if (folder.error != 0 && folder.error != ENOENT) {
-        record_unknown_hook_outcome(hook, hook->directory, strerror(folder.error));
+        record_unknown(hook, hook->directory, strerror(folder.error));
     }
     if (folder.refused[0] != 0 && folder.n > 0) {
-        report_rejected_hook_file(hook, "", folder.refused);
+        report_rejected(hook, "", folder.refused);
     }
     for (i = 0; i < folder.n && folder.refused[0] == 0; i++) {
         struct hooks_file *file = &folder.file[i];
 
         if (file->state == HOOKS_ON && hook->n == HOOKS_MAX) {
-            report_rejected_hook_file(hook, file->name, "refused: there are too many hooks");
+            report_rejected(hook, file->name, "refused: there are too many hooks");
         } else if (file->state == HOOKS_ON) {
             hook->name[hook->n++] = file->name;
             file->name = NULL;
         } else if (file->state == HOOKS_REFUSED) {
-            report_rejected_hook_file(hook, file->name, file->why);
+            report_rejected(hook, file->name, file->why);
         }
     }
     hooks_folder_fini(&folder);
@@ -124,17 +123,17 @@ static void collect_hook_programs(struct hook *hook)
 
 /* ---- Environment and standard input ---- */
 
-static void add_env_variable(struct hook *hook, const char *name, const char *value)
+static void add_variable(struct hook *hook, const char *name, const char *value)
 {
     if (hook->n_env < HOOKS_FACTS_MAX + 8) {
         hook->env[hook->n_env++] = text_format_alloc("%s%s", name, value);
     }
 }
 
-static void build_hook_environment(struct hook *hook, const struct world_request *wanted)
+static void build_environment(struct hook *hook, const struct world_request *wanted)
 {
     const struct hooks_user *user = &hook->user;
-    const char *const *common = spawn_build_default_environment();
+    const char *const *common = spawn_default_environment();
     /* baton-runner, which starts hooks as another user, adds the default environment variables
      * itself. */
     bool by_runner = hook->head.live->runner != NULL;
@@ -143,23 +142,23 @@ static void build_hook_environment(struct hook *hook, const struct world_request
 
     for (i = 0; common[i] != NULL && !by_runner; i++) {
         if (!user->other || strncmp(common[i], "HOME=", 5) != 0) {
-            add_env_variable(hook, "", common[i]);
+            add_variable(hook, "", common[i]);
         }
     }
     if (user->other && !by_runner) {
-        add_env_variable(hook, "HOME=", user->home);
+        add_variable(hook, "HOME=", user->home);
     }
     if (user->other) {
-        add_env_variable(hook, "USER=", user->name);
+        add_variable(hook, "USER=", user->name);
     }
-    add_env_variable(hook, "BATON_EVENT=", hook->event);
-    add_env_variable(hook, "BATON_TIME=", date_format(wanted->u.hook.wall_ms, false, when));
+    add_variable(hook, "BATON_EVENT=", hook->event);
+    add_variable(hook, "BATON_TIME=", date_format(wanted->u.hook.wall_ms, false, when));
     for (i = 0; i < wanted->u.hook.n_facts; i++) {
         const struct world_pair *fact = &wanted->u.hook.fact[i];
 
         if (strcmp(fact->name, "EVENT") != 0) {
             snprintf(name, sizeof name, "BATON_%s=", fact->name);
-            add_env_variable(hook, name, fact->value != NULL ? fact->value : "");
+            add_variable(hook, name, fact->value != NULL ? fact->value : "");
         }
     }
 }
@@ -183,8 +182,7 @@ static char *build_event_json(const struct hook *hook, const struct world_reques
                                                                           : fact->name[c]);
         }
         name[c] = 0;
-        json_object_set_new(
-            facts, name, text_to_json_string(fact->value != NULL ? fact->value : ""));
+        json_object_set_new(facts, name, text_to_json(fact->value != NULL ? fact->value : ""));
     }
     text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);
@@ -193,7 +191,7 @@ static char *build_event_json(const struct hook *hook, const struct world_reques
 
 /* ---- Running the programs in sequence ---- */
 
-static void copy_hook_output(const struct hook *hook, struct world_result *result)
+static void copy_output(const struct hook *hook, struct world_result *result)
 {
     result->detail = hook->summary.at;
     result->out = hook->out.at;
@@ -203,21 +201,20 @@ static void copy_hook_output(const struct hook *hook, struct world_result *resul
     result->truncated = hook->truncated;
 }
 
-static void report_combined_hook_outcome(struct hook *hook)
+static void finish_request(struct hook *hook)
 {
     char text[128];
     struct world_result result = {.outcome = WORLD_OK, .code = hook->n_ok > 0 ? 0 : -1};
 
-    copy_hook_output(hook, &result);
+    copy_output(hook, &result);
     if (hook->n_failed > 0) {
         result.outcome = WORLD_FAIL;
         result.code = hook->first_exit_code;
     } else if (hook->n_unknown > 0) {
         result.outcome = WORLD_UNKNOWN;
-    } else if (
-        hooks_classify_notify_veto_or_confirm(hook->event) == HOOKS_CONFIRM && hook->n_ok == 0) {
+    } else if (hooks_event_kind(hook->event) == HOOKS_CONFIRM && hook->n_ok == 0) {
         result.outcome = WORLD_UNKNOWN;
-        append_to_failure_summary(
+        append_failure(
             hook, hook->directory,
             hook->n_skipped > 0 ? "no hook applies to this group" : "there is no hook to run");
     } else {
@@ -232,8 +229,7 @@ static void report_combined_hook_outcome(struct hook *hook)
 static void run_next_hook(struct hook *hook);
 
 /* Replaces the shell's error for a hook that could not be run, if a more exact cause is found. */
-static void describe_hook_shebang_problem(
-    const struct hook *hook, const char *name, char *text, size_t size)
+static void explain_exec_error(const struct hook *hook, const char *name, char *text, size_t size)
 {
     char path[4096], what[200];
 
@@ -258,25 +254,24 @@ static void on_hook_exited(void *arg, const struct child_result *child)
 
     hook->child = NULL;
     event_del(hook->limit);
-    hook->truncated = !append_to_text_buffer(&hook->out, child->out, child->out_len) ||
-                      hook->truncated || child->truncated;
     hook->truncated =
-        !append_to_text_buffer(&hook->err, child->err, child->err_len) || hook->truncated;
-    child_format_exit_status(child, text, sizeof text);
+        !append_text(&hook->out, child->out, child->out_len) || hook->truncated || child->truncated;
+    hook->truncated = !append_text(&hook->err, child->err, child->err_len) || hook->truncated;
+    child_format_exit(child, text, sizeof text);
     if (child->timed_out) {
         snprintf(text, sizeof text, "timed out after %.6g s", (double)hook->limit_ms / 1000);
     } else if (CHILD_CODE_NOT_RUN(child->code)) {
-        describe_hook_shebang_problem(hook, name, text, sizeof text);
+        explain_exec_error(hook, name, text, sizeof text);
     }
-    report_single_hook_result(hook, name, &end);
+    report_result(hook, name, &end);
     if (!end.exited) {
-        record_unknown_hook_outcome(hook, name, text);
+        record_unknown(hook, name, text);
     } else if (child->code == HOOKS_EXIT_SKIP) {
         hook->n_skipped++;
     } else if (child->code != 0) {
         hook->first_exit_code = hook->n_failed == 0 ? child->code : hook->first_exit_code;
         hook->n_failed++;
-        append_to_failure_summary(hook, name, text);
+        append_failure(hook, name, text);
     } else {
         hook->n_ok++;
     }
@@ -294,11 +289,11 @@ static void on_hook_timeout(evutil_socket_t fd, short what, void *arg)
     (void)what;
     snprintf(text, sizeof text, "timed out after %.6g s, killed", (double)hook->limit_ms / 1000);
     child_peek_output(hook->child, &output);
-    report_single_hook_result(
+    report_result(
         hook, name, &(struct world_hook_end){.detail = text, .out = output.out, .err = output.err});
-    child_kill_and_detach(hook->child);
+    child_kill(hook->child);
     hook->child = NULL;
-    record_unknown_hook_outcome(hook, name, text);
+    record_unknown(hook, name, text);
     run_next_hook(hook);
 }
 
@@ -316,7 +311,7 @@ static void set_hook_timeout(struct hook *hook)
     util_set_timer_ms(hook->limit, hook->limit_ms);
 }
 
-static bool start_hook_program(struct hook *hook, const char *name)
+static bool start_program(struct hook *hook, const char *name)
 {
     const struct hooks_user *user = &hook->user;
     const struct privileges_user as = {user->uid, user->gid, user->n_groups, user->group};
@@ -341,8 +336,8 @@ static bool start_hook_program(struct hook *hook, const char *name)
     snprintf(path, sizeof path, "%s/%s", hook->directory, name);
     hook->child = child_start(hook->head.live->children, &setup, why, sizeof why);
     if (hook->child == NULL) {
-        report_single_hook_result(hook, name, &(struct world_hook_end){.detail = why});
-        record_unknown_hook_outcome(hook, name, why);
+        report_result(hook, name, &(struct world_hook_end){.detail = why});
+        record_unknown(hook, name, why);
     }
     return hook->child != NULL;
 }
@@ -350,7 +345,7 @@ static bool start_hook_program(struct hook *hook, const char *name)
 /* Returns true if a hook that may veto a move did not succeed. Later hooks are then skipped. */
 static bool is_move_vetoed(const struct hook *hook)
 {
-    return hooks_classify_notify_veto_or_confirm(hook->event) == HOOKS_VETO &&
+    return hooks_event_kind(hook->event) == HOOKS_VETO &&
            (hook->n_failed > 0 || hook->n_unknown > 0);
 }
 
@@ -362,17 +357,17 @@ static void run_next_hook(struct hook *hook)
         hook->program_began_us = live_uptime_us();
         set_hook_timeout(hook);
         hook->next++;
-        if (start_hook_program(hook, name)) {
+        if (start_program(hook, name)) {
             return;
         }
         event_del(hook->limit);
     }
-    report_combined_hook_outcome(hook);
+    finish_request(hook);
 }
 
 /* ---- The request kind ---- */
 
-static bool start_hooks_for_event(
+static bool hooks_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct hook *hook = (struct hook *)request;
@@ -386,9 +381,7 @@ static bool start_hooks_for_event(
     }
     snprintf(hook->event, sizeof hook->event, "%s", event);
     /* The configured hook timeout does not apply to hooks that a policy runs, such as fences. */
-    hook->limit_max_ms = hooks_classify_notify_veto_or_confirm(event) == HOOKS_CONFIRM
-                             ? 0
-                             : config->hooks_deadline_ms;
+    hook->limit_max_ms = hooks_event_kind(event) == HOOKS_CONFIRM ? 0 : config->hooks_deadline_ms;
     hook->user = request->live->hooks_user;
     hook->ended = wanted->u.hook.ended;
     hook->ended_arg = wanted->u.hook.ended_arg;
@@ -396,38 +389,38 @@ static bool start_hooks_for_event(
     hook->directory = text_format_alloc(
         "%s/%s.d", config->hooks_directory != NULL ? config->hooks_directory : "", event);
     if (config->hooks_directory != NULL) {
-        collect_hook_programs(hook);
+        collect_programs(hook);
     }
     if (hook->n > 0 && hook->user.problem[0] != 0) {
         snprintf(why, why_size, "%s", hook->user.problem);
         return false;
     }
-    build_hook_environment(hook, wanted);
+    build_environment(hook, wanted);
     hook->json =
         wanted->u.hook.json != NULL ? strdup(wanted->u.hook.json) : build_event_json(hook, wanted);
     run_next_hook(hook);
     return true;
 }
 
-static void fill_hook_result_on_timeout(struct live_request *request, struct world_result *result)
+static void on_request_timeout(struct live_request *request, struct world_result *result)
 {
     struct hook *hook = (struct hook *)request;
 
     if (hook->next > 0) {
-        append_to_failure_summary(hook, hook->name[hook->next - 1], "timed out, killed");
+        append_failure(hook, hook->name[hook->next - 1], "timed out, killed");
     }
     /* A hook that has already failed decides the outcome, regardless of the unfinished hooks. */
     result->outcome = hook->n_failed > 0 ? WORLD_FAIL : result->outcome;
     result->code = hook->n_failed > 0 ? hook->first_exit_code : -1;
-    copy_hook_output(hook, result);
+    copy_output(hook, result);
 }
 
-static void kill_hook_and_free_its_state(struct live_request *request)
+static void hooks_stop(struct live_request *request)
 {
     struct hook *hook = (struct hook *)request;
     int i;
 
-    child_kill_and_detach(hook->child);
+    child_kill(hook->child);
     if (hook->limit != NULL) {
         event_free(hook->limit);
     }
@@ -443,8 +436,8 @@ static void kill_hook_and_free_its_state(struct live_request *request)
 
 const struct live_kind live_kind_hook = {
     .size = sizeof(struct hook),
-    .start = start_hooks_for_event,
-    .stop = kill_hook_and_free_its_state,
+    .start = hooks_start,
+    .stop = hooks_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = fill_hook_result_on_timeout,
+    .at_deadline = on_request_timeout,
 };

@@ -38,7 +38,7 @@ extern const struct hooks_event hooks_events[];
 extern const size_t hooks_n_events;
 
 /* Returns the role of an event's hooks; HOOKS_CONFIRM for an event that a policy defines. */
-enum hook_role hooks_classify_notify_veto_or_confirm(const char *event);
+enum hook_role hooks_event_kind(const char *event);
 
 /* ---- The user that runs hooks ---- */
 
@@ -57,7 +57,7 @@ struct hooks_user {
 /* Looks up the hook user `name` (NULL: HOOKS_USER if usable, else the daemon's user). Blocks, so it
  * is only for start and reload. Returns BATON_INVALID and sets `problem` if the user is missing or
  * can't be used: switching users needs root or a runner. */
-enum baton_err hooks_look_up_user_account(
+enum baton_err hooks_find_user(
     const char *name, bool has_runner, struct hooks_user *user, struct baton_error *error);
 
 /* ---- Scanning a hook directory ---- */

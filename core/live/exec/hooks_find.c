@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum baton_err hooks_look_up_user_account(
+enum baton_err hooks_find_user(
     const char *name, bool has_runner, struct hooks_user *user, struct baton_error *error)
 {
     bool can_switch_user = has_runner || geteuid() == 0;
@@ -56,7 +56,7 @@ enum baton_err hooks_look_up_user_account(
 }
 
 /* Returns true if the name marks a disabled hook or a leftover of an editor or package manager. */
-static bool is_disabled_or_backup_file_name(const char *name)
+static bool is_disabled_name(const char *name)
 {
     static const char *const ends[] = {"~",     ".bak", ".orig", ".rej",     ".old",
                                        ".save", ".swp", ".tmp",  ".disabled"};
@@ -82,15 +82,13 @@ static bool is_path_untrusted(const char *path, enum trust_rule rule, char why[H
     static const char prefix[] = "refused: ";
 
     memcpy(why, prefix, sizeof prefix);
-    if (trust_check_file_and_parent_dirs(
-            path, rule, why + strlen(prefix), HOOKS_WHY_MAX - strlen(prefix))) {
+    if (trust_check_path(path, rule, why + strlen(prefix), HOOKS_WHY_MAX - strlen(prefix))) {
         why[0] = '\0';
     }
     return why[0] != '\0';
 }
 
-static void classify_and_add_hook_file(
-    struct hooks_folder *folder, const char *folder_path, const char *name)
+static void add_file(struct hooks_folder *folder, const char *folder_path, const char *name)
 {
     struct hooks_file file = {.state = HOOKS_ON};
     char path[PATH_MAX];
@@ -109,7 +107,7 @@ static void classify_and_add_hook_file(
     } else if (is_path_untrusted(path, TRUST_FILE, file.why)) {
         file.state = HOOKS_REFUSED;
     }
-    if (is_disabled_or_backup_file_name(name)) {
+    if (is_disabled_name(name)) {
         file.state = HOOKS_OFF;
     }
     file.name = strdup(name);
@@ -117,7 +115,7 @@ static void classify_and_add_hook_file(
     folder->file[folder->n++] = file;
 }
 
-static int compare_hook_names(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(((const struct hooks_file *)a)->name, ((const struct hooks_file *)b)->name);
 }
@@ -134,7 +132,7 @@ void hooks_scan_directory(const char *path, struct hooks_folder *folder)
     } else {
         is_path_untrusted(path, TRUST_DIRECTORY, folder->refused);
         while (folder->n <= HOOKS_FILES_MAX && (entry = readdir(directory)) != NULL) {
-            classify_and_add_hook_file(folder, path, entry->d_name);
+            add_file(folder, path, entry->d_name);
         }
         if (folder->n > HOOKS_FILES_MAX) {
             snprintf(
@@ -145,7 +143,7 @@ void hooks_scan_directory(const char *path, struct hooks_folder *folder)
         closedir(directory);
     }
     if (folder->n > 1) {
-        qsort(folder->file, (size_t)folder->n, sizeof folder->file[0], compare_hook_names);
+        qsort(folder->file, (size_t)folder->n, sizeof folder->file[0], compare_names);
     }
 }
 
@@ -228,7 +226,7 @@ const struct hooks_event hooks_events[] = {
 };
 const size_t hooks_n_events = sizeof hooks_events / sizeof hooks_events[0];
 
-enum hook_role hooks_classify_notify_veto_or_confirm(const char *event)
+enum hook_role hooks_event_kind(const char *event)
 {
     size_t i;
 

@@ -36,7 +36,7 @@ static pid_t read_pid_file(const char *file, char *why, size_t why_size)
     return (pid_t)pid;
 }
 
-static void on_watched_process_exited(evutil_socket_t fd, short what, void *arg)
+static void on_exited(evutil_socket_t fd, short what, void *arg)
 {
     struct process *process = arg;
 
@@ -45,7 +45,7 @@ static void on_watched_process_exited(evutil_socket_t fd, short what, void *arg)
     live_request_end_printf(&process->head, WORLD_FAIL, -1, "the process has ended");
 }
 
-static bool start_watching_process_exit(
+static bool watch_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct process *process = (struct process *)request;
@@ -64,8 +64,7 @@ static bool start_watching_process_exit(
         snprintf(why, why_size, "process %d can't be watched: %s", (int)pid, strerror(errno));
         return false;
     }
-    process->event =
-        event_new(request->live->base, process->fd, EV_READ, on_watched_process_exited, process);
+    process->event = event_new(request->live->base, process->fd, EV_READ, on_exited, process);
     if (event_add(process->event, NULL) != 0) {
         snprintf(why, why_size, "process %d can't be watched: %s", (int)pid, strerror(errno));
         return false;
@@ -73,7 +72,7 @@ static bool start_watching_process_exit(
     return true;
 }
 
-static void stop_watching_process_exit(struct live_request *request)
+static void watch_stop(struct live_request *request)
 {
     struct process *process = (struct process *)request;
 
@@ -87,8 +86,8 @@ static void stop_watching_process_exit(struct live_request *request)
 
 const struct live_kind live_kind_process = {
     .size = sizeof(struct process),
-    .start = start_watching_process_exit,
-    .stop = stop_watching_process_exit,
+    .start = watch_start,
+    .stop = watch_stop,
     .on_deadline = WORLD_OK,
     .observes = true,
 };

@@ -16,8 +16,7 @@ struct runner_link {
     const char *socket; /* baton-runner's socket path; NULL if batond started it itself */
 };
 
-static void drop_privileges_and_exec_runner(
-    int fd, const struct hooks_user *user, const char *program)
+static void exec_runner(int fd, const struct hooks_user *user, const char *program)
 {
     const struct privileges_user as = {user->uid, user->gid, user->n_groups, user->group};
     const char *argv[] = {"baton-runner", NULL};
@@ -26,22 +25,20 @@ static void drop_privileges_and_exec_runner(
     if (setsid() > 0 && chdir("/") == 0 && dup2(fd, STDIN_FILENO) == STDIN_FILENO &&
         fcntl(STDIN_FILENO, F_SETFD, 0) == 0 && /* dup2 keeps FD_CLOEXEC if fd is 0 */
         close_range(3, ~0U, 0) == 0 && privileges_drop_all(&as)) {
-        execve(program, (char *const *)argv, (char *const *)spawn_build_default_environment());
+        execve(program, (char *const *)argv, (char *const *)spawn_default_environment());
     }
     dprintf(
         STDERR_FILENO, "batond: can't run %s as %s: %s\n", program, user->name, strerror(errno));
     _exit(126);
 }
 
-enum baton_err runner_fork_helper_process(
-    const struct hooks_user *user, int *out, struct baton_error *error)
+enum baton_err runner_link_fork(const struct hooks_user *user, int *out, struct baton_error *error)
 {
     char program[512];
     int pair[2];
     pid_t pid;
 
-    spawn_find_helper_program(
-        "baton-runner", "BATON_RUNNER", BATON_RUNNER_PATH, program, sizeof program);
+    spawn_find_helper("baton-runner", "BATON_RUNNER", BATON_RUNNER_PATH, program, sizeof program);
     if (access(program, X_OK) != 0) {
         return baton_fail(
             error, BATON_IO,
@@ -55,7 +52,7 @@ enum baton_err runner_fork_helper_process(
     }
     pid = fork();
     if (pid == 0) {
-        drop_privileges_and_exec_runner(pair[1], user, program);
+        exec_runner(pair[1], user, program);
     }
     close(pair[1]);
     if (pid < 0) {
@@ -147,7 +144,7 @@ static bool send_spawn_request(
     return sendmsg(link->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) == (ssize_t)len;
 }
 
-int runner_request_program_spawn(
+int runner_link_spawn(
     struct runner_link *link, const struct program *program, const struct spawn_pipes *pipes,
     char *why, size_t why_size)
 {
@@ -190,15 +187,14 @@ int runner_request_program_spawn(
     return pair[0];
 }
 
-void runner_send_control_byte(int program, char command)
+void runner_link_signal(int program, char command)
 {
     if (send(program, &command, 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
-        errno =
-            0; /* the program or the runner has exited; runner_has_program_exited reports that */
+        errno = 0; /* the program or the runner has exited; runner_link_try_reap reports that */
     }
 }
 
-bool runner_has_program_exited(int program, siginfo_t *info)
+bool runner_link_try_reap(int program, siginfo_t *info)
 {
     struct runner_end end;
     ssize_t got = recv(program, &end, sizeof end, MSG_DONTWAIT);

@@ -24,7 +24,7 @@ static void stream_close(struct stream *stream)
 }
 
 /* Reads once from the stream. Returns false if no data is available, at EOF, or on an error. */
-static bool read_output_pipe_once(struct streams *streams, struct stream *stream)
+static bool read_output(struct streams *streams, struct stream *stream)
 {
     static char buffer[STREAM_READ_MAX];
     ssize_t got = read(stream->fd, buffer, sizeof buffer);
@@ -45,7 +45,7 @@ static bool read_output_pipe_once(struct streams *streams, struct stream *stream
     return false;
 }
 
-static void resume_reading_output_pipes(evutil_socket_t fd, short what, void *arg)
+static void resume_output(evutil_socket_t fd, short what, void *arg)
 {
     struct streams *streams = arg;
 
@@ -61,11 +61,10 @@ static void resume_reading_output_pipes(evutil_socket_t fd, short what, void *ar
 
 /* Briefly stops reading from a child that floods its output. The child then blocks on its full
  * pipe, and the event loop has time for other work. */
-static void pause_reading_output_pipe(struct streams *streams, struct stream *stream)
+static void pause_output(struct streams *streams, struct stream *stream)
 {
     if (streams->throttle_timer == NULL) {
-        streams->throttle_timer =
-            event_new(streams->base, -1, 0, resume_reading_output_pipes, streams);
+        streams->throttle_timer = event_new(streams->base, -1, 0, resume_output, streams);
     }
     util_set_timer_us(streams->throttle_timer, STREAM_PAUSE_US);
     event_del(stream->event);
@@ -77,17 +76,16 @@ static void on_output_readable(evutil_socket_t fd, short what, void *arg)
     struct stream *stream = fd == streams->out.fd ? &streams->out : &streams->err;
 
     (void)what;
-    if (read_output_pipe_once(streams, stream) && streams->throttle && stream->len == stream->max) {
-        pause_reading_output_pipe(streams, stream);
+    if (read_output(streams, stream) && streams->throttle && stream->len == stream->max) {
+        pause_output(streams, stream);
     }
 }
 
-static void drain_and_close_output_pipe(struct streams *streams, struct stream *stream)
+static void drain_output(struct streams *streams, struct stream *stream)
 {
     int i;
 
-    for (i = 0;
-         i < STREAM_DRAIN_MAX && stream->event != NULL && read_output_pipe_once(streams, stream);
+    for (i = 0; i < STREAM_DRAIN_MAX && stream->event != NULL && read_output(streams, stream);
          i++) {
     }
     stream_close(stream);
@@ -128,7 +126,7 @@ static void on_stdin_writable(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t len)
+bool streams_write_stdin(struct streams *streams, const char *text, size_t len)
 {
     size_t left = streams->input_len - streams->input_sent;
     char *all;
@@ -148,7 +146,7 @@ bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t 
 
 /* ---- All three streams ---- */
 
-static bool start_reading_output_pipe(struct streams *streams, struct stream *stream, int *fd)
+static bool start_output(struct streams *streams, struct stream *stream, int *fd)
 {
     stream->event =
         event_new(streams->base, *fd, EV_READ | EV_PERSIST, on_output_readable, streams);
@@ -157,8 +155,7 @@ static bool start_reading_output_pipe(struct streams *streams, struct stream *st
     return event_add(stream->event, NULL) == 0;
 }
 
-static bool start_writing_child_stdin(
-    struct streams *streams, const struct child_setup *setup, int *fd)
+static bool start_stdin(struct streams *streams, const struct child_setup *setup, int *fd)
 {
     if (setup->input_len == 0 && !setup->keep_stdin) {
         return true;
@@ -186,18 +183,18 @@ void streams_init(struct streams *streams, struct event_base *base, const struct
     streams->throttle = setup->program.reaped;
 }
 
-bool streams_register_pipe_events(
+bool streams_start(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes)
 {
-    return start_reading_output_pipe(streams, &streams->out, &pipes->out[0]) &&
-           start_reading_output_pipe(streams, &streams->err, &pipes->err[0]) &&
-           start_writing_child_stdin(streams, setup, &pipes->in[1]);
+    return start_output(streams, &streams->out, &pipes->out[0]) &&
+           start_output(streams, &streams->err, &pipes->err[0]) &&
+           start_stdin(streams, setup, &pipes->in[1]);
 }
 
-void streams_drain_and_close_output(struct streams *streams)
+void streams_drain(struct streams *streams)
 {
-    drain_and_close_output_pipe(streams, &streams->out);
-    drain_and_close_output_pipe(streams, &streams->err);
+    drain_output(streams, &streams->out);
+    drain_output(streams, &streams->err);
 }
 
 void streams_close(struct streams *streams)

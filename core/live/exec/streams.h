@@ -24,7 +24,7 @@ struct streams {
     size_t input_len, input_sent;
     struct stream out, err;
     bool truncated;
-    bool keep_stdin; /* stdin stays open for streams_queue_stdin_data */
+    bool keep_stdin; /* stdin stays open for streams_write_stdin */
     bool throttle;   /* read slowly once the output exceeds its limit */
     void *output_arg;
 };
@@ -34,13 +34,13 @@ void streams_init(
     struct streams *streams, struct event_base *base, const struct child_setup *setup);
 /* Takes over the parent's pipe ends, setting them to -1 in `pipes`. On failure, returns false with
  * errno set; some ends may have been taken already. */
-bool streams_register_pipe_events(
+bool streams_start(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes);
 /* Appends data to the pending input. Returns false if stdin is closed or the buffer is full. */
-bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t len);
+bool streams_write_stdin(struct streams *streams, const char *text, size_t len);
 /* Reads the remaining output and closes the pipes. Does not wait for EOF, because another process,
  * such as a service that the program started, may keep a pipe open. */
-void streams_drain_and_close_output(struct streams *streams);
+void streams_drain(struct streams *streams);
 void streams_close(struct streams *streams);
 /* Closes the pipes and frees the captured output. */
 void streams_free(struct streams *streams);

@@ -23,7 +23,7 @@
 
 /* Returns true for NFS and SMB. SQLite's WAL needs shared memory, which they do not provide, and a
  * share may be unavailable exactly when a move must be recorded. */
-static bool is_on_network_filesystem(const char *path)
+static bool is_network_filesystem(const char *path)
 {
     struct statfs fs;
     unsigned type;
@@ -36,7 +36,7 @@ static bool is_on_network_filesystem(const char *path)
            type == SMB2_MAGIC;
 }
 
-static enum baton_err create_and_check_state_directory(const char *path, struct baton_error *error)
+static enum baton_err ensure_directory(const char *path, struct baton_error *error)
 {
     struct stat st;
     char why[1000];
@@ -50,10 +50,10 @@ static enum baton_err create_and_check_state_directory(const char *path, struct 
     if (stat(path, &st) != 0) {
         return baton_fail(error, BATON_IO, "state directory %s: %s", path, strerror(errno));
     }
-    if (!trust_check_file_and_parent_dirs(path, TRUST_DIRECTORY, why, sizeof why)) {
+    if (!trust_check_path(path, TRUST_DIRECTORY, why, sizeof why)) {
         return baton_fail(error, BATON_INVALID, "state directory: %s", why);
     }
-    if (is_on_network_filesystem(path)) {
+    if (is_network_filesystem(path)) {
         return baton_fail(
             error, BATON_INVALID,
             "state directory %s is on a network file system: it must be on a local disk", path);
@@ -61,7 +61,7 @@ static enum baton_err create_and_check_state_directory(const char *path, struct 
     return BATON_OK;
 }
 
-static long read_lock_owner_pid(int fd)
+static long read_lock_owner(int fd)
 {
     char text[32] = "";
     ssize_t got = pread(fd, text, sizeof text - 1, 0);
@@ -69,21 +69,21 @@ static long read_lock_owner_pid(int fd)
     return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-static bool is_lock_owner_alive(int fd)
+static bool is_owner_alive(int fd)
 {
-    long pid = read_lock_owner_pid(fd);
+    long pid = read_lock_owner(fd);
 
     return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
 }
 
 /* Locks the file and returns 0 or an errno. Retries if the lock's owner has exited: a child shares
  * its parent's lock between fork and exec, so the lock can briefly outlive a controller. */
-static int flock_retrying_if_owner_died(int fd)
+static int acquire_lock(int fd)
 {
     for (int tries = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
         int failed = errno;
 
-        if (failed != EWOULDBLOCK || is_lock_owner_alive(fd) || tries == LOCK_TRIES) {
+        if (failed != EWOULDBLOCK || is_owner_alive(fd) || tries == LOCK_TRIES) {
             return failed;
         }
         usleep(10000);
@@ -91,10 +91,10 @@ static int flock_retrying_if_owner_died(int fd)
     return 0;
 }
 
-static enum baton_err report_directory_in_use(const char *path, int fd, struct baton_error *error)
+static enum baton_err report_in_use(const char *path, int fd, struct baton_error *error)
 {
     char who[48] = "another process";
-    long pid = read_lock_owner_pid(fd);
+    long pid = read_lock_owner(fd);
 
     if (pid > 0) {
         snprintf(who, sizeof who, "process %ld", pid);
@@ -106,10 +106,10 @@ static enum baton_err report_directory_in_use(const char *path, int fd, struct b
         path, who);
 }
 
-enum baton_err directory_create_and_lock(const char *path, int *fd, struct baton_error *error)
+enum baton_err directory_lock(const char *path, int *fd, struct baton_error *error)
 {
     char file[PATH_MAX], pid[32];
-    enum baton_err err = create_and_check_state_directory(path, error);
+    enum baton_err err = ensure_directory(path, error);
     int lock, len, failed;
 
     if (err != BATON_OK) {
@@ -125,10 +125,10 @@ enum baton_err directory_create_and_lock(const char *path, int *fd, struct baton
             error, BATON_IO, "lock %s can't be opened: %s; it must be a file that batond may write",
             file, strerror(errno));
     }
-    failed = flock_retrying_if_owner_died(lock);
+    failed = acquire_lock(lock);
     if (failed != 0) {
         err = failed == EWOULDBLOCK
-                  ? report_directory_in_use(path, lock, error)
+                  ? report_in_use(path, lock, error)
                   : baton_fail(error, BATON_IO, "lock %s: %s", file, strerror(failed));
         close(lock);
         return err;

@@ -41,7 +41,7 @@ static json_t *column_to_json(sqlite3_stmt *stmt, int column)
     if (sqlite3_column_type(stmt, column) == SQLITE_INTEGER) {
         return json_integer(sqlite3_column_int64(stmt, column));
     }
-    return text_to_json_string((const char *)sqlite3_column_text(stmt, column));
+    return text_to_json((const char *)sqlite3_column_text(stmt, column));
 }
 
 static json_t *row_to_json(sqlite3_stmt *stmt)
@@ -62,7 +62,7 @@ static json_t *row_to_json(sqlite3_stmt *stmt)
     return row;
 }
 
-static enum baton_err fetch_json_rows(
+static enum baton_err fetch_rows(
     struct store *store, sqlite3_stmt *stmt, json_t **out, struct baton_error *error)
 {
     json_t *rows = json_array();
@@ -73,7 +73,7 @@ static enum baton_err fetch_json_rows(
     }
     if (rc != SQLITE_DONE) {
         json_decref(rows);
-        return store_format_sqlite_error(store, "read", error);
+        return store_report_error(store, "read", error);
     }
     *out = rows;
     return BATON_OK;
@@ -89,7 +89,7 @@ static void append_sql(char *sql, const char *fragment)
     memcpy(sql + used, fragment, strlen(fragment) + 1);
 }
 
-static void append_optional_sql_condition(char *sql, bool given, const char *condition)
+static void append_condition(char *sql, bool given, const char *condition)
 {
     if (given) {
         append_sql(sql, " AND ");
@@ -98,22 +98,22 @@ static void append_optional_sql_condition(char *sql, bool given, const char *con
 }
 
 /* Appends the SELECT for records. Unused filters are omitted, so that SQLite can use an index. */
-static void append_record_select_sql(char *sql, const struct journal_query *query)
+static void select_records(char *sql, const struct journal_query *query)
 {
     append_sql(sql, "SELECT * FROM (SELECT " RECORD_COLUMNS " FROM record WHERE id > ?4");
-    append_optional_sql_condition(sql, query->group != NULL, "grp = ?1");
-    append_optional_sql_condition(sql, query->since_ms > 0, "wall_ms >= ?2");
-    append_optional_sql_condition(sql, query->until_ms > 0, "wall_ms <= ?3");
-    append_optional_sql_condition(sql, query->node != NULL, OF_NODE);
-    append_optional_sql_condition(sql, true, query->kind != NULL ? OF_KINDS : NOT_INTERNAL);
-    append_optional_sql_condition(sql, true, NOT_INTERNAL_NOTE);
-    append_optional_sql_condition(sql, query->search != NULL, FOUND);
+    append_condition(sql, query->group != NULL, "grp = ?1");
+    append_condition(sql, query->since_ms > 0, "wall_ms >= ?2");
+    append_condition(sql, query->until_ms > 0, "wall_ms <= ?3");
+    append_condition(sql, query->node != NULL, OF_NODE);
+    append_condition(sql, true, query->kind != NULL ? OF_KINDS : NOT_INTERNAL);
+    append_condition(sql, true, NOT_INTERNAL_NOTE);
+    append_condition(sql, query->search != NULL, FOUND);
     append_sql(sql, " ORDER BY id DESC LIMIT ?5)");
 }
 
 /* Appends the SELECT for probe results. There may be millions, so they are read backwards along an
  * index up to the limit. Rows after a given id are few, and are found by the primary key. */
-static void append_probe_result_select_sql(char *sql, const struct journal_query *query)
+static void select_probes(char *sql, const struct journal_query *query)
 {
     bool by_time = query->since_ms > 0 || query->until_ms > 0 || query->probe != NULL ||
                    (query->group != NULL && query->after_id == 0);
@@ -122,35 +122,35 @@ static void append_probe_result_select_sql(char *sql, const struct journal_query
     append_sql(sql, by_time ? "+id > ?4" : "id > ?4");
     /* The unary "+" stops SQLite from substituting ?1 for the column grp in the next condition,
      * which would then no longer match the index. */
-    append_optional_sql_condition(sql, query->group != NULL, "+grp = ?1");
-    append_optional_sql_condition(
+    append_condition(sql, query->group != NULL, "+grp = ?1");
+    append_condition(
         sql, query->group != NULL && by_time, STORE_BUCKET("grp") " = " STORE_BUCKET("?1"));
-    append_optional_sql_condition(sql, query->since_ms > 0, "wall_ms >= ?2");
-    append_optional_sql_condition(sql, query->until_ms > 0, "wall_ms <= ?3");
-    append_optional_sql_condition(sql, query->node != NULL, "node = ?6");
-    append_optional_sql_condition(sql, query->probe != NULL, "name = ?7");
-    append_optional_sql_condition(sql, query->search != NULL, "found(text, name, node, outcome)");
+    append_condition(sql, query->since_ms > 0, "wall_ms >= ?2");
+    append_condition(sql, query->until_ms > 0, "wall_ms <= ?3");
+    append_condition(sql, query->node != NULL, "node = ?6");
+    append_condition(sql, query->probe != NULL, "name = ?7");
+    append_condition(sql, query->search != NULL, "found(text, name, node, outcome)");
     append_sql(
         sql, by_time ? " ORDER BY wall_ms DESC, id DESC LIMIT ?5)" : " ORDER BY id DESC LIMIT ?5)");
 }
 
-static void build_history_sql(char *sql, const struct journal_query *query, bool observations)
+static void build_query(char *sql, const struct journal_query *query, bool observations)
 {
     sql[0] = '\0';
     append_sql(sql, "SELECT * FROM (");
     if (query->probe == NULL) {
-        append_record_select_sql(sql, query);
+        select_records(sql, query);
     }
     if (observations) {
         append_sql(sql, query->probe == NULL ? " UNION ALL " : "");
-        append_probe_result_select_sql(sql, query);
+        select_probes(sql, query);
     }
     append_sql(sql, " ORDER BY id DESC LIMIT ?5) ORDER BY id");
 }
 
 /* Returns the i-th name that a history query accepts as `kind`: first record kinds, then move
  * kinds, then "observation". */
-const char *journal_nth_filter_kind_name(int i)
+const char *journal_kind_name(int i)
 {
     if (i <= GROUP_REC_DRILL) {
         return group_record_kind_name((enum group_record_kind)i);
@@ -162,13 +162,12 @@ const char *journal_nth_filter_kind_name(int i)
     return i == GROUP_MOVE_START + 1 ? OBSERVATION : NULL;
 }
 
-static enum baton_err report_unknown_record_kind(
-    const char *name, size_t len, struct baton_error *error)
+static enum baton_err report_unknown_kind(const char *name, size_t len, struct baton_error *error)
 {
     char known[512] = "";
 
-    for (int i = 0; journal_nth_filter_kind_name(i) != NULL; i++) {
-        names_append_with_comma(known, sizeof known, journal_nth_filter_kind_name(i));
+    for (int i = 0; journal_kind_name(i) != NULL; i++) {
+        names_append(known, sizeof known, journal_kind_name(i));
     }
     return baton_fail(
         error, BATON_INVALID, "the history has no kind \"%.*s\"; valid kinds are: %s",
@@ -176,7 +175,7 @@ static enum baton_err report_unknown_record_kind(
 }
 
 /* Validates the comma-separated `kinds`, and copies them to `list` with a comma at each end. */
-static enum baton_err parse_record_kind_list(
+static enum baton_err parse_kinds(
     const char *kinds, char *list, size_t size, struct baton_error *error)
 {
     const char *name;
@@ -185,14 +184,14 @@ static enum baton_err parse_record_kind_list(
 
     for (name = kinds; name != NULL; name = name[len] == ',' ? name + len + 1 : NULL) {
         len = strcspn(name, ",");
-        for (i = 0; journal_nth_filter_kind_name(i) != NULL; i++) {
-            if (strlen(journal_nth_filter_kind_name(i)) == len &&
-                strncmp(name, journal_nth_filter_kind_name(i), len) == 0) {
+        for (i = 0; journal_kind_name(i) != NULL; i++) {
+            if (strlen(journal_kind_name(i)) == len &&
+                strncmp(name, journal_kind_name(i), len) == 0) {
                 break;
             }
         }
-        if (journal_nth_filter_kind_name(i) == NULL) {
-            return report_unknown_record_kind(name, len, error);
+        if (journal_kind_name(i) == NULL) {
+            return report_unknown_kind(name, len, error);
         }
     }
     if ((size_t)snprintf(list, size, ",%s,", kinds) >= size) {
@@ -203,7 +202,7 @@ static enum baton_err parse_record_kind_list(
     return BATON_OK;
 }
 
-bool store_query_wants_probe_results(const struct journal_query *query)
+bool store_query_has_probes(const struct journal_query *query)
 {
     return query->observations || query->probe != NULL ||
            (query->kind != NULL && strstr(query->kind, OBSERVATION) != NULL);
@@ -214,20 +213,20 @@ enum baton_err store_query_history(
     struct baton_error *error)
 {
     int limit = query->limit > 0 ? query->limit : ROWS_DEFAULT;
-    bool observations = store_query_wants_probe_results(query);
+    bool observations = store_query_has_probes(query);
     char sql[SELECT_SIZE], kinds[256] = "";
     sqlite3_stmt *stmt = NULL;
     enum baton_err err = BATON_OK;
 
     if (query->kind != NULL) {
-        err = parse_record_kind_list(query->kind, kinds, sizeof kinds, error);
+        err = parse_kinds(query->kind, kinds, sizeof kinds, error);
     }
     if (err == BATON_OK && query->search != NULL) {
-        err = store_register_sql_search(store, query->search, error);
+        err = store_register_search(store, query->search, error);
     }
     if (err == BATON_OK) {
-        build_history_sql(sql, query, observations);
-        err = store_prepare_sql_statement(store, sql, &stmt, error);
+        build_query(sql, query, observations);
+        err = store_prepare(store, sql, &stmt, error);
     }
     if (err == BATON_OK) { /* SQLite ignores values for unused filters */
         sqlite3_bind_text(stmt, 1, query->group, -1, SQLITE_STATIC);
@@ -238,13 +237,13 @@ enum baton_err store_query_history(
         sqlite3_bind_text(stmt, 6, query->node, -1, SQLITE_STATIC);
         sqlite3_bind_text(stmt, 7, query->probe, -1, SQLITE_STATIC);
         sqlite3_bind_text(stmt, 8, kinds, -1, SQLITE_STATIC);
-        err = fetch_json_rows(store, stmt, rows, error);
+        err = fetch_rows(store, stmt, rows, error);
     }
     sqlite3_finalize(stmt);
     return err;
 }
 
-json_t *journal_read_history_as_json(
+json_t *journal_read_history(
     const char *file, const struct journal_query *query, struct baton_error *error)
 {
     struct store *store = NULL;
@@ -257,7 +256,7 @@ json_t *journal_read_history_as_json(
     return rows;
 }
 
-enum baton_err journal_get_last_planned_move_time(
+enum baton_err journal_last_planned_move(
     const char *file, const char *group, int64_t *wall_ms, struct baton_error *error)
 {
     static const char sql[] =
@@ -270,7 +269,7 @@ enum baton_err journal_get_last_planned_move_time(
 
     *wall_ms = 0;
     if (err == BATON_OK) {
-        err = store_prepare_sql_statement(store, sql, &stmt, error);
+        err = store_prepare(store, sql, &stmt, error);
     }
     if (err == BATON_OK) {
         sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
@@ -278,7 +277,7 @@ enum baton_err journal_get_last_planned_move_time(
         if (rc == SQLITE_ROW) {
             *wall_ms = sqlite3_column_int64(stmt, 0);
         } else if (rc != SQLITE_DONE) {
-            err = store_format_sqlite_error(store, "read", error);
+            err = store_report_error(store, "read", error);
         }
     }
     sqlite3_finalize(stmt);

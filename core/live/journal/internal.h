@@ -84,32 +84,32 @@ struct journal {
 /* Returns CLOCK_MONOTONIC in milliseconds, the clock of the worker's timeouts. */
 int64_t worker_now_ms(void);
 
-enum baton_err worker_spawn_reader_or_writer_thread(
+enum baton_err worker_spawn(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error);
-enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error);
+enum baton_err worker_start(struct journal *j, struct baton_error *error);
 
 /* Lets the journal's worker thread finish the queued jobs, and joins it. */
-void journal_stop_worker_thread(struct journal *j);
+void worker_stop(struct journal *j);
 
 /* Runs the next job or background task, jobs first; returns false if there is none. The caller is
  * the worker (any thread once it has exited) and holds the mutex, which is released meanwhile. */
-bool worker_run_next_journal_job(struct journal *j);
+bool worker_step(struct journal *j);
 
 /* Recreates the state directory, its lock and the database if they were deleted or replaced. The
  * caller is the worker (any thread once it has exited) and must not hold the mutex. */
-enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_error *error);
+enum baton_err worker_restore_files(struct journal *j, struct baton_error *error);
 
 /* Writes all queued probe results. The caller is the worker thread (any thread once it has exited)
  * and must not hold the mutex. */
-void worker_flush_probe_results(struct journal *j);
+void worker_flush_probes(struct journal *j);
 
-enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error *error);
+enum baton_err reader_start(struct journal *j, struct baton_error *error);
 /* Finishes the queued queries with a short timeout, and joins the reader. Call after
- * journal_stop_worker_thread. */
-void journal_stop_reader_thread(struct journal *j);
+ * worker_stop. */
+void reader_stop(struct journal *j);
 /* Queues a history query for the journal's reader thread. While the worker thread runs, no other
  * thread may call this. */
-void journal_queue_history_query(struct journal *j, struct job *job);
+void reader_submit(struct journal *j, struct job *job);
 
 /* Moves a finished journal job to the list `done`, and wakes the event loop. The caller must not
  * hold the mutex. */

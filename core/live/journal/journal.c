@@ -23,7 +23,7 @@
 #define HISTORY_ROW_US   20    /* pause between history query results, per row delivered */
 #define QUERY_TEXTS      5     /* number of string fields in struct journal_query */
 
-static const char **get_query_string_field(struct journal_query *query, int i)
+static const char **get_query_field(struct journal_query *query, int i)
 {
     const char **const text[QUERY_TEXTS] = {
         &query->group, &query->node, &query->kind, &query->probe, &query->search};
@@ -40,7 +40,7 @@ static void job_free(struct job *job)
     }
     free(job->record);
     for (i = 0; i < QUERY_TEXTS; i++) {
-        free((char *)(uintptr_t)*get_query_string_field(&job->query, i));
+        free((char *)(uintptr_t)*get_query_field(&job->query, i));
     }
     json_decref(job->rows);
     free(job);
@@ -70,7 +70,7 @@ static struct job *pop_completed_job(struct journal *j, bool history)
     return job;
 }
 
-static void call_job_callback_and_free(struct job *job)
+static void deliver_job(struct job *job)
 {
     const struct baton_error *failed = job->err != BATON_OK ? &job->error : NULL;
 
@@ -85,18 +85,18 @@ static void call_job_callback_and_free(struct job *job)
     job_free(job);
 }
 
-static void deliver_completed_journal_jobs(struct journal *j)
+static void deliver_jobs(struct journal *j)
 {
     struct job *job;
 
     while ((job = pop_completed_job(j, true)) != NULL) {
-        call_job_callback_and_free(job);
+        deliver_job(job);
     }
 }
 
 /* Delivers one history result, then pauses in proportion to its size. Serialising and encrypting
  * thousands of rows is slow, and must not take most of the event loop's time. */
-static void deliver_history_result(struct journal *j)
+static void deliver_history(struct journal *j)
 {
     struct job *job =
         event_pending(j->history_timer, EV_TIMEOUT, NULL) ? NULL : pop_completed_job(j, true);
@@ -104,12 +104,12 @@ static void deliver_history_result(struct journal *j)
 
     if (job != NULL) {
         delay.tv_usec = (suseconds_t)json_array_size(job->rows) * HISTORY_ROW_US;
-        call_job_callback_and_free(job);
+        deliver_job(job);
         event_add(j->history_timer, &delay);
     }
 }
 
-static void on_journal_wakeup(evutil_socket_t fd, short what, void *arg)
+static void on_wakeup(evutil_socket_t fd, short what, void *arg)
 {
     struct journal *j = arg;
     struct job *job;
@@ -119,19 +119,19 @@ static void on_journal_wakeup(evutil_socket_t fd, short what, void *arg)
         return;
     }
     while ((job = pop_completed_job(j, false)) != NULL) {
-        call_job_callback_and_free(job);
+        deliver_job(job);
     }
-    deliver_history_result(j);
+    deliver_history(j);
 }
 
 /* ---- Open and close ---- */
 
-static enum baton_err create_job_completion_eventfd(
+static enum baton_err create_wakeup(
     struct journal *j, struct event_base *base, struct baton_error *error)
 {
     j->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    j->wake = event_new(base, j->wake_fd, EV_READ | EV_PERSIST, on_journal_wakeup, j);
-    j->history_timer = evtimer_new(base, on_journal_wakeup, j);
+    j->wake = event_new(base, j->wake_fd, EV_READ | EV_PERSIST, on_wakeup, j);
+    j->history_timer = evtimer_new(base, on_wakeup, j);
     if (j->wake_fd < 0 || event_add(j->wake, NULL) != 0) {
         return baton_fail(
             error, BATON_IO, "journal: can't set up the eventfd for its worker thread: %s",
@@ -188,27 +188,27 @@ enum baton_err journal_open(
     enum baton_err err;
 
     j->keep_ms = setup->keep_ms;
-    err = directory_create_and_lock(setup->directory, &j->lock, error);
+    err = directory_lock(setup->directory, &j->lock, error);
     if (err == BATON_OK) {
         snprintf(file, sizeof file, "%s/%s", setup->directory, JOURNAL_FILE);
-        err = store_open_or_create_journal(file, &j->store, error);
+        err = store_open(file, &j->store, error);
     }
     if (err == BATON_OK) {
-        err = store_read_highest_row_id(j->store, &j->last_id, error);
+        err = store_read_last_id(j->store, &j->last_id, error);
     }
     if (err == BATON_OK) {
-        err = store_read_total_daemon_uptime(j->store, &j->ran_ms, error);
+        err = store_read_run_time(j->store, &j->ran_ms, error);
     }
     if (err == BATON_OK) {
-        err = create_job_completion_eventfd(j, setup->base, error);
+        err = create_wakeup(j, setup->base, error);
     }
     if (err == BATON_OK) {
-        err = journal_start_reader_thread(j, error);
+        err = reader_start(j, error);
     }
     if (err == BATON_OK) {
-        err = journal_start_worker_thread(j, error);
+        err = worker_start(j, error);
         if (err != BATON_OK) {
-            journal_stop_reader_thread(j);
+            reader_stop(j);
         }
     }
     if (err != BATON_OK) {
@@ -226,18 +226,18 @@ void journal_close(struct journal *j)
     if (j == NULL) {
         return;
     }
-    journal_stop_worker_thread(j);
-    journal_stop_reader_thread(j);
+    worker_stop(j);
+    reader_stop(j);
     for (round = 0; round < CLOSE_ROUNDS && (j->done != NULL || j->jobs != NULL); round++) {
-        deliver_completed_journal_jobs(j);
+        deliver_jobs(j);
         pthread_mutex_lock(&j->mutex);
         while (j->jobs != NULL) {
-            worker_run_next_journal_job(j);
+            worker_step(j);
         }
         pthread_mutex_unlock(&j->mutex);
     }
-    worker_recreate_deleted_files(j, NULL);
-    worker_flush_probe_results(j);
+    worker_restore_files(j, NULL);
+    worker_flush_probes(j);
     while (j->done != NULL) {
         job_free(pop_completed_job(j, true));
     }
@@ -247,7 +247,7 @@ void journal_close(struct journal *j)
 /* ---- Submitting jobs ---- */
 
 /* Queues a job for the worker. If the queue is full, the job completes at once with an error. */
-static void queue_job_for_journal_worker(struct journal *j, struct job *job)
+static void queue_job(struct journal *j, struct job *job)
 {
     int64_t soon_ms = worker_now_ms() + RECORD_MS;
     bool full;
@@ -272,12 +272,12 @@ static void queue_job_for_journal_worker(struct journal *j, struct job *job)
     }
 }
 
-static void copy_text_or_empty_to_buffer(char *to, size_t size, const char *text)
+static void copy_text(char *to, size_t size, const char *text)
 {
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static const char *get_record_outcome_name(const struct group_record *record)
+static const char *get_outcome_name(const struct group_record *record)
 {
     bool ends = record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_MOVE_END;
 
@@ -286,49 +286,45 @@ static const char *get_record_outcome_name(const struct group_record *record)
 
 /* Stores a record's source and target (nodes or states) as names, because indexes are valid only
  * for this process and configuration. */
-static void copy_record_from_and_to_names(
+static void copy_transition(
     struct store_record *to, const struct group *group, const struct group_record *record)
 {
     to->row = record->row;
     if (record->kind == GROUP_REC_TRANSITION) {
-        copy_text_or_empty_to_buffer(
-            to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
-        copy_text_or_empty_to_buffer(
-            to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
+        copy_text(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
+        copy_text(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
     } else if (record->kind == GROUP_REC_MOVE_BEGIN) {
         if (record->from != GROUP_NOBODY) {
-            copy_text_or_empty_to_buffer(
-                to->from, sizeof to->from, group_node_name(group, record->from));
+            copy_text(to->from, sizeof to->from, group_node_name(group, record->from));
         }
         if (record->to != GROUP_NOBODY) {
-            copy_text_or_empty_to_buffer(to->to, sizeof to->to, group_node_name(group, record->to));
+            copy_text(to->to, sizeof to->to, group_node_name(group, record->to));
         }
     }
 }
 
-static void convert_record_to_db_row(
+static void record_to_row(
     struct store_record *to, const char *name, const struct group *group,
     const struct group_record *record)
 {
-    copy_text_or_empty_to_buffer(to->group, sizeof to->group, name);
+    copy_text(to->group, sizeof to->group, name);
     to->seq = record->seq;
-    to->start_record = util_strdup_or_null(record->start_record);
+    to->start_record = util_strdup(record->start_record);
     to->epoch = record->epoch;
     to->move_id = record->move_id;
     to->kind = group_record_kind_name(record->kind);
     if (record->move_kind != GROUP_MOVE_NONE) {
         to->move_kind = group_move_kind_name((enum group_move_kind)record->move_kind);
     }
-    to->outcome = get_record_outcome_name(record);
+    to->outcome = get_outcome_name(record);
     to->step = record->step;
     to->attempt = record->attempt;
     if (record->node != GROUP_NOBODY) {
-        copy_text_or_empty_to_buffer(
-            to->node, sizeof to->node, group_node_name(group, record->node));
+        copy_text(to->node, sizeof to->node, group_node_name(group, record->node));
     }
-    copy_record_from_and_to_names(to, group, record);
-    copy_text_or_empty_to_buffer(to->name, sizeof to->name, record->name);
-    copy_text_or_empty_to_buffer(to->text, sizeof to->text, record->text);
+    copy_transition(to, group, record);
+    copy_text(to->name, sizeof to->name, record->name);
+    copy_text(to->text, sizeof to->text, record->text);
     for (int i = 0; i < 2; i++) {
         bool zero_counts = record->kind == GROUP_REC_DRILL || record->kind == GROUP_REC_BELIEF;
 
@@ -336,7 +332,7 @@ static void convert_record_to_db_row(
     }
 }
 
-void journal_queue_record_write(
+void journal_write_records(
     struct journal *journal, const char *name, const struct group *group,
     const struct group_record *records, int count, int64_t boot_ms, int64_t wall_ms,
     journal_done_fn *done, void *arg)
@@ -347,7 +343,7 @@ void journal_queue_record_write(
     assert(count > 0);
     job->record = calloc((size_t)count, sizeof job->record[0]);
     for (i = 0; i < count; i++) {
-        convert_record_to_db_row(&job->record[i], name, group, &records[i]);
+        record_to_row(&job->record[i], name, group, &records[i]);
         job->record[i].id = ++journal->last_id;
         job->record[i].boot_ms = boot_ms;
         job->record[i].wall_ms = wall_ms;
@@ -357,7 +353,7 @@ void journal_queue_record_write(
     job->seq = records[count - 1].seq;
     job->on_recorded = done;
     job->arg = arg;
-    queue_job_for_journal_worker(journal, job);
+    queue_job(journal, job);
 }
 
 void journal_query_history(
@@ -368,17 +364,17 @@ void journal_query_history(
 
     job->query = *query;
     for (i = 0; i < QUERY_TEXTS; i++) {
-        const char **text = get_query_string_field(&job->query, i);
+        const char **text = get_query_field(&job->query, i);
 
-        *text = util_strdup_or_null(*text);
+        *text = util_strdup(*text);
     }
     job->kind = JOB_HISTORY;
     job->on_rows = done;
     job->arg = arg;
-    queue_job_for_journal_worker(journal, job);
+    queue_job(journal, job);
 }
 
-enum baton_err journal_load_group_state(
+enum baton_err journal_load_state(
     struct journal *journal, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
 {
@@ -388,7 +384,7 @@ enum baton_err journal_load_group_state(
     job->kind = JOB_RECALL;
     job->site = site;
     job->memory = memory;
-    queue_job_for_journal_worker(journal, job);
+    queue_job(journal, job);
     pthread_mutex_lock(&journal->mutex);
     while (!job->recalled) {
         pthread_cond_wait(&journal->recalled, &journal->mutex);
@@ -404,7 +400,7 @@ enum baton_err journal_load_group_state(
 
 /* ---- Observations ---- */
 
-static struct store_observation *append_empty_probe_result_row(struct journal *j)
+static struct store_observation *append_probe_row(struct journal *j)
 {
     struct batch *b = &j->waiting;
 
@@ -420,14 +416,14 @@ static struct store_observation *append_empty_probe_result_row(struct journal *j
 
 /* Updates and returns batond's total run time since the journal was created. Probe results expire
  * by run time, because a wall clock that is briefly wrong by years would remove them all. */
-static int64_t update_daemon_run_time(struct journal *j, int64_t boot_ms)
+static int64_t update_run_time(struct journal *j, int64_t boot_ms)
 {
     j->ran_ms += boot_ms > j->boot_ms ? boot_ms - j->boot_ms : 0;
     j->boot_ms = boot_ms;
     return j->ran_ms;
 }
 
-int64_t journal_get_write_error_count(const struct journal *j)
+int64_t journal_error_count(const struct journal *j)
 {
     return j->errors;
 }
@@ -438,13 +434,13 @@ bool journal_pop_warning(struct journal *j, char *text, size_t size)
 
     pthread_mutex_lock(&j->mutex);
     any = j->warning[0] != '\0';
-    copy_text_or_empty_to_buffer(text, size, j->warning);
+    copy_text(text, size, j->warning);
     j->warning[0] = '\0';
     pthread_mutex_unlock(&j->mutex);
     return any;
 }
 
-void journal_queue_probe_result(
+void journal_write_probe(
     struct journal *journal, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail, int64_t boot_ms,
     int64_t wall_ms)
@@ -453,18 +449,18 @@ void journal_queue_probe_result(
     int count;
 
     pthread_mutex_lock(&journal->mutex);
-    o = append_empty_probe_result_row(journal);
+    o = append_probe_row(journal);
     count = journal->waiting.count;
     if (o != NULL) {
         o->id = ++journal->last_id;
         o->wall_ms = wall_ms;
-        o->ran_ms = update_daemon_run_time(journal, boot_ms);
+        o->ran_ms = update_run_time(journal, boot_ms);
         o->latency_us = latency_us;
         o->outcome = group_outcome_name(outcome);
-        copy_text_or_empty_to_buffer(o->group, sizeof o->group, group);
-        copy_text_or_empty_to_buffer(o->node, sizeof o->node, node);
-        copy_text_or_empty_to_buffer(o->probe, sizeof o->probe, probe);
-        copy_text_or_empty_to_buffer(o->detail, sizeof o->detail, detail);
+        copy_text(o->group, sizeof o->group, group);
+        copy_text(o->node, sizeof o->node, node);
+        copy_text(o->probe, sizeof o->probe, probe);
+        copy_text(o->detail, sizeof o->detail, detail);
         if (count == 1) {
             journal->due_ms = worker_now_ms() + BATCH_DELAY_MS;
         }

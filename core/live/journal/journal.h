@@ -45,7 +45,7 @@ void journal_close(struct journal *journal);
 /* Loads a group's persistent state from its records. Blocks, so it is only for startup. If the
  * recorded owner is no longer a configured node, sets the owner to GROUP_NOBODY and returns
  * BATON_INVALID; the caller decides how to continue. */
-enum baton_err journal_load_group_state(
+enum baton_err journal_load_state(
     struct journal *journal, const struct site *site, struct group_memory *memory,
     struct baton_error *error);
 
@@ -57,19 +57,19 @@ enum baton_err journal_read_start_commands(
 /* Writes records durably and atomically; all arguments are copied. `group` supplies node names, and
  * `boot_ms` and `wall_ms` are the current time. Callbacks run on the event loop, in the order of
  * the calls. After a failure the records may be submitted again, even if some were written. */
-void journal_queue_record_write(
+void journal_write_records(
     struct journal *journal, const char *name, const struct group *group,
     const struct group_record *records, int count, int64_t boot_ms, int64_t wall_ms,
     journal_done_fn *done, void *arg);
 
 /* Returns the number of failed writes to the journal since it was opened. */
-int64_t journal_get_write_error_count(const struct journal *journal);
+int64_t journal_error_count(const struct journal *journal);
 
 /* Returns true and copies the journal's pending warning, once: probe results can't be written
  * (repeated every 10 minutes), or the file had to be recreated. No callback reports these. */
 bool journal_pop_warning(struct journal *journal, char *text, size_t size);
 
-void journal_queue_probe_result(
+void journal_write_probe(
     struct journal *journal, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail, int64_t boot_ms,
     int64_t wall_ms);
@@ -96,15 +96,15 @@ void journal_query_history(
     struct journal *journal, const struct journal_query *query, journal_rows_fn *done, void *arg);
 
 /* Queries the history in `file` read-only, without a daemon. Blocks. Returns NULL on error. */
-json_t *journal_read_history_as_json(
+json_t *journal_read_history(
     const char *file, const struct journal_query *query, struct baton_error *error);
 
 /* Returns the i-th record kind by which a history query can filter; NULL after the last. */
-const char *journal_nth_filter_kind_name(int i);
+const char *journal_kind_name(int i);
 
 /* Gets the time at which the group's last planned move (a failback or an operator's move)
  * succeeded; 0: never. Reads one indexed row from `file`, without a daemon. Blocks. */
-enum baton_err journal_get_last_planned_move_time(
+enum baton_err journal_last_planned_move(
     const char *file, const char *group, int64_t *wall_ms, struct baton_error *error);
 
 #endif

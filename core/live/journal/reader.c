@@ -9,7 +9,7 @@
 #define CLOSING_MS  200   /* query timeout while the journal is closing */
 #define CHECK_STEPS 10000 /* SQLite VM steps between timeout checks; about 100 us */
 
-static int is_query_timed_out(void *arg)
+static int has_timed_out(void *arg)
 {
     struct journal *j = arg;
     int64_t ms = worker_now_ms() - j->read_began_ms;
@@ -17,12 +17,12 @@ static int is_query_timed_out(void *arg)
     return ms >= JOURNAL_READ_MS || (ms >= CLOSING_MS && atomic_load(&j->reader_stopping));
 }
 
-static void run_history_query(struct journal *j, struct store **store, struct job *job)
+static void run_query(struct journal *j, struct store **store, struct job *job)
 {
     if (job->err == BATON_OK && *store == NULL) {
         job->err = store_open_read_only(j->store->file, store, &job->error);
         if (job->err == BATON_OK) {
-            sqlite3_progress_handler((*store)->db, CHECK_STEPS, is_query_timed_out, j);
+            sqlite3_progress_handler((*store)->db, CHECK_STEPS, has_timed_out, j);
         }
     }
     if (job->err == BATON_OK) {
@@ -34,7 +34,7 @@ static void run_history_query(struct journal *j, struct store **store, struct jo
 
 /* Runs queued queries until the journal closes. To save memory, closes the connection when idle,
  * and pauses while RESULTS_MAX results wait for the event loop. */
-static void *run_reader_thread(void *arg)
+static void *run_reader(void *arg)
 {
     struct journal *j = arg;
     struct store *store = NULL;
@@ -52,7 +52,7 @@ static void *run_reader_thread(void *arg)
                                   "can't read the history: the journal is closing")
                             : BATON_OK;
             pthread_mutex_unlock(&j->mutex);
-            run_history_query(j, &store, job);
+            run_query(j, &store, job);
             pthread_mutex_lock(&j->mutex);
         } else if (store != NULL) {
             pthread_mutex_unlock(&j->mutex);
@@ -68,16 +68,15 @@ static void *run_reader_thread(void *arg)
     return NULL;
 }
 
-enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error *error)
+enum baton_err reader_start(struct journal *j, struct baton_error *error)
 {
-    enum baton_err err =
-        worker_spawn_reader_or_writer_thread(&j->reader, run_reader_thread, j, error);
+    enum baton_err err = worker_spawn(&j->reader, run_reader, j, error);
 
     j->reader_running = err == BATON_OK;
     return err;
 }
 
-void journal_stop_reader_thread(struct journal *j)
+void reader_stop(struct journal *j)
 {
     pthread_mutex_lock(&j->mutex);
     atomic_store(&j->reader_stopping, true);
@@ -87,7 +86,7 @@ void journal_stop_reader_thread(struct journal *j)
     j->reader_running = false;
 }
 
-void journal_queue_history_query(struct journal *j, struct job *job)
+void reader_submit(struct journal *j, struct job *job)
 {
     bool full;
 

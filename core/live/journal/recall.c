@@ -17,29 +17,28 @@ static const char *get_column_text(sqlite3_stmt *stmt, int column)
     return text != NULL ? text : "";
 }
 
-static int find_node_index(const struct site *site, const char *name)
+static int find_node(const struct site *site, const char *name)
 {
     int node = names_find(NODES_OF(site), name);
 
     return node != GROUP_NOBODY || name[0] == '\0' ? node : REMOVED_NODE;
 }
 
-static int parse_ok_fail_or_unknown(const char *name)
+static int parse_outcome(const char *name)
 {
     return strcmp(name, group_outcome_name(GROUP_OK)) == 0     ? GROUP_OK
            : strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL
                                                                : GROUP_UNKNOWN;
 }
 
-static int64_t read_sqlite_column_as_int64(sqlite3_stmt *stmt, int column)
+static int64_t get_column_int64(sqlite3_stmt *stmt, int column)
 {
     return sqlite3_column_type(stmt, column) == SQLITE_NULL ? -1
                                                             : sqlite3_column_int64(stmt, column);
 }
 
 /* Converts a row to a record. Returns false if its seq, epoch or move id is out of range. */
-static bool convert_row_to_record(
-    sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
+static bool row_to_record(sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
 {
     memset(record, 0, sizeof *record);
     record->seq = sqlite3_column_int64(stmt, 0);
@@ -49,12 +48,12 @@ static bool convert_row_to_record(
     record->epoch = sqlite3_column_int64(stmt, 2);
     record->move_id = sqlite3_column_int64(stmt, 3);
     record->move_kind = (int)group_parse_move_kind(get_column_text(stmt, 4));
-    record->node = find_node_index(site, get_column_text(stmt, 5));
-    record->outcome = parse_ok_fail_or_unknown(get_column_text(stmt, 7));
+    record->node = find_node(site, get_column_text(stmt, 5));
+    record->outcome = parse_outcome(get_column_text(stmt, 7));
     snprintf(record->name, sizeof record->name, "%s", get_column_text(stmt, 6));
     snprintf(record->text, sizeof record->text, "%s", get_column_text(stmt, 8));
-    record->value[0] = read_sqlite_column_as_int64(stmt, 10);
-    record->value[1] = read_sqlite_column_as_int64(stmt, 11);
+    record->value[0] = get_column_int64(stmt, 10);
+    record->value[1] = get_column_int64(stmt, 11);
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->move_id >= 0 &&
            record->move_id <= GROUP_NUMBER_MAX;
@@ -62,7 +61,7 @@ static bool convert_row_to_record(
 
 /* Replays a journal record into the group's state, ignoring data of nodes that are no longer
  * configured. If such a node owns the group, its name is stored in `removed_owner`. */
-static void apply_record_to_group_state(
+static void apply_record(
     struct group_memory *memory, struct group_record *record, const char *node, int64_t wall_ms,
     char removed_owner[GROUP_NAME_MAX])
 {
@@ -76,11 +75,10 @@ static void apply_record_to_group_state(
         record->kind = GROUP_REC_BLOCKED;
     }
     record->node = gone ? GROUP_NOBODY : record->node;
-    group_memory_replay_journal_record(
-        memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 would mean "never" */
+    group_memory_replay(memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 would mean "never" */
 }
 
-static enum baton_err replay_journal_into_group_state(
+static enum baton_err replay_records(
     struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
     char removed_owner[GROUP_NAME_MAX], struct baton_error *error)
 {
@@ -88,23 +86,23 @@ static enum baton_err replay_journal_into_group_state(
     int rc;
 
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-        if (!convert_row_to_record(stmt, site, &record)) {
-            return store_report_damaged_journal(
+        if (!row_to_record(stmt, site, &record)) {
+            return store_report_damage(
                 store->file, "a record has an invalid sequence number, epoch or move id", error);
         }
-        apply_record_to_group_state(
+        apply_record(
             memory, &record, get_column_text(stmt, 5), sqlite3_column_int64(stmt, 9),
             removed_owner);
     }
-    return rc == SQLITE_DONE ? BATON_OK : store_format_sqlite_error(store, "read", error);
+    return rc == SQLITE_DONE ? BATON_OK : store_report_error(store, "read", error);
 }
 
-static enum baton_err load_saved_start_commands(
+static enum baton_err load_start_commands(
     struct store *store, const char *group, char **text, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare_sql_statement(
-        store, "SELECT text FROM start_record WHERE grp = ?1", &stmt, error);
+    enum baton_err err =
+        store_prepare(store, "SELECT text FROM start_record WHERE grp = ?1", &stmt, error);
     int rc;
 
     if (err != BATON_OK) {
@@ -115,7 +113,7 @@ static enum baton_err load_saved_start_commands(
     if (rc == SQLITE_ROW) {
         memory_replace_string(text, get_column_text(stmt, 0));
     } else if (rc != SQLITE_DONE) {
-        err = store_format_sqlite_error(store, "read", error);
+        err = store_report_error(store, "read", error);
     }
     sqlite3_finalize(stmt);
     return err;
@@ -128,13 +126,13 @@ enum baton_err journal_read_start_commands(
     enum baton_err err = store_open_read_only(file, &store, error);
 
     if (err == BATON_OK) {
-        err = load_saved_start_commands(store, group, text, error);
+        err = load_start_commands(store, group, text, error);
     }
     store_close(store);
     return err;
 }
 
-enum baton_err store_load_group_state(
+enum baton_err store_load_state(
     struct store *store, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
 {
@@ -142,16 +140,16 @@ enum baton_err store_load_group_state(
                       " wall_ms, value1, value2 FROM record WHERE grp = ?1 ORDER BY seq";
     char removed_owner[GROUP_NAME_MAX] = "";
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare_sql_statement(store, sql, &stmt, error);
+    enum baton_err err = store_prepare(store, sql, &stmt, error);
 
-    group_memory_init_empty(memory);
+    group_memory_init(memory);
     if (err == BATON_OK) {
         sqlite3_bind_text(stmt, 1, site->group, -1, SQLITE_STATIC);
-        err = replay_journal_into_group_state(store, stmt, site, memory, removed_owner, error);
+        err = replay_records(store, stmt, site, memory, removed_owner, error);
     }
     sqlite3_finalize(stmt);
     if (err == BATON_OK) {
-        err = load_saved_start_commands(store, site->group, &memory->start_record, error);
+        err = load_start_commands(store, site->group, &memory->start_record, error);
     }
     if (err == BATON_OK && removed_owner[0] != '\0') {
         err = baton_fail(

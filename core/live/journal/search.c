@@ -70,7 +70,7 @@ static size_t fold_case(locale_t locale, const char *text, char *out, size_t siz
 }
 
 /* Implements found(FIELD, …) in SQL: returns 1 if any field contains the search string. */
-static void sql_any_field_contains_text(sqlite3_context *context, int n, sqlite3_value **field)
+static void sql_found(sqlite3_context *context, int n, sqlite3_value **field)
 {
     const struct search *search = sqlite3_user_data(context);
     char text[FIELD_MAX];
@@ -99,7 +99,7 @@ static void search_free(void *arg)
     free(search);
 }
 
-enum baton_err store_register_sql_search(
+enum baton_err store_register_search(
     struct store *store, const char *needle, struct baton_error *error)
 {
     size_t size = 2 * strlen(needle) + 4;
@@ -109,9 +109,9 @@ enum baton_err store_register_sql_search(
     search->len = fold_case(search->locale, needle, search->needle, size);
     /* SQLite frees `search`, even if this call fails. */
     if (sqlite3_create_function_v2(
-            store->db, "found", -1, SQLITE_UTF8 | SQLITE_DIRECTONLY, search,
-            sql_any_field_contains_text, NULL, NULL, search_free) != SQLITE_OK) {
-        return store_format_sqlite_error(store, "search", error);
+            store->db, "found", -1, SQLITE_UTF8 | SQLITE_DIRECTONLY, search, sql_found, NULL, NULL,
+            search_free) != SQLITE_OK) {
+        return store_report_error(store, "search", error);
     }
     return BATON_OK;
 }

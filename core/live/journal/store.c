@@ -36,8 +36,7 @@ static const char schema[] =
 
 /* ---- Errors ---- */
 
-enum baton_err store_report_damaged_journal(
-    const char *file, const char *why, struct baton_error *error)
+enum baton_err store_report_damage(const char *file, const char *why, struct baton_error *error)
 {
     return baton_fail(
         error, BATON_IO,
@@ -48,7 +47,7 @@ enum baton_err store_report_damaged_journal(
         file, why, file);
 }
 
-enum baton_err store_format_sqlite_error(
+enum baton_err store_report_error(
     const struct store *store, const char *what, struct baton_error *error)
 {
     const char *file = store->file;
@@ -57,7 +56,7 @@ enum baton_err store_format_sqlite_error(
     const char *why = sqlite3_errmsg(store->db);
 
     if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_TOOBIG) {
-        return store_report_damaged_journal(file, why, error);
+        return store_report_damage(file, why, error);
     }
     if (rc == SQLITE_FULL || (rc == SQLITE_IOERR && (os == ENOSPC || os == EDQUOT))) {
         return baton_fail(
@@ -92,32 +91,32 @@ enum baton_err store_format_sqlite_error(
         file, what, why, os != 0 ? ": " : "", os != 0 ? strerror(os) : "");
 }
 
-enum baton_err store_prepare_sql_statement(
+enum baton_err store_prepare(
     struct store *store, const char *sql, sqlite3_stmt **out, struct baton_error *error)
 {
     if (sqlite3_prepare_v2(store->db, sql, -1, out, NULL) != SQLITE_OK) {
-        return store_format_sqlite_error(store, "read", error);
+        return store_report_error(store, "read", error);
     }
     return BATON_OK;
 }
 
-enum baton_err store_exec_sql(
+enum baton_err store_exec(
     struct store *store, const char *sql, const char *what, struct baton_error *error)
 {
     if (sqlite3_exec(store->db, sql, NULL, NULL, NULL) != SQLITE_OK) {
-        return store_format_sqlite_error(store, what, error);
+        return store_report_error(store, what, error);
     }
     return BATON_OK;
 }
 
-static enum baton_err query_single_sql_integer(
+static enum baton_err query_integer(
     struct store *store, const char *sql, int64_t *value, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare_sql_statement(store, sql, &stmt, error);
+    enum baton_err err = store_prepare(store, sql, &stmt, error);
 
     if (err == BATON_OK && sqlite3_step(stmt) != SQLITE_ROW) {
-        err = store_format_sqlite_error(store, "read", error);
+        err = store_report_error(store, "read", error);
     }
     if (err == BATON_OK) {
         *value = sqlite3_column_int64(stmt, 0);
@@ -128,7 +127,7 @@ static enum baton_err query_single_sql_integer(
 
 /* ---- Open and close ---- */
 
-static enum baton_err open_sqlite_connection(
+static enum baton_err open_connection(
     const char *file, int flags, struct store **out, struct baton_error *error)
 {
     struct store *store = calloc(1, sizeof *store);
@@ -138,7 +137,7 @@ static enum baton_err open_sqlite_connection(
     /* No mutex is needed: only one thread at a time uses a connection. */
     if (sqlite3_open_v2(file, &store->db, flags | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) !=
         SQLITE_OK) {
-        err = store_format_sqlite_error(store, "open", error);
+        err = store_report_error(store, "open", error);
         assert(err != BATON_OK);
         store_close(store);
         return err;
@@ -159,23 +158,22 @@ void store_close(struct store *store)
     sqlite3_finalize(store->same_record);
     sqlite3_finalize(store->insert_observation);
     sqlite3_close(store->db);
-    owner_end_impersonation(&store->owner);
+    owner_restore(&store->owner);
     free(store->file);
     free(store);
 }
 
-static enum baton_err run_sqlite_quick_check(struct store *store, struct baton_error *error)
+static enum baton_err check_integrity(struct store *store, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err =
-        store_prepare_sql_statement(store, "PRAGMA quick_check('record')", &stmt, error);
+    enum baton_err err = store_prepare(store, "PRAGMA quick_check('record')", &stmt, error);
 
     if (err == BATON_OK) {
         if (sqlite3_step(stmt) != SQLITE_ROW) {
-            err = store_format_sqlite_error(store, "read", error);
+            err = store_report_error(store, "read", error);
         } else if (strcmp((const char *)sqlite3_column_text(stmt, 0), "ok") != 0) {
-            err = store_report_damaged_journal(
-                store->file, (const char *)sqlite3_column_text(stmt, 0), error);
+            err =
+                store_report_damage(store->file, (const char *)sqlite3_column_text(stmt, 0), error);
         }
     }
     sqlite3_finalize(stmt);
@@ -183,15 +181,13 @@ static enum baton_err run_sqlite_quick_check(struct store *store, struct baton_e
 }
 
 /* Checks the application ID, the schema version and, if `thorough`, integrity. Writes nothing. */
-static enum baton_err check_journal_format(
-    struct store *store, bool thorough, struct baton_error *error)
+static enum baton_err check_format(struct store *store, bool thorough, struct baton_error *error)
 {
     int64_t application = 0, version = 0;
-    enum baton_err err =
-        query_single_sql_integer(store, "PRAGMA application_id", &application, error);
+    enum baton_err err = query_integer(store, "PRAGMA application_id", &application, error);
 
     if (err == BATON_OK) {
-        err = query_single_sql_integer(store, "PRAGMA user_version", &version, error);
+        err = query_integer(store, "PRAGMA user_version", &version, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -210,10 +206,10 @@ static enum baton_err check_journal_format(
             "service",
             store->file, (long long)version, STORE_VERSION);
     }
-    return thorough ? run_sqlite_quick_check(store, error) : BATON_OK;
+    return thorough ? check_integrity(store, error) : BATON_OK;
 }
 
-static enum baton_err fsync_file_or_directory(
+static enum baton_err sync_path(
     const char *path, const char *file, const char *what, struct baton_error *error)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC), failed = fd < 0 || fsync(fd) != 0 ? errno : 0;
@@ -232,7 +228,7 @@ static enum baton_err sync_parent_directory(const char *file, struct baton_error
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s", file);
-    return fsync_file_or_directory(dirname(path), file, "its directory", error);
+    return sync_path(dirname(path), file, "its directory", error);
 }
 
 static void remove_database_files(const char *file)
@@ -248,7 +244,7 @@ static void remove_database_files(const char *file)
 }
 
 /* Returns true if the open database file has been deleted, renamed or replaced. */
-static bool was_database_deleted_or_replaced(struct store *store)
+static bool is_file_lost(struct store *store)
 {
     int moved = 0;
 
@@ -257,7 +253,7 @@ static bool was_database_deleted_or_replaced(struct store *store)
 }
 
 /* Renames a file that has replaced the open journal to FILE.found-TIME, with its -wal file. */
-static void rename_unexpected_journal_file(struct store *store)
+static void rename_foreign_file(struct store *store)
 {
     char log[PATH_MAX], memory[PATH_MAX], kept[PATH_MAX + 32], kept_log[PATH_MAX + 40];
     struct stat st;
@@ -266,8 +262,8 @@ static void rename_unexpected_journal_file(struct store *store)
     snprintf(memory, sizeof memory, "%s-shm", store->file);
     snprintf(kept, sizeof kept, "%s.found-%lld", store->file, (long long)time(NULL));
     snprintf(kept_log, sizeof kept_log, "%s-wal", kept);
-    if (was_database_deleted_or_replaced(store) && rename(store->file, kept) == 0 &&
-        stat(log, &st) == 0 && st.st_size > 0) {
+    if (is_file_lost(store) && rename(store->file, kept) == 0 && stat(log, &st) == 0 &&
+        st.st_size > 0) {
         rename(log, kept_log);
     }
     unlink(log);
@@ -280,7 +276,7 @@ static enum baton_err copy_database(struct store *from, struct store *to, struct
 
     sqlite3_backup_step(copy, -1);
     return sqlite3_backup_finish(copy) == SQLITE_OK ? BATON_OK
-                                                    : store_format_sqlite_error(to, "copy", error);
+                                                    : store_report_error(to, "copy", error);
 }
 
 /* Creates the journal as a copy of `from`, or empty if `from` is NULL. The file gets its final name
@@ -304,25 +300,25 @@ static enum baton_err create_journal_file(
             strerror(errno));
     }
     close(fd);
-    err = open_sqlite_connection(temporary, SQLITE_OPEN_READWRITE, &store, error);
+    err = open_connection(temporary, SQLITE_OPEN_READWRITE, &store, error);
     if (err == BATON_OK) {
         snprintf(
             sql, sizeof sql,
             "PRAGMA synchronous = OFF; BEGIN; %s PRAGMA application_id = %d;"
             " PRAGMA user_version = %d; COMMIT",
             schema, STORE_APPLICATION, STORE_VERSION);
-        err = from == NULL ? store_exec_sql(store, sql, "create the database", error)
+        err = from == NULL ? store_exec(store, sql, "create the database", error)
                            : copy_database(from, store, error);
     }
     if (err == BATON_OK) {
-        err = store_exec_sql(store, "PRAGMA journal_mode = WAL", "create the database", error);
+        err = store_exec(store, "PRAGMA journal_mode = WAL", "create the database", error);
     }
     store_close(store);
     if (err == BATON_OK) { /* one fsync here replaces the eight that SQLite would do */
-        err = fsync_file_or_directory(temporary, file, "the new file", error);
+        err = sync_path(temporary, file, "the new file", error);
     }
     if (err == BATON_OK && from != NULL) {
-        rename_unexpected_journal_file(from);
+        rename_foreign_file(from);
     }
     if (err == BATON_OK && rename(temporary, file) != 0) {
         err = baton_fail(
@@ -350,18 +346,17 @@ static enum baton_err check_journal_file(const char *file, bool *exists, struct 
             error, BATON_INVALID, "journal %s is not a regular file: move it away", file);
     }
     if (*exists && st.st_size == 0) {
-        return store_report_damaged_journal(file, "the file is empty", error);
+        return store_report_damage(file, "the file is empty", error);
     }
     snprintf(wal, sizeof wal, "%s-wal", file);
     if (!*exists && stat(wal, &st) == 0) {
-        return store_report_damaged_journal(
+        return store_report_damage(
             file, "the SQLite file is missing, but its -wal file exists", error);
     }
     return BATON_OK;
 }
 
-enum baton_err store_open_or_create_journal(
-    const char *file, struct store **out, struct baton_error *error)
+enum baton_err store_open(const char *file, struct store **out, struct baton_error *error)
 {
     static const char set_up[] =
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -256;"
@@ -375,18 +370,18 @@ enum baton_err store_open_or_create_journal(
         err = create_journal_file(file, NULL, error);
     }
     if (err == BATON_OK) {
-        err = open_sqlite_connection(file, SQLITE_OPEN_READWRITE, &store, error);
+        err = open_connection(file, SQLITE_OPEN_READWRITE, &store, error);
     }
     if (err == BATON_OK) { /* a rejected journal must stay unchanged: no checkpoint on close */
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-        err = check_journal_format(store, true, error);
+        err = check_format(store, true, error);
     }
     if (err == BATON_OK) {
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
-        err = store_exec_sql(store, set_up, "open", error);
+        err = store_exec(store, set_up, "open", error);
     }
     if (err == BATON_OK) {
-        err = store_prepare_write_statements(store, error);
+        err = store_prepare_writes(store, error);
     }
     if (err != BATON_OK) {
         store_close(store);
@@ -398,7 +393,7 @@ enum baton_err store_open_or_create_journal(
 
 /* Swaps the SQLite connections of two stores, but not their file names, which the reader thread may
  * be using. */
-static void swap_sqlite_connections(struct store *store, struct store *other)
+static void swap_connections(struct store *store, struct store *other)
 {
     struct store old = *store;
 
@@ -413,8 +408,7 @@ static void swap_sqlite_connections(struct store *store, struct store *other)
     other->insert_observation = old.insert_observation;
 }
 
-enum baton_err store_recreate_deleted_database(
-    struct store *store, bool *restored, struct baton_error *error)
+enum baton_err store_restore(struct store *store, bool *restored, struct baton_error *error)
 {
     char log[PATH_MAX];
     struct store *other = NULL;
@@ -422,30 +416,30 @@ enum baton_err store_recreate_deleted_database(
 
     *restored = false;
     snprintf(log, sizeof log, "%s-wal", store->file);
-    if (!was_database_deleted_or_replaced(store) && access(log, F_OK) == 0) {
+    if (!is_file_lost(store) && access(log, F_OK) == 0) {
         return BATON_OK;
     }
     /* Empty the old WAL, so that it can't be mistaken for the WAL of the new file. */
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     err = create_journal_file(store->file, store, error);
     if (err == BATON_OK) {
-        err = store_open_or_create_journal(store->file, &other, error);
+        err = store_open(store->file, &other, error);
     }
     if (err == BATON_OK) {
-        swap_sqlite_connections(store, other);
+        swap_connections(store, other);
         store_close(other);
         *restored = true;
     }
     return err;
 }
 
-void store_checkpoint_wal(struct store *store)
+void store_checkpoint(struct store *store)
 {
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
 }
 
 /* Checks that the journal is readable, and that SQLite won't block on a FIFO named FILE-journal. */
-static enum baton_err check_journal_is_readable(const char *file, struct baton_error *error)
+static enum baton_err check_readable(const char *file, struct baton_error *error)
 {
     char rollback[PATH_MAX];
     struct stat st;
@@ -476,19 +470,19 @@ enum baton_err store_open_read_only(const char *file, struct store **out, struct
 {
     struct store *store = NULL;
     struct owner_saved owner;
-    enum baton_err err = owner_impersonate_path_owner(file, TRUST_NO_USER, &owner)
-                             ? check_journal_is_readable(file, error)
+    enum baton_err err = owner_impersonate(file, TRUST_NO_USER, &owner)
+                             ? check_readable(file, error)
                              : baton_fail(error, BATON_IO, "journal %s: %s", file, strerror(errno));
 
     if (err == BATON_OK) {
-        err = open_sqlite_connection(file, SQLITE_OPEN_READONLY, &store, error);
+        err = open_connection(file, SQLITE_OPEN_READONLY, &store, error);
     }
     if (err != BATON_OK) {
-        owner_end_impersonation(&owner);
+        owner_restore(&owner);
         return err;
     }
     store->owner = owner;
-    err = check_journal_format(store, false, error);
+    err = check_format(store, false, error);
     if (err != BATON_OK) {
         store_close(store);
         return err;
@@ -497,20 +491,18 @@ enum baton_err store_open_read_only(const char *file, struct store **out, struct
     return BATON_OK;
 }
 
-enum baton_err store_read_highest_row_id(
-    struct store *store, int64_t *id, struct baton_error *error)
+enum baton_err store_read_last_id(struct store *store, int64_t *id, struct baton_error *error)
 {
-    return query_single_sql_integer(
+    return query_integer(
         store,
         "SELECT max(coalesce((SELECT max(id) FROM record), 0),"
         " coalesce((SELECT max(id) FROM observation), 0))",
         id, error);
 }
 
-enum baton_err store_read_total_daemon_uptime(
-    struct store *store, int64_t *ran_ms, struct baton_error *error)
+enum baton_err store_read_run_time(struct store *store, int64_t *ran_ms, struct baton_error *error)
 {
-    return query_single_sql_integer(
+    return query_integer(
         store, "SELECT coalesce((SELECT boot_ms FROM observation ORDER BY id DESC LIMIT 1), 0)",
         ran_ms, error);
 }

@@ -56,8 +56,7 @@ struct store {
 
 /* Opens the database, creating it if it is missing. A file that has another schema version, is
  * damaged or is not a journal is refused and left unchanged. */
-enum baton_err store_open_or_create_journal(
-    const char *file, struct store **out, struct baton_error *error);
+enum baton_err store_open(const char *file, struct store **out, struct baton_error *error);
 
 /* Opens the database read-only; the daemon may be running. */
 enum baton_err store_open_read_only(
@@ -66,12 +65,11 @@ void store_close(struct store *store);
 
 /* Recreates the database with all its content if the file or its -wal was deleted or replaced since
  * it was opened. A replacing file is kept as FILE.found-TIME. */
-enum baton_err store_recreate_deleted_database(
-    struct store *store, bool *restored, struct baton_error *error);
+enum baton_err store_restore(struct store *store, bool *restored, struct baton_error *error);
 
 /* Copies as much of the WAL as possible into the database file, without waiting, so that the file
  * is complete even without its -wal. */
-void store_checkpoint_wal(struct store *store);
+void store_checkpoint(struct store *store);
 
 /* Writes records atomically; they are on disk on return. An identical existing record is not an
  * error, so a caller may retry a write whose result is unknown. */
@@ -79,24 +77,22 @@ enum baton_err store_write_records(
     struct store *store, const struct store_record *record, int count, struct baton_error *error);
 
 /* Writes probe results atomically. They reach the disk with the next record, or slightly later. */
-enum baton_err store_write_probe_results(
+enum baton_err store_write_probes(
     struct store *store, const struct store_observation *observation, int count,
     struct baton_error *error);
 
 /* Deletes at most `max` probe results, oldest first, whose `ran_ms` is less than `before_ms`. */
-enum baton_err store_prune_probe_results(
+enum baton_err store_prune_probes(
     struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error);
 
 /* Gets batond's total run time as saved with the newest probe result, or 0 if there is none. */
-enum baton_err store_read_total_daemon_uptime(
-    struct store *store, int64_t *ran_ms, struct baton_error *error);
+enum baton_err store_read_run_time(struct store *store, int64_t *ran_ms, struct baton_error *error);
 
 /* Gets the highest row id in the journal, or 0 if the journal is empty. */
-enum baton_err store_read_highest_row_id(
-    struct store *store, int64_t *id, struct baton_error *error);
+enum baton_err store_read_last_id(struct store *store, int64_t *id, struct baton_error *error);
 
-/* Synchronous implementations of journal_load_group_state and journal_query_history. */
-enum baton_err store_load_group_state(
+/* Synchronous implementations of journal_load_state and journal_query_history. */
+enum baton_err store_load_state(
     struct store *store, const struct site *site, struct group_memory *memory,
     struct baton_error *error);
 enum baton_err store_query_history(
@@ -104,29 +100,28 @@ enum baton_err store_query_history(
     struct baton_error *error);
 
 /* Returns true if the history query includes probe results. */
-bool store_query_wants_probe_results(const struct journal_query *query);
+bool store_query_has_probes(const struct journal_query *query);
 
 /* Registers the SQL function found(FIELD, …), which searches fields for `needle`, ignoring case. */
-enum baton_err store_register_sql_search(
+enum baton_err store_register_search(
     struct store *store, const char *needle, struct baton_error *error);
 
 /* Sets `error` from SQLite's last error. `what` is the failed action, such as "write" or "read". */
-enum baton_err store_format_sqlite_error(
+enum baton_err store_report_error(
     const struct store *store, const char *what, struct baton_error *error);
 
 /* Sets `error` to report a damaged journal file, with advice on recovery. */
-enum baton_err store_report_damaged_journal(
-    const char *file, const char *why, struct baton_error *error);
+enum baton_err store_report_damage(const char *file, const char *why, struct baton_error *error);
 
 /* Executes SQL that returns no rows. `what` names the action in the error message. */
-enum baton_err store_exec_sql(
+enum baton_err store_exec(
     struct store *store, const char *sql, const char *what, struct baton_error *error);
 
 /* Prepares the INSERT and lookup statements that are cached until store_close. */
-enum baton_err store_prepare_write_statements(struct store *store, struct baton_error *error);
+enum baton_err store_prepare_writes(struct store *store, struct baton_error *error);
 
 /* Prepares an SQL statement, which the caller must finalise. */
-enum baton_err store_prepare_sql_statement(
+enum baton_err store_prepare(
     struct store *store, const char *sql, sqlite3_stmt **out, struct baton_error *error);
 
 #endif

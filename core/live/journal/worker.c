@@ -24,7 +24,7 @@ int64_t worker_now_ms(void)
     return util_read_clock_us(CLOCK_MONOTONIC) / 1000;
 }
 
-static void set_journal_warning(struct journal *j, const char *text)
+static void set_warning(struct journal *j, const char *text)
 {
     pthread_mutex_lock(&j->mutex);
     snprintf(j->warning, sizeof j->warning, "%s", text);
@@ -32,7 +32,7 @@ static void set_journal_warning(struct journal *j, const char *text)
 }
 
 /* Locks the state directory again if the lock file was deleted, to keep other controllers out. */
-static enum baton_err relock_if_lock_file_deleted(struct journal *j, struct baton_error *error)
+static enum baton_err restore_lock(struct journal *j, struct baton_error *error)
 {
     char file[PATH_MAX];
     struct stat st;
@@ -43,7 +43,7 @@ static enum baton_err relock_if_lock_file_deleted(struct journal *j, struct bato
         return BATON_OK;
     }
     snprintf(file, sizeof file, "%s", j->store->file);
-    err = directory_create_and_lock(dirname(file), &lock, error);
+    err = directory_lock(dirname(file), &lock, error);
     if (err == BATON_OK) {
         directory_unlock(j->lock);
         j->lock = lock;
@@ -51,14 +51,14 @@ static enum baton_err relock_if_lock_file_deleted(struct journal *j, struct bato
     return err;
 }
 
-enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_error *error)
+enum baton_err worker_restore_files(struct journal *j, struct baton_error *error)
 {
     struct baton_error notice;
     bool restored = false;
-    enum baton_err err = relock_if_lock_file_deleted(j, error);
+    enum baton_err err = restore_lock(j, error);
 
     if (err == BATON_OK) {
-        err = store_recreate_deleted_database(j->store, &restored, error);
+        err = store_restore(j->store, &restored, error);
     }
     if (restored) {
         baton_fail(
@@ -66,25 +66,25 @@ enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_err
             "journal %s was deleted or replaced while batond was running: batond wrote a new one "
             "with all its records; any file that replaced it is kept beside it (.found)",
             j->store->file);
-        set_journal_warning(j, notice.text);
+        set_warning(j, notice.text);
     }
     return err;
 }
 
-static void write_probe_result_batch(struct journal *j)
+static void write_batch(struct journal *j)
 {
     struct baton_error error = {0};
-    enum baton_err err = worker_recreate_deleted_files(j, &error);
+    enum baton_err err = worker_restore_files(j, &error);
 
     if (err == BATON_OK) {
-        err = store_write_probe_results(j->store, j->writing.row, j->writing.count, &error);
+        err = store_write_probes(j->store, j->writing.row, j->writing.count, &error);
     }
     if (err != BATON_OK) {
         j->retry_ms = worker_now_ms() + RETRY_MS;
         j->errors++;
         if (j->reported_ms == 0 || worker_now_ms() - j->reported_ms >= WARN_MS) {
             j->reported_ms = worker_now_ms();
-            set_journal_warning(j, error.text);
+            set_warning(j, error.text);
         }
         return;
     }
@@ -94,10 +94,10 @@ static void write_probe_result_batch(struct journal *j)
     j->pruning = j->pruning || worker_now_ms() - j->pruned_ms >= PRUNE_MS;
 }
 
-void worker_flush_probe_results(struct journal *j)
+void worker_flush_probes(struct journal *j)
 {
     if (j->writing.count > 0) {
-        write_probe_result_batch(j);
+        write_batch(j);
     }
     if (j->writing.count > 0) {
         return; /* older probe results must be written first */
@@ -111,17 +111,17 @@ void worker_flush_probe_results(struct journal *j)
     }
     pthread_mutex_unlock(&j->mutex);
     if (j->writing.count > 0) {
-        write_probe_result_batch(j);
+        write_batch(j);
     }
 }
 
 /* Deletes a limited number of old probe results, so that new writes are delayed only briefly. */
-static void prune_old_probe_results(struct journal *j)
+static void prune_probes(struct journal *j)
 {
     int removed = 0;
 
-    if (store_prune_probe_results(
-            j->store, j->newest_ran_ms - j->keep_ms, PRUNE_SLICE, &removed, NULL) != BATON_OK ||
+    if (store_prune_probes(j->store, j->newest_ran_ms - j->keep_ms, PRUNE_SLICE, &removed, NULL) !=
+            BATON_OK ||
         removed < PRUNE_SLICE) {
         j->pruning = false;
         j->pruned_ms = worker_now_ms();
@@ -129,11 +129,11 @@ static void prune_old_probe_results(struct journal *j)
 }
 
 /* Runs a job and completes it, or passes a history query on to the reader thread. */
-static void run_journal_job(struct journal *j, struct job *job)
+static void run_job(struct journal *j, struct job *job)
 {
     switch (job->kind) {
     case JOB_RECORD:
-        job->err = worker_recreate_deleted_files(j, &job->error);
+        job->err = worker_restore_files(j, &job->error);
         if (job->err == BATON_OK) {
             job->err = store_write_records(j->store, job->record, job->count, &job->error);
         }
@@ -141,13 +141,13 @@ static void run_journal_job(struct journal *j, struct job *job)
         j->needs_checkpoint = true;
         break;
     case JOB_HISTORY:
-        if (store_query_wants_probe_results(&job->query)) {
-            worker_flush_probe_results(j);
+        if (store_query_has_probes(&job->query)) {
+            worker_flush_probes(j);
         }
-        journal_queue_history_query(j, job); /* the query sees all earlier writes */
+        reader_submit(j, job); /* the query sees all earlier writes */
         return;
     case JOB_RECALL:
-        job->err = store_load_group_state(j->store, job->site, job->memory, &job->error);
+        job->err = store_load_state(j->store, job->site, job->memory, &job->error);
         break;
     }
     worker_complete_job(j, job);
@@ -174,7 +174,7 @@ void worker_complete_job(struct journal *j, struct job *job)
 }
 
 /* Returns when the queued probe results must be written; INT64_MAX if none. Needs the mutex. */
-static int64_t get_flush_deadline_ms(const struct journal *j)
+static int64_t flush_deadline_ms(const struct journal *j)
 {
     if (j->writing.count > 0) {
         return j->retry_ms;
@@ -186,9 +186,9 @@ static int64_t get_flush_deadline_ms(const struct journal *j)
 }
 
 /* Waits until a job is queued or probe results must be written. The caller holds the mutex. */
-static void wait_for_job_or_flush_deadline(struct journal *j)
+static void wait_for_work(struct journal *j)
 {
-    int64_t due_ms = get_flush_deadline_ms(j);
+    int64_t due_ms = flush_deadline_ms(j);
     struct timespec until = {due_ms / 1000, due_ms % 1000 * 1000000};
 
     if (due_ms == INT64_MAX) {
@@ -198,10 +198,10 @@ static void wait_for_job_or_flush_deadline(struct journal *j)
     }
 }
 
-bool worker_run_next_journal_job(struct journal *j)
+bool worker_step(struct journal *j)
 {
     struct job *job = j->jobs;
-    bool due = get_flush_deadline_ms(j) <= worker_now_ms();
+    bool due = flush_deadline_ms(j) <= worker_now_ms();
 
     if (job != NULL) {
         DL_DELETE(j->jobs, job);
@@ -211,35 +211,35 @@ bool worker_run_next_journal_job(struct journal *j)
     }
     pthread_mutex_unlock(&j->mutex);
     if (job != NULL) {
-        run_journal_job(j, job);
+        run_job(j, job);
     }
     if (due) {
-        worker_flush_probe_results(j);
+        worker_flush_probes(j);
     } else if (job == NULL && j->needs_checkpoint) {
         j->needs_checkpoint = false;
-        store_checkpoint_wal(j->store);
+        store_checkpoint(j->store);
     } else if (job == NULL) {
-        prune_old_probe_results(j);
+        prune_probes(j);
     }
     pthread_mutex_lock(&j->mutex);
     return true;
 }
 
-static void *run_worker_thread(void *arg)
+static void *run_worker(void *arg)
 {
     struct journal *j = arg;
 
     pthread_mutex_lock(&j->mutex);
     while (!j->stop || j->jobs != NULL) {
-        if (!worker_run_next_journal_job(j) && !j->stop) {
-            wait_for_job_or_flush_deadline(j);
+        if (!worker_step(j) && !j->stop) {
+            wait_for_work(j);
         }
     }
     pthread_mutex_unlock(&j->mutex);
     return NULL;
 }
 
-enum baton_err worker_spawn_reader_or_writer_thread(
+enum baton_err worker_spawn(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error)
 {
     int failed = util_start_thread(thread, STACK_SIZE, run, j);
@@ -250,12 +250,12 @@ enum baton_err worker_spawn_reader_or_writer_thread(
                      error, BATON_LIMIT, "journal: can't start a thread: %s", strerror(failed));
 }
 
-enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error)
+enum baton_err worker_start(struct journal *j, struct baton_error *error)
 {
-    return worker_spawn_reader_or_writer_thread(&j->thread, run_worker_thread, j, error);
+    return worker_spawn(&j->thread, run_worker, j, error);
 }
 
-void journal_stop_worker_thread(struct journal *j)
+void worker_stop(struct journal *j)
 {
     pthread_mutex_lock(&j->mutex);
     j->stop = true;

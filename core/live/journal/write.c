@@ -22,22 +22,20 @@ static const char insert_observation[] =
     "INSERT INTO observation(id, wall_ms, boot_ms, grp, node, name, outcome, latency_us, text)"
     " VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9)";
 
-enum baton_err store_prepare_write_statements(struct store *store, struct baton_error *error)
+enum baton_err store_prepare_writes(struct store *store, struct baton_error *error)
 {
-    enum baton_err err =
-        store_prepare_sql_statement(store, insert_record, &store->insert_record, error);
+    enum baton_err err = store_prepare(store, insert_record, &store->insert_record, error);
 
     if (err == BATON_OK) {
-        err = store_prepare_sql_statement(store, same_record, &store->same_record, error);
+        err = store_prepare(store, same_record, &store->same_record, error);
     }
     if (err == BATON_OK) {
-        err = store_prepare_sql_statement(
-            store, insert_observation, &store->insert_observation, error);
+        err = store_prepare(store, insert_observation, &store->insert_observation, error);
     }
     return err;
 }
 
-static void bind_text_or_null(sqlite3_stmt *stmt, int at, const char *text)
+static void bind_text(sqlite3_stmt *stmt, int at, const char *text)
 {
     if (text == NULL || text[0] == '\0') {
         sqlite3_bind_null(stmt, at);
@@ -46,7 +44,7 @@ static void bind_text_or_null(sqlite3_stmt *stmt, int at, const char *text)
     }
 }
 
-static void bind_number_or_null(sqlite3_stmt *stmt, int at, int64_t value, int64_t none)
+static void bind_number(sqlite3_stmt *stmt, int at, int64_t value, int64_t none)
 {
     if (value == none) {
         sqlite3_bind_null(stmt, at);
@@ -55,45 +53,45 @@ static void bind_number_or_null(sqlite3_stmt *stmt, int at, int64_t value, int64
     }
 }
 
-static void bind_record_sql_parameters(sqlite3_stmt *stmt, const struct store_record *r)
+static void bind_record(sqlite3_stmt *stmt, const struct store_record *r)
 {
     sqlite3_bind_int64(stmt, 1, r->id);
     sqlite3_bind_int64(stmt, 2, r->wall_ms);
     sqlite3_bind_int64(stmt, 3, r->boot_ms);
-    bind_text_or_null(stmt, 4, r->group);
+    bind_text(stmt, 4, r->group);
     sqlite3_bind_int64(stmt, 5, r->seq);
-    bind_text_or_null(stmt, 6, r->kind);
+    bind_text(stmt, 6, r->kind);
     sqlite3_bind_int64(stmt, 7, r->epoch);
-    bind_number_or_null(stmt, 8, r->move_id, 0);
-    bind_text_or_null(stmt, 9, r->move_kind);
-    bind_text_or_null(stmt, 10, r->node);
-    bind_number_or_null(stmt, 11, r->step, -1);
-    bind_number_or_null(stmt, 12, r->attempt, -1);
-    bind_text_or_null(stmt, 13, r->name);
-    bind_text_or_null(stmt, 14, r->from);
-    bind_text_or_null(stmt, 15, r->to);
-    bind_number_or_null(stmt, 16, r->row, 0);
-    bind_text_or_null(stmt, 17, r->outcome);
-    bind_text_or_null(stmt, 18, r->text);
-    bind_number_or_null(stmt, 19, r->value[0], -1);
-    bind_number_or_null(stmt, 20, r->value[1], -1);
+    bind_number(stmt, 8, r->move_id, 0);
+    bind_text(stmt, 9, r->move_kind);
+    bind_text(stmt, 10, r->node);
+    bind_number(stmt, 11, r->step, -1);
+    bind_number(stmt, 12, r->attempt, -1);
+    bind_text(stmt, 13, r->name);
+    bind_text(stmt, 14, r->from);
+    bind_text(stmt, 15, r->to);
+    bind_number(stmt, 16, r->row, 0);
+    bind_text(stmt, 17, r->outcome);
+    bind_text(stmt, 18, r->text);
+    bind_number(stmt, 19, r->value[0], -1);
+    bind_number(stmt, 20, r->value[1], -1);
 }
 
-static enum baton_err insert_record_unless_present(
+static enum baton_err write_record(
     struct store *store, const struct store_record *r, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     bool same;
 
-    bind_record_sql_parameters(store->insert_record, r);
+    bind_record(store->insert_record, r);
     if (sqlite3_step(store->insert_record) != SQLITE_DONE) {
-        err = store_format_sqlite_error(store, "write", error);
+        err = store_report_error(store, "write", error);
     }
     sqlite3_reset(store->insert_record);
     if (err != BATON_OK || sqlite3_changes(store->db) == 1) {
         return err;
     }
-    bind_record_sql_parameters(store->same_record, r);
+    bind_record(store->same_record, r);
     same = sqlite3_step(store->same_record) == SQLITE_ROW;
     sqlite3_reset(store->same_record);
     return same ? BATON_OK
@@ -108,20 +106,20 @@ static enum baton_err save_start_commands(
     struct store *store, const struct store_record *r, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare_sql_statement(
-        store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
+    enum baton_err err =
+        store_prepare(store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
 
     if (err == BATON_OK) {
-        bind_text_or_null(stmt, 1, r->group);
-        bind_text_or_null(stmt, 2, r->start_record);
+        bind_text(stmt, 1, r->group);
+        bind_text(stmt, 2, r->start_record);
         err = sqlite3_step(stmt) == SQLITE_DONE ? BATON_OK
-                                                : store_format_sqlite_error(store, "write", error);
+                                                : store_report_error(store, "write", error);
     }
     sqlite3_finalize(stmt);
     return err;
 }
 
-static enum baton_err insert_probe_result(
+static enum baton_err write_probe(
     struct store *store, const struct store_observation *o, struct baton_error *error)
 {
     sqlite3_stmt *stmt = store->insert_observation;
@@ -130,24 +128,24 @@ static enum baton_err insert_probe_result(
     sqlite3_bind_int64(stmt, 1, o->id);
     sqlite3_bind_int64(stmt, 2, o->wall_ms);
     sqlite3_bind_int64(stmt, 3, o->ran_ms);
-    bind_text_or_null(stmt, 4, o->group);
-    bind_text_or_null(stmt, 5, o->node);
-    bind_text_or_null(stmt, 6, o->probe);
-    bind_text_or_null(stmt, 7, o->outcome);
+    bind_text(stmt, 4, o->group);
+    bind_text(stmt, 5, o->node);
+    bind_text(stmt, 6, o->probe);
+    bind_text(stmt, 7, o->outcome);
     sqlite3_bind_int64(stmt, 8, o->latency_us);
-    bind_text_or_null(stmt, 9, o->detail);
+    bind_text(stmt, 9, o->detail);
     if (sqlite3_step(stmt) != SQLITE_DONE) {
-        err = store_format_sqlite_error(store, "write", error);
+        err = store_report_error(store, "write", error);
     }
     sqlite3_reset(stmt);
     return err;
 }
 
-static enum baton_err commit_or_roll_back(
+static enum baton_err end_transaction(
     struct store *store, enum baton_err err, struct baton_error *error)
 {
     if (err == BATON_OK) {
-        err = store_exec_sql(store, "COMMIT", "write", error);
+        err = store_exec(store, "COMMIT", "write", error);
     }
     if (!sqlite3_get_autocommit(store->db)) {
         sqlite3_exec(store->db, "ROLLBACK", NULL, NULL, NULL);
@@ -160,13 +158,13 @@ static enum baton_err commit_or_roll_back(
  * results, which are most of the data, are not written until the space is reserved again. */
 #define RESERVE_BYTES (2 << 20)
 
-static void format_reserved_space_file_path(const struct store *store, char *name, size_t size)
+static void format_reserve_path(const struct store *store, char *name, size_t size)
 {
     snprintf(name, size, "%s-reserve", store->file);
 }
 
 /* Reserves disk space for records. Returns false if the space can't be allocated. */
-static bool reserve_disk_space(struct store *store)
+static bool reserve_space(struct store *store)
 {
     char name[4096];
     int fd;
@@ -174,7 +172,7 @@ static bool reserve_disk_space(struct store *store)
     if (store->has_reserve) {
         return true;
     }
-    format_reserved_space_file_path(store, name, sizeof name);
+    format_reserve_path(store, name, sizeof name);
     fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     store->has_reserve = fd >= 0 && posix_fallocate(fd, 0, RESERVE_BYTES) == 0;
     if (fd >= 0) {
@@ -187,71 +185,70 @@ static bool reserve_disk_space(struct store *store)
 }
 
 /* Frees the reserved disk space. Returns false if none was reserved. */
-static bool delete_reserved_space_file(struct store *store)
+static bool release_space(struct store *store)
 {
     char name[4096];
 
-    format_reserved_space_file_path(store, name, sizeof name);
+    format_reserve_path(store, name, sizeof name);
     store->has_reserve = false;
     return unlink(name) == 0; /* the file may be left from before a restart */
 }
 
-static enum baton_err insert_records_in_transaction(
+static enum baton_err write_records(
     struct store *store, const struct store_record *record, int count, struct baton_error *error)
 {
     enum baton_err err =
-        store_exec_sql(store, "PRAGMA synchronous = FULL; BEGIN IMMEDIATE", "write", error);
+        store_exec(store, "PRAGMA synchronous = FULL; BEGIN IMMEDIATE", "write", error);
     int i;
 
     if (err != BATON_OK) {
         return err;
     }
     for (i = 0; i < count && err == BATON_OK; i++) {
-        err = insert_record_unless_present(store, &record[i], error);
+        err = write_record(store, &record[i], error);
         if (err == BATON_OK && record[i].start_record != NULL) {
             err = save_start_commands(store, &record[i], error);
         }
     }
-    return commit_or_roll_back(store, err, error);
+    return end_transaction(store, err, error);
 }
 
 enum baton_err store_write_records(
     struct store *store, const struct store_record *record, int count, struct baton_error *error)
 {
-    enum baton_err err = insert_records_in_transaction(store, record, count, error);
+    enum baton_err err = write_records(store, record, count, error);
 
-    return err == BATON_IO && delete_reserved_space_file(store)
-               ? insert_records_in_transaction(store, record, count, error)
-               : err;
+    return err == BATON_IO && release_space(store) ? write_records(store, record, count, error)
+                                                   : err;
 }
 
 /* Probe results are written without fsync; the next record's fsync covers them. A power failure can
  * lose the last few probe results, but never a record. */
-enum baton_err store_write_probe_results(
+enum baton_err store_write_probes(
     struct store *store, const struct store_observation *observation, int count,
     struct baton_error *error)
 {
     enum baton_err err;
     int i;
 
-    if (!reserve_disk_space(store)) {
+    if (!reserve_space(store)) {
         return baton_fail(
             error, BATON_IO,
             "journal %s: its file system is nearly full, only moves are still recorded; free some "
             "space (df -h %s)",
             store->file, store->file);
     }
-    err = store_exec_sql(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
+    err = store_exec(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
     if (err == BATON_OK) {
         for (i = 0; i < count && err == BATON_OK; i++) {
-            err = insert_probe_result(store, &observation[i], error);
+            err = write_probe(store, &observation[i], error);
         }
-        err = commit_or_roll_back(store, err, error);
+        err = end_transaction(store, err, error);
     }
     return err;
 }
 
-enum baton_err store_prune_probe_results(
+enum baton_err store_prune_probes(
     struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error)
 {
     char sql[256];
@@ -263,7 +260,7 @@ enum baton_err store_prune_probe_results(
         "(SELECT id FROM observation ORDER BY id LIMIT %d)",
         (long long)before_ms, max);
     *removed = 0;
-    err = store_exec_sql(store, sql, "remove old observations", error);
+    err = store_exec(store, sql, "remove old observations", error);
     if (err == BATON_OK) {
         *removed = sqlite3_changes(store->db);
     }

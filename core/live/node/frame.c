@@ -10,7 +10,7 @@
 
 #define MARKER_COST 4096 /* each "#baton:ID" line counts as this much discarded output */
 
-void frame_wipe_and_free_string(char *text)
+void frame_free_string(char *text)
 {
     if (text != NULL) {
         explicit_bzero(text, strlen(text));
@@ -18,7 +18,7 @@ void frame_wipe_and_free_string(char *text)
     }
 }
 
-void frame_add_request_field(struct frame_request *request, const char *key, const char *value)
+void frame_add_field(struct frame_request *request, const char *key, const char *value)
 {
     const char *before = request->fields != NULL ? request->fields : "";
     char *fields = malloc(strlen(before) + strlen(key) + 2 * strlen(value) + sizeof " \n");
@@ -31,7 +31,7 @@ void frame_add_request_field(struct frame_request *request, const char *key, con
         }
     }
     memcpy(at, "\n", sizeof "\n");
-    frame_wipe_and_free_string(request->fields);
+    frame_free_string(request->fields);
     request->fields = fields;
 }
 
@@ -45,7 +45,7 @@ char *frame_serialize_request(const struct frame_request *request)
         strlen(input), request->fields != NULL ? request->fields : "", input);
     char *text = text_format_alloc("%08zu%s", strlen(rest), rest);
 
-    frame_wipe_and_free_string(rest);
+    frame_free_string(rest);
     return text;
 }
 
@@ -56,8 +56,7 @@ void frame_response_fini(struct frame_response *answer)
     memset(answer, 0, sizeof *answer);
 }
 
-void frame_reset_response_parser(
-    struct frame_response *answer, int64_t id, size_t out_max, size_t err_max)
+void frame_response_reset(struct frame_response *answer, int64_t id, size_t out_max, size_t err_max)
 {
     frame_response_fini(answer);
     answer->out.max = out_max;
@@ -67,7 +66,7 @@ void frame_reset_response_parser(
     snprintf(answer->prefix, sizeof answer->prefix, "#baton:%" PRId64 " ", id);
 }
 
-static void append_command_output(
+static void append_output(
     struct frame_response *answer, struct frame_output *output, const char *data, size_t len)
 {
     size_t excess, dropped;
@@ -94,7 +93,7 @@ static void append_command_output(
     output->text[output->len] = '\0';
 }
 
-static bool parse_int64_in_range(const char **text, int64_t min, int64_t max, int64_t *number)
+static bool parse_integer(const char **text, int64_t min, int64_t max, int64_t *number)
 {
     const char *begin = *text;
     char *end;
@@ -105,7 +104,7 @@ static bool parse_int64_in_range(const char **text, int64_t min, int64_t max, in
 }
 
 /* Parses the fields of the line that ends a node's response, such as "exited 0 84070 0\n". */
-static bool parse_response_end_line(struct frame_response *answer, const char *text)
+static bool parse_end_line(struct frame_response *answer, const char *text)
 {
     static const char *const names[] = {
         [FRAME_EXITED] = "exited ",
@@ -126,16 +125,16 @@ static bool parse_response_end_line(struct frame_response *answer, const char *t
         }
     }
     text += strlen(names[status]);
-    if (!parse_int64_in_range(&text, INT_MIN, INT_MAX, &code)) {
+    if (!parse_integer(&text, INT_MIN, INT_MAX, &code)) {
         return false;
     }
     answer->status = (enum frame_status)status;
     answer->code = (int)code;
-    return parse_int64_in_range(&text, 0, FRAME_NUMBER_MAX, &answer->uptime_ms) &&
-           parse_int64_in_range(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
+    return parse_integer(&text, 0, FRAME_NUMBER_MAX, &answer->uptime_ms) &&
+           parse_integer(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
 }
 
-static void parse_response_marker_line(struct frame_response *answer, struct frame_stream *stream)
+static void parse_marker_line(struct frame_response *answer, struct frame_stream *stream)
 {
     const char *text = stream->marker + strlen(answer->prefix);
 
@@ -145,13 +144,13 @@ static void parse_response_marker_line(struct frame_response *answer, struct fra
                      : strcmp(text, "err\n") == 0 ? &answer->err
                                                   : NULL;
     stream->ended = strncmp(text, "end ", 4) == 0 &&
-                    (stream != &answer->stream[0] || parse_response_end_line(answer, text + 4));
+                    (stream != &answer->stream[0] || parse_end_line(answer, text + 4));
     answer->begun = true;
     answer->noise_len += MARKER_COST;
 }
 
 /* Returns the number of bytes before the first complete or partial "#baton:ID" marker in `data`. */
-static size_t count_bytes_before_marker(const char *prefix, const char *data, size_t len)
+static size_t find_marker(const char *prefix, const char *data, size_t len)
 {
     const char *marker = memmem(data, len, prefix, strlen(prefix));
     size_t tail = len < strlen(prefix) ? len : strlen(prefix);
@@ -160,27 +159,26 @@ static size_t count_bytes_before_marker(const char *prefix, const char *data, si
     return marker != NULL ? (size_t)(marker - data) : len;
 }
 
-void frame_parse_response_chunk(
+void frame_parse_response(
     struct frame_response *answer, int stream_index, const char *data, size_t len)
 {
     struct frame_stream *stream = &answer->stream[stream_index];
     size_t prefix_len = strlen(answer->prefix), at = 0;
 
     while (at < len && !stream->ended) {
-        size_t plain = stream->marker_len == 0
-                           ? count_bytes_before_marker(answer->prefix, data + at, len - at)
-                           : 0;
+        size_t plain =
+            stream->marker_len == 0 ? find_marker(answer->prefix, data + at, len - at) : 0;
 
         if (plain > 0) {
-            append_command_output(answer, stream->target, data + at, plain);
+            append_output(answer, stream->target, data + at, plain);
             at += plain;
         } else if (
             stream->marker_len < prefix_len ? data[at] != answer->prefix[stream->marker_len]
                                             : stream->marker_len + 1 >= sizeof stream->marker) {
-            append_command_output(answer, stream->target, stream->marker, stream->marker_len);
+            append_output(answer, stream->target, stream->marker, stream->marker_len);
             stream->marker_len = 0;
         } else if ((stream->marker[stream->marker_len++] = data[at++]) == '\n') {
-            parse_response_marker_line(answer, stream);
+            parse_marker_line(answer, stream);
         }
     }
     answer->noise_len += len - at;

@@ -42,11 +42,11 @@ struct frame_request {
     char *fields, *input; /* field lines and base64 stdin; malloc'd, or NULL */
 };
 
-void frame_add_request_field(struct frame_request *request, const char *key, const char *value);
-/* Serializes a request. The result may contain secrets: free it with frame_wipe_and_free_string. */
+void frame_add_field(struct frame_request *request, const char *key, const char *value);
+/* Serializes a request. The result may contain secrets: free it with frame_free_string. */
 char *frame_serialize_request(const struct frame_request *request);
 /* Zeroes and frees a string. Accepts NULL. */
-void frame_wipe_and_free_string(char *text);
+void frame_free_string(char *text);
 
 enum frame_status {
     FRAME_EXITED = 0,
@@ -90,10 +90,9 @@ struct frame_response {
 
 /* Frees any previous response, and prepares to parse the response to request `id`. For id 0, both
  * streams are kept from their first byte, because they show why a script failed to start. */
-void frame_reset_response_parser(
+void frame_response_reset(
     struct frame_response *answer, int64_t id, size_t out_max, size_t err_max);
-void frame_parse_response_chunk(
-    struct frame_response *answer, int stream, const char *data, size_t len);
+void frame_parse_response(struct frame_response *answer, int stream, const char *data, size_t len);
 void frame_response_fini(struct frame_response *answer);
 
 #endif

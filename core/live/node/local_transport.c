@@ -7,43 +7,43 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *local_transport_create_noop(struct live *live)
+static void *local_create(struct live *live)
 {
     return live;
 }
 
-static void local_transport_reload_noop(void *live, const struct config *config)
+static void local_reload(void *live, const struct config *config)
 {
     (void)live;
     (void)config;
 }
 
-static void local_transport_destroy_noop(void *live)
+static void local_destroy(void *live)
 {
     (void)live;
 }
 
-static char *local_format_empty_endpoint(const struct config_node *node)
+static char *local_format_key(const struct config_node *node)
 {
     (void)node;
     return strdup("");
 }
 
-static void on_local_stdout(void *arg, const char *data, size_t len)
+static void on_stdout(void *arg, const char *data, size_t len)
 {
     struct channel *channel = arg;
 
     channel->on_data(channel, 0, data, len);
 }
 
-static void on_local_stderr(void *arg, const char *data, size_t len)
+static void on_stderr(void *arg, const char *data, size_t len)
 {
     struct channel *channel = arg;
 
     channel->on_data(channel, 1, data, len);
 }
 
-static void on_local_exit(void *arg, const struct child_result *result)
+static void on_exited(void *arg, const struct child_result *result)
 {
     struct channel *channel = arg;
 
@@ -52,7 +52,7 @@ static void on_local_exit(void *arg, const struct child_result *result)
         channel, result->signal != 0 ? 128 + result->signal : result->code, NULL, false);
 }
 
-static bool local_spawn_shell(
+static bool local_open(
     void *state, const struct config_node *node, struct channel *channel, char *why,
     size_t why_size)
 {
@@ -66,10 +66,10 @@ static bool local_spawn_shell(
         .program.argv =
             (const char *const[]){"/usr/bin/env", runtime, "sh", "-c", channel->command, NULL},
         .keep_stdin = true,
-        .done = on_local_exit,
+        .done = on_exited,
         .arg = channel,
-        .on_stdout = on_local_stdout,
-        .on_stderr = on_local_stderr,
+        .on_stdout = on_stdout,
+        .on_stderr = on_stderr,
         .output_arg = channel,
     };
 
@@ -80,21 +80,20 @@ static bool local_spawn_shell(
     return channel->handle != NULL;
 }
 
-static bool local_write_to_child_stdin(struct channel *channel, const char *data, size_t len)
+static bool local_write(struct channel *channel, const char *data, size_t len)
 {
-    return child_queue_stdin_data(channel->handle, data, len);
+    return child_write_stdin(channel->handle, data, len);
 }
 
 /* Closes the stdin of the local node's helper script without killing the script, which must first
  * terminate the command that it is running. */
-static void local_close_child_pipes(struct channel *channel, bool abandoned)
+static void local_close(struct channel *channel, bool abandoned)
 {
     (void)abandoned;
-    child_detach_and_close_pipes(channel->handle);
+    child_detach(channel->handle);
 }
 
 const struct transport local_transport = {
-    local_transport_create_noop, local_transport_reload_noop, local_transport_destroy_noop,
-    local_format_empty_endpoint, local_spawn_shell,           local_write_to_child_stdin,
-    local_close_child_pipes,
+    local_create, local_reload, local_destroy, local_format_key,
+    local_open,   local_write,  local_close,
 };

@@ -51,7 +51,7 @@ struct node_call {
     char detail[512];
 };
 
-__attribute__((format(printf, 2, 3))) static void printf_result_detail(
+__attribute__((format(printf, 2, 3))) static void format_detail(
     struct node_call *call, const char *format, ...)
 {
     va_list args;
@@ -61,24 +61,23 @@ __attribute__((format(printf, 2, 3))) static void printf_result_detail(
     va_end(args);
 }
 
-static const char *colon_if_nonempty(const char *text)
+static const char *get_separator(const char *text)
 {
     return text[0] != '\0' ? ": " : "";
 }
 
-static void copy_redacted_output(
+static void copy_output(
     struct node_call *call, struct frame_response *response, struct world_result *result)
 {
     if (call->windows) {
-        wsman_convert_clixml_in_place(&response->err.text, &response->err.len);
+        wsman_convert_clixml(&response->err.text, &response->err.len);
     }
     if (call->share.password != NULL && response->err.len > 0) {
         secret_redact(response->err.text, response->err.len, call->share.password);
     }
     secrets_redact(call->secrets, response->out.text, response->out.len);
     secrets_redact(call->secrets, response->err.text, response->err.len);
-    child_copy_last_line(
-        response->err.text, response->err.len, call->last_line, sizeof call->last_line);
+    child_last_line(response->err.text, response->err.len, call->last_line, sizeof call->last_line);
     result->out = response->out.len > 0 ? response->out.text : "";
     result->out_len = response->out.len;
     result->err = response->err.text;
@@ -87,19 +86,18 @@ static void copy_redacted_output(
 }
 
 /* Maps an exit code to an outcome, which is unknown if the command was not run or was killed. */
-static enum world_outcome convert_exit_code_to_outcome(struct node_call *call, int code)
+static enum world_outcome classify_exit(struct node_call *call, int code)
 {
     int signal = code - CODE_SIGNAL;
 
     if (!call->windows && signal > 0 && signal <= SIGTERM) {
-        printf_result_detail(call, "killed by signal %d (%s)", signal, strsignal(signal));
+        format_detail(call, "killed by signal %d (%s)", signal, strsignal(signal));
         return WORLD_UNKNOWN;
     }
     if (code == 0 && call->job.new_login) {
-        printf_result_detail(call, "%s", call->job.login);
+        format_detail(call, "%s", call->job.login);
     } else {
-        printf_result_detail(
-            call, "exit %d%s%s", code, colon_if_nonempty(call->last_line), call->last_line);
+        format_detail(call, "exit %d%s%s", code, get_separator(call->last_line), call->last_line);
     }
     return code == 0                                    ? WORLD_OK
            : !call->windows && CHILD_CODE_NOT_RUN(code) ? WORLD_UNKNOWN
@@ -108,7 +106,7 @@ static enum world_outcome convert_exit_code_to_outcome(struct node_call *call, i
 
 /* Converts a node's response to a floating address request, whose output is an interface or another
  * host's MAC address, into a result. */
-static enum world_outcome interpret_floating_ip_result(
+static enum world_outcome interpret_address(
     struct node_call *call, const struct world_result *result)
 {
     const char *ip = call->address.ip, *node = call->job.node, *error = call->last_line;
@@ -116,30 +114,28 @@ static enum world_outcome interpret_floating_ip_result(
     bool yes = result->code == 0;
     char name[32];
 
-    child_copy_last_line(result->out, result->out_len, name, sizeof name);
+    child_last_line(result->out, result->out_len, name, sizeof name);
     if (!yes && result->code != CODE_NO) {
-        printf_result_detail(
-            call, "can't check %s on %s%s%s", ip, node, colon_if_nonempty(error), error);
+        format_detail(call, "can't check %s on %s%s%s", ip, node, get_separator(error), error);
         return WORLD_UNKNOWN;
     }
     if (op == WORLD_ADDRESS_UNIQUE) {
-        printf_result_detail(call, "%s answers for %s", yes ? "no other machine" : name, ip);
+        format_detail(call, "%s answers for %s", yes ? "no other machine" : name, ip);
     } else if (op == WORLD_ADDRESS_DELETE) {
-        printf_result_detail(
-            call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, colon_if_nonempty(error),
+        format_detail(
+            call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, get_separator(error),
             error);
     } else if (op == WORLD_ADDRESS_PRESENT) {
-        printf_result_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
+        format_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
     } else {
-        printf_result_detail(
+        format_detail(
             call, "%s is %s on %s on %s%s%s", ip, yes ? "announced" : "not",
-            yes ? name : call->address.interface, node, colon_if_nonempty(error), error);
+            yes ? name : call->address.interface, node, get_separator(error), error);
     }
     return yes ? WORLD_OK : WORLD_FAIL;
 }
 
-static enum world_outcome interpret_fencing_token_result(
-    struct node_call *call, struct world_result *result)
+static enum world_outcome interpret_token(struct node_call *call, struct world_result *result)
 {
     struct world_fencing_token *token = &result->fencing_token;
     bool answered = result->code == 0 || result->code == CODE_NO;
@@ -149,16 +145,16 @@ static enum world_outcome interpret_fencing_token_result(
     sscanf(result->out, "%18" SCNd64 "%*1[ ]%16" SCNx64 "%n", &token->epoch, &token->token, &end);
     if (!answered || end == 0 || result->out[end] != '\0' || token->epoch < 0 ||
         token->epoch > call->epoch + EPOCH_LEAD_MAX) {
-        printf_result_detail(
+        format_detail(
             call, "%s: can't read or write the fencing token: %s", call->job.node,
             answered ? "the file holds no valid fencing token" : call->last_line);
         return WORLD_UNKNOWN;
     }
     if (result->code == 0) {
-        printf_result_detail(call, "epoch %" PRId64, token->epoch);
+        format_detail(call, "epoch %" PRId64, token->epoch);
         return WORLD_OK;
     }
-    printf_result_detail(
+    format_detail(
         call, "%s has a fencing token with epoch %" PRId64 " from another controller",
         call->job.node, token->epoch);
     return WORLD_FAIL;
@@ -166,22 +162,22 @@ static enum world_outcome interpret_fencing_token_result(
 
 /* Reports a rejected login to a Windows file share like a failed command, so that policies need no
  * special case. */
-static void report_share_login_denied(
+static void report_share_denied(
     struct node_call *call, bool remembered, struct world_result *result)
 {
     if (call->share.user == NULL) {
-        printf_result_detail(
+        format_detail(
             call,
             "%s is denied access to %.100s: Windows does not pass Baton's login on to the share. "
             "Add the share's own user= and password= to <share>",
             call->job.node, call->share.path != NULL ? call->share.path : "the share");
     } else {
-        printf_result_detail(
+        format_detail(
             call,
             "%.100s refuses the account %.64s from %s: correct user= of <share>, or its <secret>. "
             "%s",
             call->share.path, call->share.user, call->job.node,
-            lockout_get_password_retry_hint(call->head.live->lockout, remembered));
+            lockout_advice(call->head.live->lockout, remembered));
     }
     *result =
         (struct world_result){.outcome = call->share.path != NULL ? WORLD_FAIL : WORLD_UNKNOWN,
@@ -191,62 +187,60 @@ static void report_share_login_denied(
                               .err_len = strlen(call->detail)};
 }
 
-static void convert_node_response_to_result(
+static void interpret_response(
     struct node_call *call, const struct frame_response *response, struct world_result *result)
 {
     switch (response->status) {
     case FRAME_EXITED:
         result->code = response->code;
-        result->outcome =
-            call->kind == WORLD_EXEC      ? convert_exit_code_to_outcome(call, response->code)
-            : call->kind == WORLD_ADDRESS ? interpret_floating_ip_result(call, result)
-                                          : interpret_fencing_token_result(call, result);
+        result->outcome = call->kind == WORLD_EXEC      ? classify_exit(call, response->code)
+                          : call->kind == WORLD_ADDRESS ? interpret_address(call, result)
+                                                        : interpret_token(call, result);
         break;
     case FRAME_TIMEOUT:
         result->terminated = true;
-        printf_result_detail(
+        format_detail(
             call, "timed out after %.6g s: the command was terminated%s%s",
-            (double)call->head.timeout_ms / 1000, colon_if_nonempty(call->last_line),
-            call->last_line);
+            (double)call->head.timeout_ms / 1000, get_separator(call->last_line), call->last_line);
         break;
     case FRAME_LATE:
-        printf_result_detail(call, WORLD_LATE);
+        format_detail(call, WORLD_LATE);
         break;
     case FRAME_SUPERSEDED:
-        printf_result_detail(call, WORLD_SUPERSEDED);
+        format_detail(call, WORLD_SUPERSEDED);
         break;
     case FRAME_BLOCKED:
-        printf_result_detail(
+        format_detail(
             call,
             "an abandoned command is still running on %s (%s) and can't be killed: stop it "
             "manually. If it uses sudo, set sudo=\"true\"",
             call->job.node, call->last_line);
         break;
     case FRAME_FORBIDDEN:
-        printf_result_detail(
+        format_detail(
             call, "not run: the restricted key on %s does not allow it; run `baton restrict` again",
             call->job.node);
         break;
     case FRAME_SHARE_DENIED:
     case FRAME_SHARE_REFUSED:
-        report_share_login_denied(call, false, result);
+        report_share_denied(call, false, result);
         break;
     }
 }
 
-static void record_share_login_result(struct node_call *call, enum lockout_answer response)
+static void record_share_login(struct node_call *call, enum lockout_answer response)
 {
     if (call->share.attempting) {
-        lockout_record_login_result(call->head.live->lockout, &call->share.attempt, response);
+        lockout_end_attempt(call->head.live->lockout, &call->share.attempt, response);
     }
     call->share.attempting = false;
 }
 
 /* Queues the request on a session to the node. Logins to a Windows share are rate-limited. */
-static void submit_request_to_node(struct node_call *call)
+static void submit_request(struct node_call *call)
 {
     struct live *live = call->head.live;
-    const struct config_node *node = live_find_node_config(live, call->job.group, call->job.node);
+    const struct config_node *node = live_find_node(live, call->job.group, call->job.node);
     enum lockout_verdict verdict = LOCKOUT_GO;
     struct world_result result;
 
@@ -258,9 +252,9 @@ static void submit_request_to_node(struct node_call *call)
         return;
     }
     if (call->share.user != NULL) {
-        call->share.attempt = lockout_make_attempt_record(
+        call->share.attempt = lockout_make_attempt(
             LOCKOUT_SHARE, call->share.user, call->share.password, node->name, live_wall_ms());
-        verdict = lockout_check_and_record_attempt(live->lockout, &call->share.attempt);
+        verdict = lockout_begin_attempt(live->lockout, &call->share.attempt);
         call->share.attempting = verdict == LOCKOUT_GO;
     }
     if (verdict == LOCKOUT_GO) {
@@ -268,30 +262,29 @@ static void submit_request_to_node(struct node_call *call)
     } else if (verdict == LOCKOUT_WAIT) {
         event_add(call->share.retry, &(struct timeval){0, SHARE_RETRY_US});
     } else {
-        report_share_login_denied(call, true, &result);
+        report_share_denied(call, true, &result);
         live_request_end(&call->head, &result);
     }
 }
 
-static void on_share_login_retry_timer(evutil_socket_t fd, short what, void *arg)
+static void on_login_retry(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    submit_request_to_node(arg);
+    submit_request(arg);
 }
 
-static void on_node_request_done(
-    struct session_job *job, struct frame_response *response, const char *error)
+static void on_job_done(struct session_job *job, struct frame_response *response, const char *error)
 {
     struct node_call *call = (struct node_call *)((char *)job - offsetof(struct node_call, job));
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = -1, .detail = call->detail};
 
     if (response != NULL) {
-        copy_redacted_output(call, response, &result);
+        copy_output(call, response, &result);
     }
     if (response != NULL && error == NULL) {
-        convert_node_response_to_result(call, response, &result);
-        record_share_login_result(
+        interpret_response(call, response, &result);
+        record_share_login(
             call, response->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
                   : result.outcome == WORLD_OK            ? LOCKOUT_ACCEPTED
                                                           : LOCKOUT_UNANSWERED);
@@ -302,13 +295,13 @@ static void on_node_request_done(
     if (call->kind == WORLD_FENCING_TOKEN && result.code == CODE_DENIED && call->can_sudo &&
         !job->sudo) {
         job->sudo = true;
-        submit_request_to_node(call);
+        submit_request(call);
     } else {
         live_request_end(&call->head, &result);
     }
 }
 
-static bool add_share_credentials_to_request(
+static bool add_share_credentials(
     struct node_call *call, const struct config_group *group, char *why, size_t why_size)
 {
     struct live *live = call->head.live;
@@ -319,17 +312,17 @@ static bool add_share_credentials_to_request(
     }
     call->share.user = strdup(group->share_user);
     call->share.password = calloc(1, SECRET_MAX + 1);
-    call->share.retry = evtimer_new(live->base, on_share_login_retry_timer, call);
+    call->share.retry = evtimer_new(live->base, on_login_retry, call);
     if (!secret_read(live->config, group->share_secret, call->share.password, why, why_size)) {
         live_request_end_printf(&call->head, WORLD_FAIL, 1, "%s", why);
         return false;
     }
-    frame_add_request_field(&call->job.request, "user", call->share.user);
-    frame_add_request_field(&call->job.request, "password", call->share.password);
+    frame_add_field(&call->job.request, "user", call->share.user);
+    frame_add_field(&call->job.request, "password", call->share.password);
     return true;
 }
 
-static bool set_job_options_and_read_secrets(
+static bool prepare_job(
     struct node_call *call, const struct config_group *group, const struct world_request *wanted,
     char *why, size_t why_size)
 {
@@ -341,34 +334,34 @@ static bool set_job_options_and_read_secrets(
     job->arg = wanted->u.exec.output_arg;
     job->new_login = wanted->u.exec.fresh;
     job->urgent = job->urgent || job->new_login || wanted->u.exec.urgent;
-    call->secrets = secrets_read_for_command(call->head.live->config, wanted, why, why_size);
+    call->secrets = secrets_read(call->head.live->config, wanted, why, why_size);
     return call->secrets != NULL &&
            (!call->windows || !wanted->u.exec.share || group->share == NULL ||
-            add_share_credentials_to_request(call, group, why, why_size));
+            add_share_credentials(call, group, why, why_size));
 }
 
-static bool start_request_on_node(
+static bool call_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct node_call *call = (struct node_call *)request;
     const struct config *config = request->live->config;
     const struct config_group *group = config_find_group(config, wanted->group);
-    const struct config_node *node = config_find_node(group, world_request_target_node(wanted));
+    const struct config_node *node = config_find_node(group, world_request_node(wanted));
     struct baton_error error;
 
     call->kind = wanted->kind;
     call->windows = config_node_is_windows(node);
-    call->can_sudo = config_node_transport_supports_sudo(node);
+    call->can_sudo = config_node_supports_sudo(node);
     call->job = (struct session_job){
         .began_ms = request->began_us / 1000,
         .timeout_ms = request->timeout_ms,
         .operation_ms = wanted->operation_ms,
         .sudo = node_request_uses_sudo(group, node, wanted),
-        .ssh_user = util_strdup_or_null(wanted->login.user),
+        .ssh_user = util_strdup(wanted->login.user),
         .urgent = wanted->acts,
         .out_max = BUILTIN_MAX,
         .err_max = ERRORS_MIN,
-        .done = on_node_request_done,
+        .done = on_job_done,
     };
     text_copy(call->job.group, sizeof call->job.group, group->name);
     text_copy(call->job.node, sizeof call->job.node, node->name);
@@ -381,56 +374,56 @@ static bool start_request_on_node(
     } else if (wanted->kind == WORLD_FENCING_TOKEN) {
         call->epoch = wanted->u.fencing_token.epoch;
         call->job.urgent = wanted->u.fencing_token.op != WORLD_FENCING_TOKEN_READ;
-    } else if (!set_job_options_and_read_secrets(call, group, wanted, why, why_size)) {
+    } else if (!prepare_job(call, group, wanted, why, why_size)) {
         return false;
     }
     if (node_request_build(config, wanted, call->secrets, &call->job.request, &error) != BATON_OK) {
         snprintf(why, why_size, "%s", error.text);
         return false;
     }
-    submit_request_to_node(call);
+    submit_request(call);
     return true;
 }
 
-static void on_node_call_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     struct node_call *call = (struct node_call *)request;
-    struct frame_response *response = session_get_partial_response(&call->job);
-    const char *wait = session_get_wait_reason(&call->job);
+    struct frame_response *response = session_peek_response(&call->job);
+    const char *wait = session_wait_reason(&call->job);
 
     if (response != NULL) {
-        copy_redacted_output(call, response, result);
+        copy_output(call, response, result);
     } else if (wait != NULL) {
-        printf_result_detail(
+        format_detail(
             call, "timed out after %.6g s, waiting for a session: %s",
             (double)request->timeout_ms / 1000, wait);
         result->detail = call->detail;
     }
 }
 
-static void cancel_request_on_node(struct live_request *request)
+static void call_stop(struct live_request *request)
 {
     struct node_call *call = (struct node_call *)request;
 
     session_cancel_job(&call->job);
-    record_share_login_result(call, LOCKOUT_UNANSWERED);
+    record_share_login(call, LOCKOUT_UNANSWERED);
     if (call->share.retry != NULL) {
         event_free(call->share.retry);
     }
     free(call->job.ssh_user);
     free(call->share.path);
     free(call->share.user);
-    frame_wipe_and_free_string(call->share.password);
-    frame_wipe_and_free_string(call->job.request.fields);
-    frame_wipe_and_free_string(call->job.request.input);
-    secrets_wipe_and_free(call->secrets);
+    frame_free_string(call->share.password);
+    frame_free_string(call->job.request.fields);
+    frame_free_string(call->job.request.input);
+    secrets_free(call->secrets);
 }
 
 const struct live_kind live_kind_node = {
     .size = sizeof(struct node_call),
-    .start = start_request_on_node,
-    .stop = cancel_request_on_node,
+    .start = call_start,
+    .stop = call_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
-    .at_deadline = on_node_call_timeout,
+    .at_deadline = on_timeout,
 };

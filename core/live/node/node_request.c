@@ -13,13 +13,13 @@
 
 #define INPUT_MAX (32 << 20) /* maximum stdin bytes, so that the request's length fits 8 digits */
 
-static void add_name_value_field(
+static void add_pair(
     struct frame_request *out, const char *key, const char *name, const char *value)
 {
     char *assignment = text_format_alloc("%s=%s", name, value);
 
-    frame_add_request_field(out, key, assignment);
-    frame_wipe_and_free_string(assignment);
+    frame_add_field(out, key, assignment);
+    frame_free_string(assignment);
 }
 
 static bool argv_starts_with(const char *const *argv, const char *first, const char *second)
@@ -30,7 +30,7 @@ static bool argv_starts_with(const char *const *argv, const char *first, const c
 
 /* Adds a Windows command to the request. The session's own PowerShell runs { "powershell.exe",
  * "-Command", SCRIPT }, and cmd.exe runs any other command. */
-static enum baton_err add_windows_command_to_request(
+static enum baton_err add_windows_command(
     const struct config_group *group, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
 {
@@ -39,12 +39,12 @@ static enum baton_err add_windows_command_to_request(
     enum baton_err err = BATON_OK;
 
     if (wanted->u.exec.share && group->share != NULL) {
-        frame_add_request_field(out, "share", group->share);
+        frame_add_field(out, "share", group->share);
     }
     if (argv_starts_with(argv, "powershell.exe", "-Command") && argv[3] == NULL) {
-        frame_add_request_field(out, "script", argv[2]);
-    } else if ((err = wsman_format_command_line(argv, &line, error)) == BATON_OK) {
-        frame_add_request_field(out, "line", line);
+        frame_add_field(out, "script", argv[2]);
+    } else if ((err = wsman_format_command(argv, &line, error)) == BATON_OK) {
+        frame_add_field(out, "line", line);
     }
     free(line);
     return err;
@@ -54,12 +54,11 @@ bool node_request_uses_sudo(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted)
 {
-    return wanted->login.user != NULL
-               ? wanted->login.sudo && config_node_transport_supports_sudo(node)
-               : config_node_uses_sudo(group, node);
+    return wanted->login.user != NULL ? wanted->login.sudo && config_node_supports_sudo(node)
+                                      : config_node_uses_sudo(group, node);
 }
 
-static enum baton_err add_command_fields_to_request(
+static enum baton_err build_command_request(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted, char *const *secrets, struct frame_request *out,
     struct baton_error *error)
@@ -73,23 +72,22 @@ static enum baton_err add_command_fields_to_request(
     out->changes = wanted->acts && wanted->u.exec.query == NULL;
     out->input = base64_encode(wanted->u.exec.input, wanted->u.exec.input_len);
     for (int i = 0; i < wanted->u.exec.n_env; i++) {
-        add_name_value_field(out, "env", wanted->u.exec.env[i].name, wanted->u.exec.env[i].value);
+        add_pair(out, "env", wanted->u.exec.env[i].name, wanted->u.exec.env[i].value);
     }
     for (int i = 0; i < wanted->u.exec.n_secrets; i++) {
-        add_name_value_field(
-            out, "secret", wanted->u.exec.secret[i].name, secrets != NULL ? secrets[i] : "");
+        add_pair(out, "secret", wanted->u.exec.secret[i].name, secrets != NULL ? secrets[i] : "");
     }
     if (config_node_is_windows(node)) {
-        return add_windows_command_to_request(group, wanted, out, error);
+        return add_windows_command(group, wanted, out, error);
     }
     /* Drop a leading "sudo -n", because the session already runs under sudo. */
     if (node_request_uses_sudo(group, node, wanted) && argv_starts_with(argv, "sudo", "-n") &&
         argv[2][0] != '-' && strchr(argv[2], '=') == NULL) {
-        frame_add_request_field(out, "user", "root");
+        frame_add_field(out, "user", "root");
         argv += 2;
     }
     for (; *argv != NULL; argv++) {
-        frame_add_request_field(out, "arg", *argv);
+        frame_add_field(out, "arg", *argv);
     }
     return BATON_OK;
 }
@@ -142,16 +140,16 @@ static enum baton_err build_address_request(
     }
     out->verb = "address";
     out->changes = op == WORLD_ADDRESS_ADD || op == WORLD_ADDRESS_DELETE;
-    frame_add_request_field(out, "arg", operations[op]);
-    frame_add_request_field(out, "arg", address);
-    frame_add_request_field(out, "arg", name);
+    frame_add_field(out, "arg", operations[op]);
+    frame_add_field(out, "arg", address);
+    frame_add_field(out, "arg", name);
     if (label != NULL) {
-        frame_add_request_field(out, "arg", label);
+        frame_add_field(out, "arg", label);
     }
     return BATON_OK;
 }
 
-static enum baton_err build_fencing_token_request(
+static enum baton_err build_token_request(
     const char *directory, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
 {
@@ -163,13 +161,13 @@ static enum baton_err build_fencing_token_request(
     }
     out->verb = "token";
     snprintf(text, sizeof text, "%s%s", out->scope, op == WORLD_FENCING_TOKEN_TRY ? "@try" : "");
-    frame_add_request_field(out, "arg", directory);
-    frame_add_request_field(out, "arg", text);
+    frame_add_field(out, "arg", directory);
+    frame_add_field(out, "arg", text);
     if (op != WORLD_FENCING_TOKEN_READ && wanted->u.fencing_token.epoch != 0) {
         snprintf(
             text, sizeof text, "%" PRId64 " %016" PRIx64, wanted->u.fencing_token.epoch,
             wanted->u.fencing_token.token);
-        frame_add_request_field(out, "token", text);
+        frame_add_field(out, "token", text);
     }
     return BATON_OK;
 }
@@ -179,27 +177,27 @@ enum baton_err node_request_build(
     struct frame_request *out, struct baton_error *error)
 {
     const struct config_group *group = config_find_group(config, wanted->group);
-    const struct config_node *node = config_find_node(group, world_request_target_node(wanted));
+    const struct config_node *node = config_find_node(group, world_request_node(wanted));
     enum baton_err err;
     char *directory;
 
     snprintf(out->scope, sizeof out->scope, "%s@%s", group->name, node->name);
     out->starts = wanted->starts;
     if (wanted->kind == WORLD_EXEC) {
-        return add_command_fields_to_request(group, node, wanted, secrets, out, error);
+        return build_command_request(group, node, wanted, secrets, out, error);
     }
     if (wanted->kind == WORLD_ADDRESS) {
         return build_address_request(node, wanted, out, error);
     }
-    directory = config_fencing_token_directory(config, group, node);
-    err = build_fencing_token_request(directory, wanted, out, error);
+    directory = config_token_directory(config, group, node);
+    err = build_token_request(directory, wanted, out, error);
     free(directory);
     return err;
 }
 
 /* Removes fencing tokens and random numbers from a request, as node.sh does before it checks its
  * allowlist. */
-static void strip_tokens_and_random_numbers(char *fields)
+static void strip_variable_parts(char *fields)
 {
     for (char *line = fields; *line != '\0'; line = strchr(line, '\n') + 1) {
         const char *end = strchr(line, '\n');
@@ -213,15 +211,14 @@ static void strip_tokens_and_random_numbers(char *fields)
     }
 }
 
-char *node_request_format_for_allowlist(
-    const struct config *config, const struct world_request *wanted)
+char *node_request_allowlist_entry(const struct config *config, const struct world_request *wanted)
 {
     struct frame_request request = {0};
     struct baton_error error;
     char *summary = NULL;
 
     if (node_request_build(config, wanted, NULL, &request, &error) == BATON_OK) {
-        strip_tokens_and_random_numbers(request.fields);
+        strip_variable_parts(request.fields);
         summary = text_format_alloc(
             "%s %s\n%send %s", request.verb, request.scope, request.fields,
             request.input != NULL ? request.input : "");

@@ -14,8 +14,7 @@ enum baton_err node_request_build(
 
 /* Formats the request as an entry of node.sh's allowlist, $baton_allowed. Returns a malloc'd
  * string, or NULL if the request is invalid. */
-char *node_request_format_for_allowlist(
-    const struct config *config, const struct world_request *wanted);
+char *node_request_allowlist_entry(const struct config *config, const struct world_request *wanted);
 
 /* Returns true if the request needs a session that runs under sudo. */
 bool node_request_uses_sudo(

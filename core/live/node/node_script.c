@@ -15,10 +15,10 @@ EMBED_TEXT(node_ps1, BATON_NODE_PS1);
 EMBED_TEXT(reaper_pl, BATON_REAPER_PL);
 EMBED_TEXT(neighbours_pl, BATON_NEIGHBOURS_PL);
 
-static char *assemble_embedded_shell_script(void)
+static char *build_posix_script(void)
 {
-    char *neighbours = ssh_shell_quote_argv((const char *const[]){neighbours_pl, NULL});
-    char *reaper = ssh_shell_quote_argv((const char *const[]){reaper_pl, NULL});
+    char *neighbours = ssh_quote_argv((const char *const[]){neighbours_pl, NULL});
+    char *reaper = ssh_quote_argv((const char *const[]){reaper_pl, NULL});
     char *text = text_format_alloc("neighbours=%s\nreaper=%s\n%s", neighbours, reaper, node_sh);
 
     free(neighbours);
@@ -26,9 +26,9 @@ static char *assemble_embedded_shell_script(void)
     return text;
 }
 
-char *node_script_text_without_main_call(void)
+char *node_script_library(void)
 {
-    char *text = assemble_embedded_shell_script();
+    char *text = build_posix_script();
 
     *(char *)memrchr(text, '\n', strlen(text) - 1) = '\0';
     return text;
@@ -36,7 +36,7 @@ char *node_script_text_without_main_call(void)
 
 /* Returns node.ps1 as a single line, because `powershell -Command -` runs each line as it arrives.
  * The top of node.ps1 lists the syntax rules that make this possible. */
-static char *join_powershell_script_lines(void)
+static char *build_windows_script(void)
 {
     char *text = malloc(2 * strlen(node_ps1)), *at = text;
     size_t len;
@@ -53,13 +53,13 @@ static char *join_powershell_script_lines(void)
     return text;
 }
 
-static const char *get_posix_startup_error_hint(int code)
+static const char *explain_posix_exit(int code)
 {
     (void)code;
     return "See baton-nodes(7) for the requirements on a node";
 }
 
-static const char *get_windows_startup_error_hint(int code)
+static const char *explain_windows_exit(int code)
 {
     if (code == EXIT_TOO_OLD) {
         return "PowerShell is older than version 5.1: install Windows Management Framework 5.1";
@@ -74,8 +74,8 @@ const struct node_script node_script_posix = {
     .name = "the shell",
     .command = "exec sh -s baton-node",
     .sudo_command = "exec sudo -n sh -s baton-node sudo \"$SSH_CONNECTION\"",
-    .format = assemble_embedded_shell_script,
-    .advise = get_posix_startup_error_hint,
+    .format = build_posix_script,
+    .advise = explain_posix_exit,
     .sessions_max = 256,
     .starting_max = 4,
     .urgent_max = 320,
@@ -90,8 +90,8 @@ const struct node_script node_script_posix = {
 const struct node_script node_script_windows = {
     .name = "PowerShell",
     .command = "powershell.exe -NoProfile -NonInteractive -Command -",
-    .format = join_powershell_script_lines,
-    .advise = get_windows_startup_error_hint,
+    .format = build_windows_script,
+    .advise = explain_windows_exit,
     .ends_stderr = true,
     .leaks = true,
     .sessions_max = 3,

@@ -23,6 +23,6 @@ extern const struct node_script node_script_posix, node_script_windows;
 
 /* Returns node.sh without its call of main, so that another script can use its functions. The
  * caller frees the string. */
-char *node_script_text_without_main_call(void);
+char *node_script_library(void);
 
 #endif

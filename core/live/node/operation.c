@@ -18,7 +18,7 @@ struct operation_scope {
 
 /* Keeps the best estimate of the offset to a node's uptime, which the fastest response gives.
  * Starts over if a response contradicts the estimate, as after the node was suspended. */
-void operation_update_clock_offset(
+void operation_update_clock(
     struct node_clock *clock, int64_t uptime_ms, int64_t sent_ms, int64_t received_ms)
 {
     int64_t least_ms = uptime_ms - received_ms, most_ms = uptime_ms + UPTIME_STEP_MS - sent_ms;
@@ -28,7 +28,7 @@ void operation_update_clock_offset(
     }
 }
 
-int64_t operation_get_sequence_number(
+int64_t operation_get_number(
     struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms)
 {
     struct operation_scope *scope;
@@ -49,7 +49,7 @@ int64_t operation_get_sequence_number(
 
 /* Ignores a node's sequence number in the upper half of the range, because no clock produces one.
  * Continuing above it could exhaust the range, and then not even a stop could be sent. */
-bool operation_resync_sequence_number(
+bool operation_sync_number(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
 {
     struct operation_scope *scope;
@@ -68,7 +68,7 @@ bool operation_resync_sequence_number(
     return first;
 }
 
-void operation_free_sequence_counters(struct operation_scope *scopes)
+void operation_free_scopes(struct operation_scope *scopes)
 {
     struct operation_scope *scope = scopes, *next;
 

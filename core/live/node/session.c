@@ -77,7 +77,7 @@ static int64_t session_now_ms(void)
     return live_uptime_us() / 1000;
 }
 
-static void add_job_to_pool_queue(struct session_pool *pool, struct session_job *job)
+static void link_job(struct session_pool *pool, struct session_job *job)
 {
     job->pool = pool;
     job->failed = false;
@@ -85,7 +85,7 @@ static void add_job_to_pool_queue(struct session_pool *pool, struct session_job 
     event_active(pool->dispatch_timer, EV_TIMEOUT, 0);
 }
 
-static void unlink_job_from_queue_or_session(struct session_job *job)
+static void unlink_job(struct session_job *job)
 {
     if (job->pool != NULL) {
         DL_DELETE(job->pool->waiting, job);
@@ -100,11 +100,11 @@ static void unlink_job_from_queue_or_session(struct session_job *job)
 
 /* Fails the queued jobs whose `failed` flag is set. The scan restarts after each callback, which
  * may change the queue. */
-static void report_failure_of_marked_jobs(struct session_pool *pool, const char *error)
+static void fail_marked_jobs(struct session_pool *pool, const char *error)
 {
     for (struct session_job *job = pool->waiting; job != NULL;) {
         if (job->failed) {
-            unlink_job_from_queue_or_session(job);
+            unlink_job(job);
             job->done(job, NULL, error);
             job = pool->waiting;
         } else {
@@ -113,7 +113,7 @@ static void report_failure_of_marked_jobs(struct session_pool *pool, const char 
     }
 }
 
-static int count_sessions_in_state(const struct session_pool *pool, enum session_state state)
+static int count_sessions(const struct session_pool *pool, enum session_state state)
 {
     int count = 0;
 
@@ -125,7 +125,7 @@ static int count_sessions_in_state(const struct session_pool *pool, enum session
 
 /* ---- One session ---- */
 
-static void close_node_shell_session(struct session *session, bool abandoned)
+static void close_session(struct session *session, bool abandoned)
 {
     struct session_pool *pool = session->pool;
 
@@ -141,7 +141,7 @@ static void close_node_shell_session(struct session *session, bool abandoned)
 }
 
 /* Records the session's first error, to be handled in the next event loop iteration. */
-__attribute__((format(printf, 2, 3))) static void set_session_error(
+__attribute__((format(printf, 2, 3))) static void set_error(
     struct session *session, const char *format, ...)
 {
     va_list args;
@@ -154,12 +154,12 @@ __attribute__((format(printf, 2, 3))) static void set_session_error(
     event_active(session->timer, EV_TIMEOUT, 0);
 }
 
-static void on_node_script_output(struct channel *channel, int stream, const char *data, size_t len)
+static void on_output(struct channel *channel, int stream, const char *data, size_t len)
 {
     struct session *session = (struct session *)channel;
     struct frame_response *response = &session->response;
 
-    frame_parse_response_chunk(response, stream, data, len);
+    frame_parse_response(response, stream, data, len);
     response->noise_len += session->state == SESSION_STARTING ? len : 0;
     if (channel->expects_data && response->stream[0].ended &&
         (response->stream[1].ended || !session->pool->script->ends_stderr)) {
@@ -167,13 +167,13 @@ static void on_node_script_output(struct channel *channel, int stream, const cha
         response->stream[1].ended = true;
         event_active(session->timer, EV_TIMEOUT, 0);
     } else if (response->noise_len > NOISE_MAX) {
-        set_session_error(
+        set_error(
             session, "%s sent more than 1 MiB outside of a response: check its login scripts",
             session->pool->node);
     }
 }
 
-static void on_node_script_ended(struct channel *channel, int code, const char *error, bool unread)
+static void on_ended(struct channel *channel, int code, const char *error, bool unread)
 {
     struct session *session = (struct session *)channel;
     const struct session_pool *pool = session->pool;
@@ -183,15 +183,15 @@ static void on_node_script_ended(struct channel *channel, int code, const char *
 
     session->unread = !session->response.begun && (unread || error == NULL);
     if (error != NULL) {
-        set_session_error(session, "%s", error);
+        set_error(session, "%s", error);
     } else if (session->state != SESSION_STARTING) {
-        set_session_error(
+        set_error(
             session, "%s on %s ended during the command, with exit %d", pool->script->name,
             pool->node, code);
     } else {
-        wsman_convert_clixml_in_place(&err->text, &err->len);
-        child_copy_last_line(err->text, err->len, line, sizeof line);
-        set_session_error(
+        wsman_convert_clixml(&err->text, &err->len);
+        child_last_line(err->text, err->len, line, sizeof line);
+        set_error(
             session, "%s failed to start on %s: exit %d%s%s%s %s", pool->script->name, pool->node,
             code, line[0] != '\0' ? ": " : "", line,
             line[0] != '\0' && line[strlen(line) - 1] == '.' ? "" : ".",
@@ -209,15 +209,14 @@ static void close_failed_session(struct session *session)
     bool abandoned = job != NULL && job->request.changes && !session->unread;
 
     if (job != NULL) {
-        unlink_job_from_queue_or_session(job);
+        unlink_job(job);
         if (session->used && !session->response.begun && !abandoned) {
-            add_job_to_pool_queue(pool, job);
+            link_job(pool, job);
         } else {
             job->done(job, &session->response, session->error);
         }
     } else if (session->state == SESSION_STARTING) {
-        int others = count_sessions_in_state(pool, SESSION_IDLE) +
-                     count_sessions_in_state(pool, SESSION_BUSY);
+        int others = count_sessions(pool, SESSION_IDLE) + count_sessions(pool, SESSION_BUSY);
 
         /* Count sessions that are still starting, because the node may refuse one session before
          * the others are ready. Ignore much newer ones, or jobs for a dead node would never
@@ -232,12 +231,12 @@ static void close_failed_session(struct session *session)
         {
             job->failed = others == 0 || job->new_login;
         }
-        report_failure_of_marked_jobs(pool, session->error);
+        fail_marked_jobs(pool, session->error);
     }
-    close_node_shell_session(session, abandoned);
+    close_session(session, abandoned);
 }
 
-static void handle_session_response(struct session *session)
+static void handle_response(struct session *session)
 {
     struct session_pool *pool = session->pool;
     struct session_job *job = session->job;
@@ -246,24 +245,24 @@ static void handle_session_response(struct session *session)
     bool retires =
         session->error[0] != '\0' || session_now_ms() - session->opened_ms >= SESSION_AGE_MAX_MS;
 
-    operation_update_clock_offset(
+    operation_update_clock(
         &session->clock, response->uptime_ms, session->sent_ms, session_now_ms());
     session->used = session->state == SESSION_BUSY;
     if (job != NULL) {
         retires = retires || (pool->script->leaks && job->request.changes && response->code == 1);
-        unlink_job_from_queue_or_session(job);
+        unlink_job(job);
         job->login = session->channel.login;
-        if (operation_resync_sequence_number(
+        if (operation_sync_number(
                 pool->all->scopes, job->request.scope, response->newest, session_now_ms()) &&
             response->status == FRAME_SUPERSEDED) {
-            add_job_to_pool_queue(pool, job);
+            link_job(pool, job);
         } else {
             job->done(job, response, NULL);
         }
     }
-    if (retires || (pool->waiting == NULL &&
-                    count_sessions_in_state(pool, SESSION_IDLE) >= pool->script->idle_max)) {
-        close_node_shell_session(session, false);
+    if (retires ||
+        (pool->waiting == NULL && count_sessions(pool, SESSION_IDLE) >= pool->script->idle_max)) {
+        close_session(session, false);
         return;
     }
     session->state = SESSION_IDLE;
@@ -272,7 +271,7 @@ static void handle_session_response(struct session *session)
 }
 
 /* Handles a complete response, an error, or the session's timeout. */
-static void on_session_result_or_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_session_event(evutil_socket_t fd, short what, void *arg)
 {
     struct session *session = arg;
     const struct session_pool *pool = session->pool;
@@ -283,39 +282,38 @@ static void on_session_result_or_timeout(evutil_socket_t fd, short what, void *a
     (void)what;
     event_del(session->timer);
     if (starting && !answered) {
-        set_session_error(
+        set_error(
             session, "%s on %s did not start within %d s: is the node overloaded?",
             pool->script->name, pool->node, START_MS / 1000);
     } else if (starting && session->response.code != FRAME_PROTOCOL) {
-        set_session_error(
+        set_error(
             session,
             "the SSH forced command on %s is from another version of Baton: run `baton restrict` "
             "again",
             pool->node);
     }
     if (answered && !(starting && session->error[0] != '\0')) {
-        handle_session_response(session);
+        handle_response(session);
     } else {
         close_failed_session(session);
     }
 }
 
 /* Writes `text` to the session's stdin, then wipes and frees it. */
-static void write_to_session_stdin(struct session *session, char *text)
+static void write_stdin(struct session *session, char *text)
 {
     session->sent_ms = session_now_ms();
     session->channel.expects_data = true;
     if (!session->is_open ||
         !session->pool->transport->write(&session->channel, text, strlen(text))) {
         session->unread = true;
-        set_session_error(
+        set_error(
             session, "can't write to the session on %s: its stdin is closed", session->pool->node);
     }
-    frame_wipe_and_free_string(text);
+    frame_free_string(text);
 }
 
-static void open_node_shell_session(
-    struct session_pool *pool, const struct config_node *node, bool new_login)
+static void open_session(struct session_pool *pool, const struct config_node *node, bool new_login)
 {
     struct session *session = calloc(1, sizeof *session);
 
@@ -325,27 +323,27 @@ static void open_node_shell_session(
     session->channel = (struct channel){
         .command = pool->sudo ? pool->script->sudo_command : pool->script->command,
         .new_login = new_login,
-        .on_data = on_node_script_output,
-        .on_end = on_node_script_ended,
+        .on_data = on_output,
+        .on_end = on_ended,
     };
-    session->timer = evtimer_new(pool->all->live->base, on_session_result_or_timeout, session);
+    session->timer = evtimer_new(pool->all->live->base, on_session_event, session);
     util_set_timer_ms(session->timer, START_MS);
-    frame_reset_response_parser(&session->response, 0, ERRORS_MAX, ERRORS_MAX);
+    frame_response_reset(&session->response, 0, ERRORS_MAX, ERRORS_MAX);
     DL_APPEND(pool->sessions, session);
     session->is_open = pool->transport->open(
-        session_get_or_create_transport(pool->all, node->transport), node, &session->channel,
-        session->error, sizeof session->error);
-    write_to_session_stdin(session, pool->script->format());
+        sessions_get_transport(pool->all, node->transport), node, &session->channel, session->error,
+        sizeof session->error);
+    write_stdin(session, pool->script->format());
 }
 
-static void send_job_to_node_session(struct session *session, struct session_job *job)
+static void send_job(struct session *session, struct session_job *job)
 {
     struct sessions *all = session->pool->all;
     struct world *world = &all->live->world;
     struct frame_request *request = &job->request;
     int64_t now_ms = session_now_ms(), left_ms = job->began_ms + job->timeout_ms - now_ms;
 
-    unlink_job_from_queue_or_session(job);
+    unlink_job(job);
     job->session = session;
     session->job = job;
     session->state = SESSION_BUSY;
@@ -354,17 +352,17 @@ static void send_job_to_node_session(struct session *session, struct session_job
     request->timeout_ms = left_ms > 0 ? left_ms : 0;
     request->grace_ms = request->timeout_ms < 10 * GRACE_MS ? request->timeout_ms / 10 : GRACE_MS;
     request->deadline_ms = now_ms + session->clock.ahead_ms + request->timeout_ms;
-    request->operation = operation_get_sequence_number(
+    request->operation = operation_get_number(
         &all->scopes, request->scope, job->operation_ms, live_wall_ms() - now_ms);
-    frame_reset_response_parser(&session->response, request->id, job->out_max, job->err_max);
+    frame_response_reset(&session->response, request->id, job->out_max, job->err_max);
     session->response.on_stdout = job->on_stdout;
     session->response.arg = job->arg;
-    write_to_session_stdin(session, frame_serialize_request(request));
+    write_stdin(session, frame_serialize_request(request));
 }
 
 /* ---- A pool ---- */
 
-static char *format_session_pool_key(const struct config_node *node, bool sudo)
+static char *format_pool_key(const struct config_node *node, bool sudo)
 {
     char *endpoint = transports[node->transport]->format_endpoint(node);
     char *key = text_format_alloc("%s %d %d %s", node->name, (int)node->transport, sudo, endpoint);
@@ -374,7 +372,7 @@ static char *format_session_pool_key(const struct config_node *node, bool sudo)
 }
 
 /* Returns `node`, which may be NULL, or `copy` filled with the node and the job's SSH user. */
-static const struct config_node *override_ssh_user_for_job(
+static const struct config_node *apply_job_user(
     const struct config_node *node, const struct session_job *job, struct config_node *copy)
 {
     if (node == NULL || job->ssh_user == NULL) {
@@ -385,19 +383,17 @@ static const struct config_node *override_ssh_user_for_job(
     return copy;
 }
 
-static bool is_session_pool_for_node(
-    const struct session_pool *pool, const struct config_node *node)
+static bool pool_matches(const struct session_pool *pool, const struct config_node *node)
 {
-    char *key = node != NULL && node->transport != CONFIG_PEER
-                    ? format_session_pool_key(node, pool->sudo)
-                    : NULL;
+    char *key =
+        node != NULL && node->transport != CONFIG_PEER ? format_pool_key(node, pool->sudo) : NULL;
     bool same = key != NULL && strcmp(key, pool->key) == 0;
 
     free(key);
     return same;
 }
 
-static bool can_session_run_job(const struct session *session, const struct session_job *job)
+static bool can_run_job(const struct session *session, const struct session_job *job)
 {
     return session->error[0] == '\0' &&
            (!job->new_login || (session->channel.new_login && session->opened_ms >= job->began_ms));
@@ -416,7 +412,7 @@ static bool needs_new_session(
             return false; /* The session failed to start, which may yet fail the job. */
         }
         count++;
-        starting_count += one->state == SESSION_STARTING && can_session_run_job(one, job) &&
+        starting_count += one->state == SESSION_STARTING && can_run_job(one, job) &&
                           (!job->urgent || one->opened_ms >= job->began_ms - RECENT_MS);
     }
     if (starting_count > ahead || (count > 0 && now_ms - pool->start_failed_ms < RECENT_MS)) {
@@ -430,33 +426,32 @@ static bool needs_new_session(
 }
 
 /* Sends the job to an idle session, or opens one. Returns false if the job must keep waiting. */
-static bool assign_job_or_open_session(
-    struct session_pool *pool, struct session_job *job, int ahead)
+static bool assign_job(struct session_pool *pool, struct session_job *job, int ahead)
 {
     for (struct session *one = pool->sessions; one != NULL; one = one->next) {
-        if (one->state == SESSION_IDLE && can_session_run_job(one, job)) {
-            send_job_to_node_session(one, job);
+        if (one->state == SESSION_IDLE && can_run_job(one, job)) {
+            send_job(one, job);
             return true;
         }
     }
     if (needs_new_session(pool, job, ahead)) {
         struct config_node copy;
-        const struct config_node *node = override_ssh_user_for_job(
-            live_find_node_config(pool->all->live, job->group, job->node), job, &copy);
+        const struct config_node *node =
+            apply_job_user(live_find_node(pool->all->live, job->group, job->node), job, &copy);
 
-        job->failed = !is_session_pool_for_node(pool, node);
+        job->failed = !pool_matches(pool, node);
         if (!job->failed) {
-            open_node_shell_session(pool, node, job->new_login);
+            open_session(pool, node, job->new_login);
         }
     }
     return false;
 }
 
-static void free_session_pool(struct session_pool *pool)
+static void free_pool(struct session_pool *pool)
 {
     assert(pool->waiting == NULL);
     while (pool->sessions != NULL) {
-        close_node_shell_session(pool->sessions, false);
+        close_session(pool->sessions, false);
     }
     HASH_DEL(pool->all->pools, pool);
     event_free(pool->dispatch_timer);
@@ -464,7 +459,7 @@ static void free_session_pool(struct session_pool *pool)
     free(pool);
 }
 
-static void dispatch_waiting_jobs(evutil_socket_t fd, short what, void *arg)
+static void dispatch_jobs(evutil_socket_t fd, short what, void *arg)
 {
     struct session_pool *pool = arg;
     struct session_job *job, *next;
@@ -475,14 +470,14 @@ static void dispatch_waiting_jobs(evutil_socket_t fd, short what, void *arg)
     for (int urgent = 1; urgent >= 0; urgent--) {
         DL_FOREACH_SAFE(pool->waiting, job, next)
         {
-            ahead += job->urgent == urgent && !assign_job_or_open_session(pool, job, ahead);
+            ahead += job->urgent == urgent && !assign_job(pool, job, ahead);
         }
     }
     if (pool->waiting != NULL) {
         util_set_timer_ms(pool->dispatch_timer, DISPATCH_MS);
-        report_failure_of_marked_jobs(pool, "not run: a reload has changed the node's login");
+        fail_marked_jobs(pool, "not run: a reload has changed the node's login");
     } else if (pool->sessions == NULL) {
-        free_session_pool(pool);
+        free_pool(pool);
     }
 }
 
@@ -490,7 +485,7 @@ void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job)
 {
     struct config_node copy;
-    char *key = format_session_pool_key(override_ssh_user_for_job(node, job, &copy), job->sudo);
+    char *key = format_pool_key(apply_job_user(node, job, &copy), job->sudo);
     struct session_pool *pool;
 
     HASH_FIND_STR(all->pools, key, pool);
@@ -502,35 +497,35 @@ void session_enqueue_job(
         pool->transport = transports[node->transport];
         pool->script = config_node_is_windows(node) ? &node_script_windows : &node_script_posix;
         pool->sudo = job->sudo;
-        pool->dispatch_timer = evtimer_new(all->live->base, dispatch_waiting_jobs, pool);
+        pool->dispatch_timer = evtimer_new(all->live->base, dispatch_jobs, pool);
         HASH_ADD_KEYPTR(hh, all->pools, pool->key, strlen(key), pool);
     }
     free(key);
-    add_job_to_pool_queue(pool, job);
+    link_job(pool, job);
 }
 
-struct frame_response *session_get_partial_response(const struct session_job *job)
+struct frame_response *session_peek_response(const struct session_job *job)
 {
     return job->session != NULL ? &job->session->response : NULL;
 }
 
-const char *session_get_wait_reason(const struct session_job *job)
+const char *session_wait_reason(const struct session_job *job)
 {
     const struct session_pool *pool = job->pool;
 
-    return pool == NULL                                          ? NULL
-           : pool->start_error[0] != '\0'                        ? pool->start_error
-           : count_sessions_in_state(pool, SESSION_STARTING) > 0 ? "still logging in"
-                                                                 : "all sessions are busy";
+    return pool == NULL                                 ? NULL
+           : pool->start_error[0] != '\0'               ? pool->start_error
+           : count_sessions(pool, SESSION_STARTING) > 0 ? "still logging in"
+                                                        : "all sessions are busy";
 }
 
 void session_cancel_job(struct session_job *job)
 {
     struct session *session = job->session;
 
-    unlink_job_from_queue_or_session(job);
+    unlink_job(job);
     if (session != NULL && job->request.changes) {
-        close_node_shell_session(session, true);
+        close_session(session, true);
     } else if (session != NULL && !evtimer_pending(session->timer, NULL)) {
         util_set_timer_ms(session->timer, DRAIN_MS);
     }
@@ -538,7 +533,7 @@ void session_cancel_job(struct session_job *job)
 
 /* ---- All pools ---- */
 
-struct sessions *session_create_pool_table(struct live *live)
+struct sessions *sessions_new(struct live *live)
 {
     struct sessions *all = calloc(1, sizeof *all);
 
@@ -546,7 +541,7 @@ struct sessions *session_create_pool_table(struct live *live)
     return all;
 }
 
-void *session_get_or_create_transport(struct sessions *all, enum config_transport transport)
+void *sessions_get_transport(struct sessions *all, enum config_transport transport)
 {
     if (all->transport_state[transport] == NULL) {
         all->transport_state[transport] = transports[transport]->create(all->live);
@@ -554,7 +549,7 @@ void *session_get_or_create_transport(struct sessions *all, enum config_transpor
     return all->transport_state[transport];
 }
 
-void sessions_reload_transport_config(struct sessions *all)
+void sessions_reload(struct sessions *all)
 {
     for (int i = 0; i < CONFIG_PEER; i++) {
         if (all->transport_state[i] != NULL) {
@@ -563,19 +558,19 @@ void sessions_reload_transport_config(struct sessions *all)
     }
 }
 
-void session_close_all_and_free_pools(struct sessions *all)
+void sessions_free(struct sessions *all)
 {
     if (all == NULL) {
         return;
     }
     while (all->pools != NULL) {
-        free_session_pool(all->pools);
+        free_pool(all->pools);
     }
     for (int i = 0; i < CONFIG_PEER; i++) {
         if (all->transport_state[i] != NULL) {
             transports[i]->destroy(all->transport_state[i]);
         }
     }
-    operation_free_sequence_counters(all->scopes);
+    operation_free_scopes(all->scopes);
     free(all);
 }

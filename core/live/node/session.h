@@ -40,21 +40,21 @@ struct session_job {
     struct session_job *prev, *next;
 };
 
-struct sessions *session_create_pool_table(struct live *live);
+struct sessions *sessions_new(struct live *live);
 /* Applies a new configuration. Sessions of a removed login are closed when they are idle. */
-void sessions_reload_transport_config(struct sessions *all);
+void sessions_reload(struct sessions *all);
 /* Closes all sessions. All jobs must have ended. Accepts NULL. */
-void session_close_all_and_free_pools(struct sessions *all);
+void sessions_free(struct sessions *all);
 /* Returns the state of a transport, creating it on first use. */
-void *session_get_or_create_transport(struct sessions *all, enum config_transport transport);
+void *sessions_get_transport(struct sessions *all, enum config_transport transport);
 
 /* Queues a job. `node` is the job's node, and must have a transport. */
 void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job);
 /* Returns the partial response received so far, or NULL if the job has not been sent. */
-struct frame_response *session_get_partial_response(const struct session_job *job);
+struct frame_response *session_peek_response(const struct session_job *job);
 /* Returns the reason why the job has no session yet, or NULL if the job is not waiting. */
-const char *session_get_wait_reason(const struct session_job *job);
+const char *session_wait_reason(const struct session_job *job);
 /* Cancels a job without calling `done`. The node kills a modifying job at once, and any other job
  * within two seconds. Does nothing if the job has ended or was never submitted. */
 void session_cancel_job(struct session_job *job);

@@ -15,7 +15,7 @@ struct guard {
     struct guardian_link_call call;
 };
 
-static void format_guardian_state(const struct guardian_answer *answer, char *text, size_t size)
+static void format_state(const struct guardian_answer *answer, char *text, size_t size)
 {
     int64_t ago_ms = live_uptime_us() / 1000 - answer->fired_ms;
 
@@ -45,14 +45,13 @@ static void format_guardian_state(const struct guardian_answer *answer, char *te
     }
 }
 
-static void on_guardian_response(
-    void *arg, const struct guardian_answer *answer, const char *problem)
+static void on_response(void *arg, const struct guardian_answer *answer, const char *problem)
 {
     struct guard *guard = arg;
     char text[320];
     struct world_result result = {.outcome = WORLD_FAIL, .code = -1, .detail = text};
 
-    format_guardian_state(answer, text, sizeof text);
+    format_state(answer, text, sizeof text);
     if (answer->result != GUARDIAN_DONE) {
         snprintf(text, sizeof text, "baton-guardian refused the request: %s", answer->text);
     } else if (guard->op == WORLD_GUARD_ASK) {
@@ -70,7 +69,7 @@ static void on_guardian_response(
     live_request_end(&guard->head, &result);
 }
 
-static bool start_guardian_request(
+static bool start_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     static const enum guardian_op ops[] = {
@@ -100,33 +99,33 @@ static bool start_guardian_request(
         guard->call.request.budget_ms = (int32_t)config->peers->times.guardian_ms;
         guard->call.stop_list = strdup(wanted->u.guard.stop_list);
     }
-    guard->call.on_response = on_guardian_response;
+    guard->call.on_response = on_response;
     guard->call.arg = guard;
-    guardian_link_queue_request(live->guard, &guard->call);
+    guardian_link_submit(live->guard, &guard->call);
     return true;
 }
 
-static void on_guardian_request_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
-    const char *why = guardian_link_get_error_text(request->live->guard);
+    const char *why = guardian_link_error(request->live->guard);
 
     if (why[0] != 0) {
         result->detail = why;
     }
 }
 
-static void cancel_guardian_request(struct live_request *request)
+static void stop_request(struct live_request *request)
 {
     struct guard *guard = (struct guard *)request;
 
-    guardian_link_remove_request(&guard->call);
+    guardian_link_cancel(&guard->call);
     free(guard->call.stop_list);
 }
 
 const struct live_kind live_kind_guard = {
     .size = sizeof(struct guard),
-    .start = start_guardian_request,
-    .stop = cancel_guardian_request,
+    .start = start_request,
+    .stop = stop_request,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = on_guardian_request_timeout,
+    .at_deadline = on_timeout,
 };

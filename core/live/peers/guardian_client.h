@@ -36,14 +36,14 @@ struct guardian_link *guardian_link_new(struct live *live);
 /* Closes the link; the guardian keeps running and stays armed. Accepts NULL. */
 void guardian_link_free(struct guardian_link *link);
 /* Sends the configuration to the guardian again, after a reload. */
-void guardian_link_resend_config(struct guardian_link *link);
+void guardian_link_reload(struct guardian_link *link);
 
 /* Sends a call once a guardian is connected, and again if the guardian dies before responding. */
-void guardian_link_queue_request(struct guardian_link *link, struct guardian_link_call *call);
+void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call);
 /* Cancels a call, so that its callback is not invoked. Does nothing if the call has ended. */
-void guardian_link_remove_request(struct guardian_link_call *call);
+void guardian_link_cancel(struct guardian_link_call *call);
 
 /* Returns the reason why no guardian is connected, or "" if one is. */
-const char *guardian_link_get_error_text(const struct guardian_link *link);
+const char *guardian_link_error(const struct guardian_link *link);
 
 #endif

@@ -48,7 +48,7 @@ struct guardian_link {
     char why[256]; /* current error, or ""; logged only when it changes */
 };
 
-__attribute__((format(printf, 2, 3))) static void log_guardian_error_if_new(
+__attribute__((format(printf, 2, 3))) static void report_error(
     struct guardian_link *link, const char *format, ...)
 {
     char text[sizeof link->why];
@@ -80,7 +80,7 @@ static void disconnect_guardian(struct guardian_link *link)
     util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
 }
 
-static struct armed *find_cached_deadline_of_group(struct guardian_link *link, const char *group)
+static struct armed *find_deadline(struct guardian_link *link, const char *group)
 {
     for (int i = 0; i < link->n_armed; i++) {
         if (strcmp(link->armed[i].request.group, group) == 0) {
@@ -90,11 +90,10 @@ static struct armed *find_cached_deadline_of_group(struct guardian_link *link, c
     return NULL;
 }
 
-static bool send_guardian_request(
+static bool send_request(
     struct guardian_link *link, struct guardian_request *request, char *stop_list)
 {
-    struct armed *armed =
-        stop_list != NULL ? find_cached_deadline_of_group(link, request->group) : NULL;
+    struct armed *armed = stop_list != NULL ? find_deadline(link, request->group) : NULL;
     struct iovec parts[] = {
         {request, sizeof *request}, {stop_list, stop_list != NULL ? strlen(stop_list) + 1 : 0}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
@@ -113,14 +112,14 @@ static bool send_guardian_request(
     return false;
 }
 
-static void send_pending_guardian_requests(struct guardian_link *link)
+static void send_pending(struct guardian_link *link)
 {
     struct guardian_link_call *call;
 
     for (int i = 0; i < link->n_armed && link->phase == LINK_UP; i++) {
         struct armed *armed = &link->armed[i];
 
-        if (armed->must_resend && !send_guardian_request(link, &armed->request, armed->stop_list)) {
+        if (armed->must_resend && !send_request(link, &armed->request, armed->stop_list)) {
             util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
             return;
         }
@@ -132,7 +131,7 @@ static void send_pending_guardian_requests(struct guardian_link *link)
             return;
         }
         if (!call->sent) {
-            call->sent = send_guardian_request(link, &call->request, call->stop_list);
+            call->sent = send_request(link, &call->request, call->stop_list);
             if (!call->sent) { /* socket buffer full: guardian suspended or very busy */
                 util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
                 return;
@@ -142,28 +141,28 @@ static void send_pending_guardian_requests(struct guardian_link *link)
 }
 
 /* Sends the hello and the watchdog settings, which the guardian needs before it can be armed. */
-static bool send_hello_and_watchdog_config(struct guardian_link *link)
+static bool send_greeting(struct guardian_link *link)
 {
     const struct config *config = link->live->config;
     struct guardian_request request;
     bool ok;
 
     guardian_request_init(&request, GUARDIAN_HELLO, 0, "");
-    ok = send_guardian_request(link, &request, NULL);
+    ok = send_request(link, &request, NULL);
     guardian_request_init(&request, GUARDIAN_WATCHDOG, 0, "");
     if (config->peers->watchdog != NULL) {
         snprintf(request.path, sizeof request.path, "%s", config->peers->watchdog);
         request.budget_ms = (int32_t)config->peers->times.watchdog_ms;
     }
-    ok = ok && send_guardian_request(link, &request, NULL);
+    ok = ok && send_request(link, &request, NULL);
     link->setup_number = link->number;
     return ok;
 }
 
-static void update_cached_group_deadline(
+static void update_deadline(
     struct guardian_link *link, const struct guardian_link_call *call, bool done)
 {
-    struct armed *armed = find_cached_deadline_of_group(link, call->request.group);
+    struct armed *armed = find_deadline(link, call->request.group);
 
     if (call->request.head.op == GUARDIAN_QUERY) {
         return;
@@ -180,24 +179,22 @@ static void update_cached_group_deadline(
     }
 }
 
-static void complete_guardian_request(
-    struct guardian_link *link, const struct guardian_answer *answer)
+static void complete_request(struct guardian_link *link, const struct guardian_answer *answer)
 {
     struct guardian_link_call *call;
 
     DL_FOREACH(link->calls, call)
     {
         if (call->sent && call->request.head.number == answer->head.number) {
-            update_cached_group_deadline(link, call, answer->result == GUARDIAN_DONE);
-            guardian_link_remove_request(call);
+            update_deadline(link, call, answer->result == GUARDIAN_DONE);
+            guardian_link_cancel(call);
             call->on_response(call->arg, answer, link->problem);
             return;
         }
     }
 }
 
-static void handle_guardian_config_reply(
-    struct guardian_link *link, const struct guardian_answer *answer)
+static void handle_config_reply(struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool refused = answer->result == GUARDIAN_REFUSED;
 
@@ -214,7 +211,7 @@ static void handle_guardian_config_reply(
                 "resources; give baton-guardian.service the same drop-in as batond.service");
         }
         if (answer->text[0] != 0) {
-            log_guardian_error_if_new(link, "hardware watchdog: %s", answer->text);
+            report_error(link, "hardware watchdog: %s", answer->text);
         }
     }
     if (answer->head.number == link->setup_number && link->phase == LINK_CONFIGURING) {
@@ -231,13 +228,12 @@ static void handle_guardian_config_reply(
             link->armed[i].known = false;
             link->armed[i].must_resend = link->armed[i].must_resend || new;
         }
-        send_pending_guardian_requests(link);
+        send_pending(link);
     }
 }
 
 /* Copies the guardian's report that it stopped the service into the daemon's log, once. */
-static void log_service_stop_by_guardian(
-    struct guardian_link *link, const struct guardian_answer *answer)
+static void log_service_stop(struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool fired = answer->state == GUARDIAN_FIRED || answer->state == GUARDIAN_FAILED;
 
@@ -247,32 +243,32 @@ static void log_service_stop_by_guardian(
     }
 }
 
-static void handle_guardian_message(struct guardian_link *link, const void *message, size_t size)
+static void handle_message(struct guardian_link *link, const void *message, size_t size)
 {
     const struct guardian_answer *answer = message;
     const char *error = guardian_validate_answer(message, size);
 
     if (error != NULL) {
-        log_guardian_error_if_new(link, "%s", error);
+        report_error(link, "%s", error);
         disconnect_guardian(link);
         util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
     if (answer->result == GUARDIAN_BUSY || answer->result == GUARDIAN_BAD_REQUEST) {
-        log_guardian_error_if_new(link, "baton-guardian rejected the connection: %s", answer->text);
+        report_error(link, "baton-guardian rejected the connection: %s", answer->text);
         disconnect_guardian(link);
         util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
-    log_service_stop_by_guardian(link, answer);
+    log_service_stop(link, answer);
     if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG) {
-        handle_guardian_config_reply(link, answer);
+        handle_config_reply(link, answer);
     } else {
-        complete_guardian_request(link, answer);
+        complete_request(link, answer);
     }
 }
 
-static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct guardian_link *link = arg;
     struct guardian_answer answer;
@@ -282,9 +278,9 @@ static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
         ssize_t n = recv(fd, &answer, sizeof answer, MSG_DONTWAIT | MSG_TRUNC);
 
         if (n > 0) {
-            handle_guardian_message(link, &answer, (size_t)n);
+            handle_message(link, &answer, (size_t)n);
         } else if (n == 0 || errno != EAGAIN) {
-            log_guardian_error_if_new(link, "lost the connection to baton-guardian");
+            report_error(link, "lost the connection to baton-guardian");
             disconnect_guardian(link);
             event_active(link->retry_timer, EV_TIMEOUT, 0);
         } else {
@@ -293,7 +289,7 @@ static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-static bool format_guardian_socket_path(struct guardian_link *link, char *path, size_t size)
+static bool format_socket_path(struct guardian_link *link, char *path, size_t size)
 {
     const struct config *config = link->live->config;
     int len = config->peers->guardian_socket != NULL
@@ -303,20 +299,20 @@ static bool format_guardian_socket_path(struct guardian_link *link, char *path, 
     return len > 0 && (size_t)len < size;
 }
 
-static void on_guardian_launcher_exited(void *arg, const struct child_result *result)
+static void on_launcher_exited(void *arg, const struct child_result *result)
 {
     struct guardian_link *link = arg;
     char text[200];
 
     link->starter = NULL;
     if (result->code != 0) {
-        child_format_exit_status(result, text, sizeof text);
-        log_guardian_error_if_new(link, "baton-guardian could not be started: %s", text);
+        child_format_exit(result, text, sizeof text);
+        report_error(link, "baton-guardian could not be started: %s", text);
     }
     event_active(link->retry_timer, EV_TIMEOUT, 0);
 }
 
-static void spawn_guardian_process(struct guardian_link *link)
+static void spawn_guardian(struct guardian_link *link)
 {
     char program[512], log[512], to[sizeof((struct sockaddr_un *)NULL)->sun_path];
     const char *argv[] = {program, "--detach", "--socket", to, "--log", log, NULL};
@@ -325,57 +321,57 @@ static void spawn_guardian_process(struct guardian_link *link)
         .program = {.argv = argv, .inherits_capabilities = true},
         .output_max = 1024,
         .errors_min = 512,
-        .done = on_guardian_launcher_exited,
+        .done = on_launcher_exited,
         .arg = link,
     };
     int64_t now_ms = live_uptime_us() / 1000;
     char why[200] = "";
 
     if (link->starter != NULL || now_ms - link->started_ms < LINK_START_MS ||
-        !format_guardian_socket_path(link, to, sizeof to)) {
+        !format_socket_path(link, to, sizeof to)) {
         return;
     }
     link->started_ms = now_ms;
-    spawn_find_helper_program(
+    spawn_find_helper(
         "baton-guardian", "BATON_GUARDIAN", BATON_GUARDIAN_PATH, program, sizeof program);
     snprintf(log, sizeof log, "%s/guardian.log", link->live->config->state_directory);
     link->starter = child_start(link->live->children, &setup, why, sizeof why);
     if (link->starter == NULL) {
-        log_guardian_error_if_new(link, "baton-guardian could not be started: %s", why);
+        report_error(link, "baton-guardian could not be started: %s", why);
     }
 }
 
-static bool open_guardian_socket(struct guardian_link *link)
+static bool open_socket(struct guardian_link *link)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
 
-    if (!format_guardian_socket_path(link, to.sun_path, sizeof to.sun_path)) {
-        log_guardian_error_if_new(
+    if (!format_socket_path(link, to.sun_path, sizeof to.sun_path)) {
+        report_error(
             link, "the path of baton-guardian's socket is too long; configure a shorter one");
         return false;
     }
     link->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (link->fd >= 0 && connect(link->fd, (struct sockaddr *)&to, sizeof to) == 0) {
         return event_assign(
-                   link->readable, link->live->base, link->fd, EV_READ | EV_PERSIST,
-                   on_guardian_readable, link) == 0 &&
+                   link->readable, link->live->base, link->fd, EV_READ | EV_PERSIST, on_readable,
+                   link) == 0 &&
                event_add(link->readable, NULL) == 0;
     }
     if (errno == ENOENT || errno == ECONNREFUSED) {
-        spawn_guardian_process(link);
+        spawn_guardian(link);
     } else {
-        log_guardian_error_if_new(
+        report_error(
             link, "can't connect to baton-guardian at %s: %s", to.sun_path, strerror(errno));
     }
     return false;
 }
 
-static void connect_to_guardian(struct guardian_link *link)
+static void connect_guardian(struct guardian_link *link)
 {
     if (link->live->config->peers == NULL) {
         return;
     }
-    if (!open_guardian_socket(link)) {
+    if (!open_socket(link)) {
         if (link->fd >= 0) {
             close(link->fd);
             link->fd = -1;
@@ -384,21 +380,21 @@ static void connect_to_guardian(struct guardian_link *link)
         return;
     }
     link->phase = LINK_CONFIGURING;
-    if (!send_hello_and_watchdog_config(link) && link->fd >= 0) {
+    if (!send_greeting(link) && link->fd >= 0) {
         disconnect_guardian(link);
     }
 }
 
-static void on_guardian_reconnect_timer(evutil_socket_t fd, short what, void *arg)
+static void on_reconnect(evutil_socket_t fd, short what, void *arg)
 {
     struct guardian_link *link = arg;
 
     (void)fd;
     (void)what;
     if (link->phase == LINK_DISCONNECTED) {
-        connect_to_guardian(link);
+        connect_guardian(link);
     } else {
-        send_pending_guardian_requests(link);
+        send_pending(link);
     }
 }
 
@@ -409,8 +405,8 @@ struct guardian_link *guardian_link_new(struct live *live)
     link->live = live;
     link->fd = -1;
     link->started_ms = INT64_MIN / 2;
-    link->readable = event_new(live->base, -1, EV_READ, on_guardian_readable, link);
-    link->retry_timer = event_new(live->base, -1, 0, on_guardian_reconnect_timer, link);
+    link->readable = event_new(live->base, -1, EV_READ, on_readable, link);
+    link->retry_timer = event_new(live->base, -1, 0, on_reconnect, link);
     return link;
 }
 
@@ -420,12 +416,12 @@ void guardian_link_free(struct guardian_link *link)
         return;
     }
     while (link->calls != NULL) {
-        guardian_link_remove_request(link->calls);
+        guardian_link_cancel(link->calls);
     }
     for (int i = 0; i < link->n_armed; i++) {
         free(link->armed[i].stop_list);
     }
-    child_kill_and_detach(link->starter);
+    child_kill(link->starter);
     event_free(link->readable);
     event_free(link->retry_timer);
     if (link->fd >= 0) {
@@ -434,34 +430,34 @@ void guardian_link_free(struct guardian_link *link)
     free(link);
 }
 
-void guardian_link_resend_config(struct guardian_link *link)
+void guardian_link_reload(struct guardian_link *link)
 {
     if (link->phase == LINK_DISCONNECTED) {
         return; /* The configuration is sent on connect. */
     }
     link->phase = LINK_CONFIGURING;
-    if (!send_hello_and_watchdog_config(link) && link->fd >= 0) {
+    if (!send_greeting(link) && link->fd >= 0) {
         disconnect_guardian(link);
     }
 }
 
-void guardian_link_queue_request(struct guardian_link *link, struct guardian_link_call *call)
+void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call)
 {
     call->link = link;
     call->sent = false;
     DL_APPEND(link->calls, call);
     if (link->phase == LINK_UP && link->problem[0] != 0 && call->request.head.op == GUARDIAN_ARM) {
-        send_hello_and_watchdog_config(link); /* The watchdog may have become available. */
+        send_greeting(link); /* The watchdog may have become available. */
     }
     if (link->phase == LINK_UP) {
-        send_pending_guardian_requests(link);
+        send_pending(link);
     } else if (
         link->phase == LINK_DISCONNECTED && !event_pending(link->retry_timer, EV_TIMEOUT, NULL)) {
-        connect_to_guardian(link);
+        connect_guardian(link);
     }
 }
 
-void guardian_link_remove_request(struct guardian_link_call *call)
+void guardian_link_cancel(struct guardian_link_call *call)
 {
     if (call->link != NULL) {
         DL_DELETE(call->link->calls, call);
@@ -469,7 +465,7 @@ void guardian_link_remove_request(struct guardian_link_call *call)
     }
 }
 
-const char *guardian_link_get_error_text(const struct guardian_link *link)
+const char *guardian_link_error(const struct guardian_link *link)
 {
     return link->why;
 }

@@ -25,7 +25,7 @@ struct peer {
 };
 
 /* Parses a peer's response. Without status 200 and a boolean "yes", the outcome is unknown. */
-static void end_request_with_peer_answer(struct peer *peer, int status)
+static void handle_response(struct peer *peer, int status)
 {
     json_t *body =
         json_loadb(peer->transfer.body, peer->transfer.body_len, JSON_REJECT_DUPLICATES, NULL);
@@ -49,7 +49,7 @@ static void end_request_with_peer_answer(struct peer *peer, int status)
     }
 }
 
-static void on_peer_transfer_done(struct curl_transfer *transfer, CURLcode code)
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct peer *peer = (struct peer *)((char *)transfer - offsetof(struct peer, transfer));
     char text[320];
@@ -57,17 +57,17 @@ static void on_peer_transfer_done(struct curl_transfer *transfer, CURLcode code)
 
     if (code == CURLE_OK) {
         curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-        end_request_with_peer_answer(peer, (int)status);
+        handle_response(peer, (int)status);
         return;
     }
-    curl_transfer_classify_error(transfer, code, text, sizeof text);
+    curl_transfer_classify(transfer, code, text, sizeof text);
     live_request_end_printf(&peer->head, WORLD_UNKNOWN, -1, "%s: %s", peer->node, text);
 }
 
-static void set_peer_request_body(struct peer *peer, const struct world_request *wanted)
+static void set_body(struct peer *peer, const struct world_request *wanted)
 {
     json_t *body = json_pack(
-        "{s:o, s:I, s:I}", "owner", text_to_json_string(wanted->u.peer.owner), "epoch",
+        "{s:o, s:I, s:I}", "owner", text_to_json(wanted->u.peer.owner), "epoch",
         (json_int_t)wanted->u.peer.epoch, "consent_ms", (json_int_t)wanted->u.peer.consent_ms);
     char *text = json_dumps(body, JSON_COMPACT);
 
@@ -79,12 +79,12 @@ static void set_peer_request_body(struct peer *peer, const struct world_request 
 }
 
 /* Asks another peer for consent to run without etcd. Its certificate must match its node name. */
-static bool send_peer_request(
+static bool send_request(
     struct peer *peer, const struct world_request *wanted, const struct config_peers *peers,
     char *why, size_t why_size)
 {
     const struct config_node *node =
-        live_find_node_config(peer->head.live, wanted->group, wanted->u.peer.node);
+        live_find_node(peer->head.live, wanted->group, wanted->u.peer.node);
     char url[256];
     CURL *easy;
 
@@ -92,24 +92,24 @@ static bool send_peer_request(
         snprintf(why, why_size, "node %.64s is not in the configuration", wanted->u.peer.node);
         return false;
     }
-    curl_transfer_init(&peer->transfer, peer->head.live, on_peer_transfer_done);
+    curl_transfer_init(&peer->transfer, peer->head.live, on_transfer_done);
     easy = peer->transfer.easy;
-    set_peer_request_body(peer, wanted);
+    set_body(peer, wanted);
     snprintf(peer->node, sizeof peer->node, "%s", node->name);
     snprintf(
         url, sizeof url, "https://%.64s:%d/v1/peer/%.64s", node->name, peers->failsafe_port,
         wanted->group);
     curl_easy_setopt(easy, CURLOPT_URL, url);
-    curl_transfer_set_body_buffering(&peer->transfer, PEER_BYTES_MAX);
+    curl_transfer_buffer_body(&peer->transfer, PEER_BYTES_MAX);
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(easy, CURLOPT_SSLCERT, peers->failsafe_certificate);
     curl_easy_setopt(easy, CURLOPT_SSLKEY, peers->failsafe_key);
-    curl_transfer_set_tls_verification(&peer->transfer, true, peers->failsafe_ca);
+    curl_transfer_set_verify(&peer->transfer, true, peers->failsafe_ca);
     return curl_transfer_start(
         &peer->transfer, node->address, peers->failsafe_port, true, why, why_size);
 }
 
-static void on_incoming_peer_request(void *arg, const struct world_question *question)
+static void on_request(void *arg, const struct world_question *question)
 {
     struct peer *peer = arg;
     struct world_result result = {.outcome = WORLD_OK, .code = -1, .detail = "asked"};
@@ -121,15 +121,15 @@ static void on_incoming_peer_request(void *arg, const struct world_question *que
     live_request_end(&peer->head, &result);
 }
 
-static void register_peer_request_waiter(struct peer *peer, const struct world_request *wanted)
+static void await_request(struct peer *peer, const struct world_request *wanted)
 {
     snprintf(peer->wait.group, sizeof peer->wait.group, "%s", wanted->group);
-    peer->wait.on_request = on_incoming_peer_request;
+    peer->wait.on_request = on_request;
     peer->wait.arg = peer;
-    peer_listener_add_request_waiter(peer->head.live->listener, &peer->wait);
+    peer_listener_wait(peer->head.live->listener, &peer->wait);
 }
 
-static void send_peer_response(struct peer *peer, const struct world_request *wanted)
+static void send_response(struct peer *peer, const struct world_request *wanted)
 {
     const char *why = wanted->u.peer.why != NULL ? wanted->u.peer.why : "";
 
@@ -142,7 +142,7 @@ static void send_peer_response(struct peer *peer, const struct world_request *wa
     }
 }
 
-static bool send_await_or_answer_peer_request(
+static bool peer_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct peer *peer = (struct peer *)request;
@@ -155,41 +155,40 @@ static bool send_await_or_answer_peer_request(
     }
     peer->op = wanted->u.peer.op;
     if (peer->op == WORLD_PEER_ASK) {
-        return send_peer_request(peer, wanted, peers, why, why_size);
+        return send_request(peer, wanted, peers, why, why_size);
     }
     if (live->listener == NULL) {
         live->listener = peer_listener_new(live);
     }
     if (peer->op == WORLD_PEER_LISTEN) {
-        register_peer_request_waiter(peer, wanted);
+        await_request(peer, wanted);
     } else {
-        send_peer_response(peer, wanted);
+        send_response(peer, wanted);
     }
     return true;
 }
 
-static void on_peer_request_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     struct peer *peer = (struct peer *)request;
 
-    if (peer->op == WORLD_PEER_LISTEN &&
-        peer_listener_get_error_text(request->live->listener)[0] != 0) {
-        result->detail = peer_listener_get_error_text(request->live->listener);
+    if (peer->op == WORLD_PEER_LISTEN && peer_listener_error(request->live->listener)[0] != 0) {
+        result->detail = peer_listener_error(request->live->listener);
     }
 }
 
-static void stop_peer_request(struct live_request *request)
+static void peer_stop(struct live_request *request)
 {
     struct peer *peer = (struct peer *)request;
 
     curl_transfer_fini(&peer->transfer);
-    peer_listener_cancel_wait(&peer->wait);
+    peer_listener_cancel(&peer->wait);
 }
 
 const struct live_kind live_kind_peer = {
     .size = sizeof(struct peer),
-    .start = send_await_or_answer_peer_request,
-    .stop = stop_peer_request,
+    .start = peer_start,
+    .stop = peer_stop,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = on_peer_request_timeout,
+    .at_deadline = on_timeout,
 };

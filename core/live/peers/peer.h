@@ -34,7 +34,7 @@ struct live;
 struct peer_listener;
 
 /* Receives a peer's request, valid only during the call. May run within
- * peer_listener_add_request_waiter. */
+ * peer_listener_wait. */
 typedef void peer_request_fn(void *arg, const struct world_question *question);
 
 struct peer_wait { /* a wait for a peer's next request; part of the caller's struct */
@@ -45,24 +45,24 @@ struct peer_wait { /* a wait for a peer's next request; part of the caller's str
     struct peer_wait *prev, *next;
 };
 
-/* Creates the listener. Its socket is opened by the first peer_listener_add_request_waiter. */
+/* Creates the listener. Its socket is opened by the first peer_listener_wait. */
 struct peer_listener *peer_listener_new(struct live *live);
 /* Closes the listener and cancels all waits. Accepts NULL. */
 void peer_listener_free(struct peer_listener *listener);
 /* Closes all connections and reopens the listener with the new configuration. */
-void peer_listener_close_and_reopen(struct peer_listener *listener);
+void peer_listener_reload(struct peer_listener *listener);
 
 /* Waits for a request for wait->group. If undelivered requests are queued, the oldest is delivered
  * at once. If the listener can't be opened, each call tries again. */
-void peer_listener_add_request_waiter(struct peer_listener *listener, struct peer_wait *wait);
-void peer_listener_cancel_wait(struct peer_wait *wait); /* does nothing if not waiting */
+void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait);
+void peer_listener_cancel(struct peer_wait *wait); /* does nothing if not waiting */
 
 /* Sends the response to the request `ticket`. Returns false if the peer has disconnected. */
 bool peer_listener_respond(
     struct peer_listener *listener, uint64_t ticket, bool yes, const char *why);
 
 /* Returns the reason why the listener is closed, or "" if it is open. */
-const char *peer_listener_get_error_text(const struct peer_listener *listener);
+const char *peer_listener_error(const struct peer_listener *listener);
 
 /* A peer's HTTP request for permission to keep running a group without etcd (failsafe mode). */
 
@@ -72,6 +72,6 @@ struct peer_request {
 };
 
 /* Parses a request into `out`. Returns 200, 0 if more bytes are needed, or an HTTP error. */
-int peer_parse_http_request(const char *text, size_t len, struct peer_request *out);
+int peer_parse_request(const char *text, size_t len, struct peer_request *out);
 
 #endif

@@ -16,7 +16,7 @@
 #define REJECT_LOG_MS 10000 /* minimum interval between log lines about rejections */
 
 /* Logs a rejected connection, rate-limited so that unauthenticated clients can't fill the log. */
-static void log_rejected_peer_connection(struct peer_connection *conn, const char *why)
+static void log_rejection(struct peer_connection *conn, const char *why)
 {
     struct peer_listener *listener = conn->listener;
     int64_t now_ms = live_uptime_us() / 1000;
@@ -60,8 +60,7 @@ void peer_connection_free(struct peer_connection *conn)
     free(conn);
 }
 
-static void set_connection_state_and_timeout(
-    struct peer_connection *conn, enum peer_stage stage, int timeout_ms)
+static void set_stage(struct peer_connection *conn, enum peer_stage stage, int timeout_ms)
 {
     conn->stage = stage;
     util_set_timer_ms(conn->deadline, timeout_ms);
@@ -69,7 +68,7 @@ static void set_connection_state_and_timeout(
 
 void peer_connection_respond(struct peer_connection *conn, int status, bool yes, const char *why)
 {
-    json_t *body = json_pack("{s:b, s:o}", "yes", yes, "why", text_to_json_string(why));
+    json_t *body = json_pack("{s:b, s:o}", "yes", yes, "why", text_to_json(why));
     char *text = json_dumps(body, JSON_COMPACT);
 
     json_decref(body);
@@ -80,16 +79,16 @@ void peer_connection_respond(struct peer_connection *conn, int status, bool yes,
         "Connection: close\r\n\r\n%s",
         status, http_reason_phrase(status), strlen(text), text);
     free(text);
-    set_connection_state_and_timeout(conn, PEER_RESPONDING, PEER_CLOSE_MS);
+    set_stage(conn, PEER_RESPONDING, PEER_CLOSE_MS);
 }
 
-static void reject_peer_http_request(struct peer_connection *conn, int status, const char *why)
+static void reject_request(struct peer_connection *conn, int status, const char *why)
 {
-    log_rejected_peer_connection(conn, why);
+    log_rejection(conn, why);
     peer_connection_respond(conn, status, false, why);
 }
 
-static void on_connection_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct peer_connection *conn = arg;
 
@@ -100,12 +99,12 @@ static void on_connection_timeout(evutil_socket_t fd, short what, void *arg)
         return;
     }
     if (conn->stage == PEER_READING) {
-        log_rejected_peer_connection(conn, "timed out reading the request");
+        log_rejection(conn, "timed out reading the request");
     }
     peer_connection_free(conn);
 }
 
-void peer_pass_request_to_waiter(struct peer_connection *conn, struct peer_wait *wait)
+void peer_connection_deliver(struct peer_connection *conn, struct peer_wait *wait)
 {
     struct world_question question = {
         .ticket = conn->ticket,
@@ -114,14 +113,14 @@ void peer_pass_request_to_waiter(struct peer_connection *conn, struct peer_wait 
         .consent_ms = conn->request.consent_ms,
     };
 
-    set_connection_state_and_timeout(conn, PEER_DELIVERED, PEER_UNANSWERED_MS);
-    peer_listener_cancel_wait(wait);
+    set_stage(conn, PEER_DELIVERED, PEER_UNANSWERED_MS);
+    peer_listener_cancel(wait);
     wait->on_request(wait->arg, &question);
 }
 
 /* Returns true if the peer's verified certificate is issued to `name`: as DNS name, IP address, or
  * as CN if it has no other name (RFC 6125, 6.4; no wildcards). */
-static bool peer_tls_matches_name(const SSL *ssl, const char *name)
+static bool certificate_matches(const SSL *ssl, const char *name)
 {
     X509 *certificate = SSL_get0_peer_certificate(ssl);
 
@@ -132,7 +131,7 @@ static bool peer_tls_matches_name(const SSL *ssl, const char *name)
 
 /* Returns 200 if the group exists, and the client's certificate belongs to the request's owner,
  * which must be another node of the group. Otherwise returns an HTTP error and sets `why`. */
-static int authorize_peer_request(struct peer_connection *conn, const char **why)
+static int authorize_request(struct peer_connection *conn, const char **why)
 {
     const struct config *config = conn->listener->live->config;
     const struct peer_request *request = &conn->request;
@@ -143,7 +142,7 @@ static int authorize_peer_request(struct peer_connection *conn, const char **why
         return 404;
     }
     *why = "the certificate does not belong to the active node named in the request";
-    if (!peer_tls_matches_name(bufferevent_openssl_get_ssl(conn->io), request->owner)) {
+    if (!certificate_matches(bufferevent_openssl_get_ssl(conn->io), request->owner)) {
         return 403;
     }
     *why = "the active node named in the request is not another node of the group";
@@ -153,46 +152,45 @@ static int authorize_peer_request(struct peer_connection *conn, const char **why
                : 403;
 }
 
-static void authorize_and_queue_peer_request(struct peer_connection *conn)
+static void admit_request(struct peer_connection *conn)
 {
     struct peer_listener *listener = conn->listener;
     struct peer_wait *wait;
     const char *why;
-    int status = authorize_peer_request(conn, &why);
+    int status = authorize_request(conn, &why);
 
     if (status != 200) {
-        reject_peer_http_request(conn, status, why);
+        reject_request(conn, status, why);
         return;
     }
     bufferevent_disable(conn->io, EV_READ); /* only one request per connection */
     conn->ticket = ++listener->last_ticket;
-    set_connection_state_and_timeout(conn, PEER_WAITING, PEER_QUEUED_MS);
+    set_stage(conn, PEER_WAITING, PEER_QUEUED_MS);
     DL_FOREACH(listener->waits, wait)
     {
         if (strcmp(wait->group, conn->request.group) == 0) {
-            peer_pass_request_to_waiter(conn, wait);
+            peer_connection_deliver(conn, wait);
             return;
         }
     }
 }
 
-static void on_peer_request_data(struct bufferevent *io, void *arg)
+static void on_readable(struct bufferevent *io, void *arg)
 {
     struct peer_connection *conn = arg;
     struct evbuffer *input = bufferevent_get_input(io);
     size_t len = evbuffer_get_length(input);
     const char *text = (const char *)evbuffer_pullup(input, -1);
-    int status =
-        conn->stage == PEER_READING ? peer_parse_http_request(text, len, &conn->request) : 0;
+    int status = conn->stage == PEER_READING ? peer_parse_request(text, len, &conn->request) : 0;
 
     if (status == 200) {
-        authorize_and_queue_peer_request(conn);
+        admit_request(conn);
     } else if (status != 0) {
-        reject_peer_http_request(conn, status, "invalid request");
+        reject_request(conn, status, "invalid request");
     }
 }
 
-static void close_after_response_is_sent(struct bufferevent *io, void *arg)
+static void on_written(struct bufferevent *io, void *arg)
 {
     struct peer_connection *conn = arg;
 
@@ -202,7 +200,7 @@ static void close_after_response_is_sent(struct bufferevent *io, void *arg)
     }
 }
 
-static void on_peer_connection_eof_or_error(struct bufferevent *io, short what, void *arg)
+static void on_socket_event(struct bufferevent *io, short what, void *arg)
 {
     struct peer_connection *conn = arg;
     char text[256];
@@ -215,7 +213,7 @@ static void on_peer_connection_eof_or_error(struct bufferevent *io, short what, 
 
         tls_format_error(error, text, sizeof text);
         if (error != 0) {
-            log_rejected_peer_connection(conn, text);
+            log_rejection(conn, text);
         }
     }
     peer_connection_free(conn);
@@ -235,8 +233,7 @@ static void store_client_address(const struct sockaddr *from, struct peer_connec
     inet_ntop(AF_INET6, &conn->from, conn->from_text, sizeof conn->from_text);
 }
 
-static bool is_over_connection_limit(
-    const struct peer_listener *listener, const struct peer_connection *conn)
+static bool is_over_limit(const struct peer_listener *listener, const struct peer_connection *conn)
 {
     const struct peer_connection *each;
     int same = 0;
@@ -255,12 +252,10 @@ static bool start_tls_handshake(struct peer_connection *conn, evutil_socket_t fd
     conn->io = bufferevent_openssl_socket_new(
         listener->live->base, fd, SSL_new(listener->tls), BUFFEREVENT_SSL_ACCEPTING,
         BEV_OPT_CLOSE_ON_FREE);
-    conn->deadline = event_new(listener->live->base, -1, 0, on_connection_timeout, conn);
+    conn->deadline = event_new(listener->live->base, -1, 0, on_timeout, conn);
     bufferevent_openssl_set_allow_dirty_shutdown(conn->io, 1);
     bufferevent_setwatermark(conn->io, EV_READ, 0, PEER_BYTES_MAX);
-    bufferevent_setcb(
-        conn->io, on_peer_request_data, close_after_response_is_sent,
-        on_peer_connection_eof_or_error, conn);
+    bufferevent_setcb(conn->io, on_readable, on_written, on_socket_event, conn);
     return bufferevent_enable(conn->io, EV_READ | EV_WRITE) == 0;
 }
 
@@ -271,8 +266,8 @@ void peer_connection_new(
 
     conn->listener = listener;
     store_client_address(from, conn);
-    if (is_over_connection_limit(listener, conn)) {
-        log_rejected_peer_connection(conn, "too many connections");
+    if (is_over_limit(listener, conn)) {
+        log_rejection(conn, "too many connections");
         close(fd);
         free(conn);
         return;
@@ -280,7 +275,7 @@ void peer_connection_new(
     DL_APPEND(listener->connections, conn);
     listener->n_connections++;
     if (start_tls_handshake(conn, fd)) {
-        set_connection_state_and_timeout(conn, PEER_READING, PEER_READ_MS);
+        set_stage(conn, PEER_READING, PEER_READ_MS);
     } else {
         peer_connection_free(conn);
     }

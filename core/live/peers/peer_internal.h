@@ -46,7 +46,7 @@ void peer_connection_new(
     struct peer_listener *listener, evutil_socket_t fd, const struct sockaddr *from);
 void peer_connection_free(struct peer_connection *conn);
 /* Delivers the connection's request to the callback of `wait`. */
-void peer_pass_request_to_waiter(struct peer_connection *conn, struct peer_wait *wait);
+void peer_connection_deliver(struct peer_connection *conn, struct peer_wait *wait);
 void peer_connection_respond(struct peer_connection *conn, int status, bool yes, const char *why);
 
 #endif

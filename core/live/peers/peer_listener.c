@@ -12,7 +12,7 @@
 
 #define LISTENER_PAUSE_MS 500 /* pause after accept() fails for lack of descriptors */
 
-static void resume_accepting_connections(evutil_socket_t fd, short what, void *arg)
+static void resume_accepting(evutil_socket_t fd, short what, void *arg)
 {
     struct peer_listener *listener = arg;
 
@@ -23,7 +23,7 @@ static void resume_accepting_connections(evutil_socket_t fd, short what, void *a
     }
 }
 
-static void on_peer_accepted(
+static void on_accept(
     struct evconnlistener *acceptor, evutil_socket_t fd, struct sockaddr *from, int len, void *arg)
 {
     (void)acceptor;
@@ -33,7 +33,7 @@ static void on_peer_accepted(
 
 /* Pauses the listener after accept() failed, most likely for lack of descriptors. Otherwise
  * libevent would call back in a busy loop. */
-static void on_peer_accept_error(struct evconnlistener *acceptor, void *arg)
+static void on_accept_error(struct evconnlistener *acceptor, void *arg)
 {
     struct peer_listener *listener = arg;
 
@@ -87,8 +87,7 @@ static int listen_on_port(int port)
 }
 
 /* Creates a server context that requires a client certificate from the CA; NULL on failure. */
-static SSL_CTX *create_mutual_tls_server_context(
-    const struct config_peers *peers, char *why, size_t size)
+static SSL_CTX *create_tls_context(const struct config_peers *peers, char *why, size_t size)
 {
     const struct tls_files files = {
         .certificate = peers->failsafe_certificate,
@@ -104,7 +103,7 @@ static SSL_CTX *create_mutual_tls_server_context(
             "failsafe mode (serving without etcd) needs a TLS CA, a certificate and a key");
         return NULL;
     }
-    tls = tls_create_server_context(&files, reason, sizeof reason);
+    tls = tls_create_server(&files, reason, sizeof reason);
     if (tls == NULL) {
         snprintf(why, size, "failsafe: %s", reason);
         return NULL;
@@ -122,7 +121,7 @@ static bool listener_open(struct peer_listener *listener, char *why, size_t size
         snprintf(why, size, "no failsafe is configured");
         return false;
     }
-    listener->tls = create_mutual_tls_server_context(peers, why, size);
+    listener->tls = create_tls_context(peers, why, size);
     if (listener->tls == NULL) {
         return false;
     }
@@ -132,13 +131,13 @@ static bool listener_open(struct peer_listener *listener, char *why, size_t size
         return false;
     }
     listener->acceptor = evconnlistener_new(
-        listener->live->base, on_peer_accepted, listener,
-        LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, 0, fd);
-    evconnlistener_set_error_cb(listener->acceptor, on_peer_accept_error);
+        listener->live->base, on_accept, listener, LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, 0,
+        fd);
+    evconnlistener_set_error_cb(listener->acceptor, on_accept_error);
     return true;
 }
 
-static void ensure_listener_open(struct peer_listener *listener)
+static void ensure_open(struct peer_listener *listener)
 {
     char why[sizeof listener->why] = "";
 
@@ -160,7 +159,7 @@ struct peer_listener *peer_listener_new(struct live *live)
 
     listener->live = live;
     listener->logged_ms = INT64_MIN / 2;
-    listener->resume_timer = event_new(live->base, -1, 0, resume_accepting_connections, listener);
+    listener->resume_timer = event_new(live->base, -1, 0, resume_accepting, listener);
     return listener;
 }
 
@@ -170,40 +169,40 @@ void peer_listener_free(struct peer_listener *listener)
         return;
     }
     while (listener->waits != NULL) {
-        peer_listener_cancel_wait(listener->waits);
+        peer_listener_cancel(listener->waits);
     }
     listener_close(listener);
     event_free(listener->resume_timer);
     free(listener);
 }
 
-void peer_listener_close_and_reopen(struct peer_listener *listener)
+void peer_listener_reload(struct peer_listener *listener)
 {
     const struct config_peers *peers = listener->live->config->peers;
 
     listener_close(listener);
     if (peers != NULL && peers->failsafe) {
-        ensure_listener_open(listener);
+        ensure_open(listener);
     }
 }
 
-void peer_listener_add_request_waiter(struct peer_listener *listener, struct peer_wait *wait)
+void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait)
 {
     struct peer_connection *conn;
 
-    ensure_listener_open(listener);
+    ensure_open(listener);
     wait->listener = listener;
     DL_APPEND(listener->waits, wait);
     DL_FOREACH(listener->connections, conn)
     {
         if (conn->stage == PEER_WAITING && strcmp(conn->request.group, wait->group) == 0) {
-            peer_pass_request_to_waiter(conn, wait);
+            peer_connection_deliver(conn, wait);
             return;
         }
     }
 }
 
-void peer_listener_cancel_wait(struct peer_wait *wait)
+void peer_listener_cancel(struct peer_wait *wait)
 {
     if (wait->listener != NULL) {
         DL_DELETE(wait->listener->waits, wait);
@@ -226,7 +225,7 @@ bool peer_listener_respond(
     return false;
 }
 
-const char *peer_listener_get_error_text(const struct peer_listener *listener)
+const char *peer_listener_error(const struct peer_listener *listener)
 {
     return listener->why;
 }

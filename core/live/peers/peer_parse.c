@@ -116,7 +116,7 @@ static int parse_request_body(const char *text, size_t len, struct peer_request 
     return status;
 }
 
-int peer_parse_http_request(const char *text, size_t len, struct peer_request *out)
+int peer_parse_request(const char *text, size_t len, struct peer_request *out)
 {
     const char *end = len > 0 ? memmem(text, len, "\r\n\r\n", 4) : NULL;
     size_t head;

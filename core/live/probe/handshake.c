@@ -21,7 +21,7 @@ struct handshake {
 };
 
 /* Records the certificate's expiry and accepts it (SSL_CTX_set_cert_verify_callback). */
-static int record_certificate_expiry(X509_STORE_CTX *store, void *arg)
+static int record_expiry(X509_STORE_CTX *store, void *arg)
 {
     struct handshake *handshake = arg;
 
@@ -30,14 +30,14 @@ static int record_certificate_expiry(X509_STORE_CTX *store, void *arg)
 }
 
 /* Installs the certificate callback (CURLOPT_SSL_CTX_FUNCTION). */
-static CURLcode install_callback_to_read_cert_expiry(CURL *easy, void *context, void *arg)
+static CURLcode on_tls_context(CURL *easy, void *context, void *arg)
 {
     (void)easy;
-    SSL_CTX_set_cert_verify_callback(context, record_certificate_expiry, arg);
+    SSL_CTX_set_cert_verify_callback(context, record_expiry, arg);
     return CURLE_OK;
 }
 
-static void report_certificate_expiry(struct curl_transfer *transfer, CURLcode code)
+static void report_expiry(struct curl_transfer *transfer, CURLcode code)
 {
     struct handshake ended = *(struct handshake *)transfer;
 
@@ -46,7 +46,7 @@ static void report_certificate_expiry(struct curl_transfer *transfer, CURLcode c
     ended.done(ended.arg, ended.ends_ms);
 }
 
-struct handshake *handshake_fetch_certificate_expiry(
+struct handshake *handshake_start(
     struct world *world, const char *url, const struct config_etcd *etcd, handshake_done_fn *done,
     void *arg)
 {
@@ -57,13 +57,12 @@ struct handshake *handshake_fetch_certificate_expiry(
 
     handshake->done = done;
     handshake->arg = arg;
-    curl_transfer_init(transfer, live_from_world(world), report_certificate_expiry);
-    curl_transfer_set_connect_only(transfer);
-    curl_transfer_set_tls_verification(transfer, false, NULL);
+    curl_transfer_init(transfer, live_from_world(world), report_expiry);
+    curl_transfer_keep_open(transfer);
+    curl_transfer_set_verify(transfer, false, NULL);
     curl_easy_setopt(transfer->easy, CURLOPT_URL, url);
     curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS, HANDSHAKE_MS);
-    curl_easy_setopt(
-        transfer->easy, CURLOPT_SSL_CTX_FUNCTION, install_callback_to_read_cert_expiry);
+    curl_easy_setopt(transfer->easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_CTX_DATA, handshake);
     if (etcd != NULL) { /* Without a client certificate etcd logs a rejected connection. */
         curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, etcd->certificate_file);
@@ -87,13 +86,12 @@ void handshake_cancel(struct handshake *handshake)
 
 /* Returns the https URL of a node's WinRM. If no scheme is configured, the first login detects
  * it. */
-char *handshake_format_winrm_https_url(struct world *world, const struct config_node *node)
+char *handshake_winrm_url(struct world *world, const struct config_node *node)
 {
-    struct winrm *winrm =
-        session_get_or_create_transport(live_from_world(world)->sessions, CONFIG_WINRM);
+    struct winrm *winrm = sessions_get_transport(live_from_world(world)->sessions, CONFIG_WINRM);
     bool six = strchr(node->address, ':') != NULL;
 
-    if (winrm_find_or_create_host(winrm, node)->scheme != CONFIG_HTTPS) {
+    if (winrm_get_host(winrm, node)->scheme != CONFIG_HTTPS) {
         return NULL;
     }
     return text_format_alloc(

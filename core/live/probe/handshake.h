@@ -16,13 +16,13 @@ typedef void handshake_done_fn(void *arg, int64_t ends_ms);
 
 /* Starts a TLS handshake with `url` on the live world, presenting the client certificate of `etcd`
  * unless that is NULL. Returns NULL on failure. `done` is never called synchronously. */
-struct handshake *handshake_fetch_certificate_expiry(
+struct handshake *handshake_start(
     struct world *world, const char *url, const struct config_etcd *etcd, handshake_done_fn *done,
     void *arg);
 /* Cancels and frees a handshake. Accepts NULL. */
 void handshake_cancel(struct handshake *handshake);
 
 /* Returns the malloc'd URL of a node's WinRM service, or NULL if it does not use https. */
-char *handshake_format_winrm_https_url(struct world *world, const struct config_node *node);
+char *handshake_winrm_url(struct world *world, const struct config_node *node);
 
 #endif

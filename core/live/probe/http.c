@@ -23,7 +23,7 @@ struct http {
     char **secrets; /* secrets as sent, to redact them in the response; NULL-terminated */
 };
 
-static bool body_contains_expected_text(const struct http *http)
+static bool body_matches(const struct http *http)
 {
     const char *body = http->transfer.body, *match = http->match;
 
@@ -31,7 +31,7 @@ static bool body_contains_expected_text(const struct http *http)
            (body != NULL && memmem(body, http->transfer.body_len, match, strlen(match)) != NULL);
 }
 
-static enum world_outcome evaluate_http_response(
+static enum world_outcome evaluate_response(
     const struct http *http, int status, char *text, size_t size)
 {
     bool wanted = http->expect != 0 ? status == http->expect : status < 400;
@@ -40,7 +40,7 @@ static enum world_outcome evaluate_http_response(
         snprintf(text, size, "HTTP status %d instead of %d", status, http->expect);
     } else if (!wanted) {
         snprintf(text, size, "HTTP status %d", status);
-    } else if (!body_contains_expected_text(http)) {
+    } else if (!body_matches(http)) {
         snprintf(
             text, size, "HTTP status %d, but \"%.100s\" is not in %s", status, http->match,
             http->transfer.truncated ? "the first part of the response body" : "the body");
@@ -51,7 +51,7 @@ static enum world_outcome evaluate_http_response(
     return WORLD_FAIL;
 }
 
-static void on_http_done(struct curl_transfer *transfer, CURLcode code)
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct http *http = (struct http *)((char *)transfer - offsetof(struct http, transfer));
     char text[320];
@@ -69,14 +69,14 @@ static void on_http_done(struct curl_transfer *transfer, CURLcode code)
         result.code = (int)status;
     }
     if (code == CURLE_OK || (code == CURLE_WRITE_ERROR && http->transfer.truncated)) {
-        result.outcome = evaluate_http_response(http, (int)status, text, sizeof text);
+        result.outcome = evaluate_response(http, (int)status, text, sizeof text);
     } else {
-        result.outcome = curl_transfer_classify_error(transfer, code, text, sizeof text);
+        result.outcome = curl_transfer_classify(transfer, code, text, sizeof text);
     }
     live_request_end(&http->head, &result);
 }
 
-static bool set_http_method_and_body(CURL *easy, const struct world_request *wanted)
+static bool set_method(CURL *easy, const struct world_request *wanted)
 {
     const char *method = wanted->u.http.method != NULL ? wanted->u.http.method : "GET";
     bool body = wanted->u.http.body != NULL;
@@ -96,7 +96,7 @@ static bool set_http_method_and_body(CURL *easy, const struct world_request *wan
 }
 
 /* Sets the request headers. A line break is rejected, because it would inject another header. */
-static bool set_http_headers(struct http *http, const struct world_request *wanted)
+static bool set_headers(struct http *http, const struct world_request *wanted)
 {
     char line[2048];
 
@@ -126,8 +126,7 @@ static bool is_loopback(const char *host)
 
 /* Reads a secret, but only for https or loopback, because any eavesdropper could use it. Returns
  * NULL on failure. The secret is kept for redaction, and wiped when the request ends. */
-static const char *read_secret_if_https_or_loopback(
-    struct http *http, const char *name, char *why, size_t why_size)
+static const char *read_secret(struct http *http, const char *name, char *why, size_t why_size)
 {
     char secret[SECRET_MAX + 1], *copy = NULL;
 
@@ -142,7 +141,7 @@ static const char *read_secret_if_https_or_loopback(
 
 static bool set_bearer_token(struct http *http, const char *name, char *why, size_t why_size)
 {
-    const char *secret = read_secret_if_https_or_loopback(http, name, why, why_size);
+    const char *secret = read_secret(http, name, why, why_size);
 
     if (secret != NULL) {
         curl_easy_setopt(http->transfer.easy, CURLOPT_XOAUTH2_BEARER, secret);
@@ -161,9 +160,9 @@ static char *escape_json_string(const char *secret)
 
     for (const unsigned char *c = (const unsigned char *)secret; *c != '\0'; c++) {
         if (*c < 32) {
-            text_appendf_truncating(&escaped, "\\u%04x", *c);
+            text_append(&escaped, "\\u%04x", *c);
         } else {
-            text_appendf_truncating(&escaped, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
+            text_append(&escaped, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
         }
     }
     return escaped.text;
@@ -171,7 +170,7 @@ static char *escape_json_string(const char *secret)
 
 /* Builds http->sent from `body`, with each {{secret}} replaced by `secret`. Returns false if the
  * body has no placeholder. */
-static bool replace_secret_placeholders(
+static bool replace_placeholders(
     struct http *http, const char *body, size_t len, const char *secret)
 {
     const char *end = body + len, *placeholder = body;
@@ -201,17 +200,17 @@ static bool replace_secret_placeholders(
 }
 
 /* Substitutes a secret into the request body. */
-static bool insert_secret_into_body(
+static bool insert_secret(
     struct http *http, const struct world_request *wanted, char *why, size_t why_size)
 {
     const char *name = wanted->u.http.body_secret, *body = wanted->u.http.body;
-    const char *secret = read_secret_if_https_or_loopback(http, name, why, why_size);
+    const char *secret = read_secret(http, name, why, why_size);
 
     if (secret == NULL) {
         return false;
     }
     secret = http->secrets[http->n_secrets++] = escape_json_string(secret);
-    if (body == NULL || !replace_secret_placeholders(http, body, wanted->u.http.body_len, secret)) {
+    if (body == NULL || !replace_placeholders(http, body, wanted->u.http.body_len, secret)) {
         snprintf(why, why_size, "secret %.64s: the body has no " PLACEHOLDER, name);
         return false;
     }
@@ -222,7 +221,7 @@ static bool insert_secret_into_body(
     return true;
 }
 
-static bool start_http_probe(
+static bool http_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct http *http = (struct http *)request;
@@ -244,8 +243,8 @@ static bool start_http_probe(
     http->secrets = calloc(HTTP_SECRETS_MAX + 1, sizeof *http->secrets);
     http->expect = wanted->u.http.expect;
     http->match = match != NULL && match[0] != 0 ? strdup(match) : NULL;
-    curl_transfer_init(&http->transfer, request->live, on_http_done);
-    if (!set_http_method_and_body(http->transfer.easy, wanted) || !set_http_headers(http, wanted)) {
+    curl_transfer_init(&http->transfer, request->live, on_transfer_done);
+    if (!set_method(http->transfer.easy, wanted) || !set_headers(http, wanted)) {
         snprintf(why, why_size, "invalid HTTP method or header");
         return false;
     }
@@ -253,22 +252,20 @@ static bool start_http_probe(
     /* TCP_NODELAY is useless if the whole request is sent in one write. */
     curl_easy_setopt(
         http->transfer.easy, CURLOPT_TCP_NODELAY, (long)(tls || wanted->u.http.body != NULL));
-    curl_transfer_set_body_buffering(&http->transfer, body_max != 0 ? body_max : HTTP_BODY_DEFAULT);
-    curl_transfer_set_tls_verification(
-        &http->transfer, wanted->u.http.verify, wanted->u.http.ca_file);
+    curl_transfer_buffer_body(&http->transfer, body_max != 0 ? body_max : HTTP_BODY_DEFAULT);
+    curl_transfer_set_verify(&http->transfer, wanted->u.http.verify, wanted->u.http.ca_file);
     if (wanted->u.http.secret != NULL &&
         !set_bearer_token(http, wanted->u.http.secret, why, why_size)) {
         return false;
     }
-    if (wanted->u.http.body_secret != NULL &&
-        !insert_secret_into_body(http, wanted, why, why_size)) {
+    if (wanted->u.http.body_secret != NULL && !insert_secret(http, wanted, why, why_size)) {
         return false;
     }
     return curl_transfer_start(
         &http->transfer, to, origin.port, connect_to_host != NULL, why, why_size);
 }
 
-static void on_http_probe_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[128];
     struct http *http = (struct http *)request;
@@ -295,7 +292,7 @@ static bool http_is_connected(struct live_request *request)
     return curl_transfer_is_connected(&((struct http *)request)->transfer);
 }
 
-static void stop_http_probe(struct live_request *request)
+static void http_stop(struct live_request *request)
 {
     struct http *http = (struct http *)request;
 
@@ -304,16 +301,16 @@ static void stop_http_probe(struct live_request *request)
         explicit_bzero(http->sent, http->sent_len);
         free(http->sent);
     }
-    secrets_wipe_and_free(http->secrets);
+    secrets_free(http->secrets);
     free(http->match);
 }
 
 const struct live_kind live_kind_http = {
     .size = sizeof(struct http),
-    .start = start_http_probe,
-    .stop = stop_http_probe,
+    .start = http_start,
+    .stop = http_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = on_http_probe_timeout,
+    .at_deadline = on_timeout,
     .is_connected = http_is_connected,
 };

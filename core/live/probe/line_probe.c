@@ -113,12 +113,12 @@ struct probe {
     char line[LINE_MAX_BYTES]; /* line being received */
 };
 
-static bool probe_uses_tls(const struct probe *probe)
+static bool uses_tls(const struct probe *probe)
 {
     return probe->transfer.easy != NULL;
 }
 
-static bool probe_expects_smtp_server(const struct probe *probe)
+static bool expects_smtp(const struct probe *probe)
 {
     return probe->steps == smtp_steps ||
            (probe->expect != NULL && strncmp(probe->expect, "220", strlen("220")) == 0);
@@ -150,7 +150,7 @@ static int parse_reply_code(const char *line)
 
 /* Returns true if the server is out of storage or can't accept mail now (RFC 5321 4.2.3, RFC 3463
  * X.3). Greylisting, a demand for a login and an unknown recipient do not count. */
-static bool is_smtp_storage_error_reply(const struct probe *probe)
+static bool is_storage_error(const struct probe *probe)
 {
     return probe->code == 452 || (probe->code >= 0 && strncmp(probe->last + 3, " 4.3.", 5) == 0);
 }
@@ -158,7 +158,7 @@ static bool is_smtp_storage_error_reply(const struct probe *probe)
 /* Returns true if the banner reports a connection limit, or a policy against this client (RFC 3463,
  * X.7) such as Postfix's smtpd_client_connection_rate_limit. Such a server works, and a restart or
  * a failover would only disturb the other clients. */
-static bool is_rate_limit_banner(const char *banner)
+static bool is_rate_limited(const char *banner)
 {
     return strncmp(banner, "421 4.7.", strlen("421 4.7.")) == 0 ||
            (parse_reply_code(banner) == 421 &&
@@ -170,7 +170,7 @@ static void save_reply_line(struct probe *probe, const char *line, size_t len)
     len = len < sizeof probe->last ? len : sizeof probe->last - 1;
     memcpy(probe->last, line, len);
     probe->last[len] = 0;
-    tcp_client_sanitize_line(probe->last);
+    tcp_client_sanitize(probe->last);
     if (probe->banner[0] == 0) {
         memcpy(probe->banner, probe->last, len + 1);
     }
@@ -187,7 +187,7 @@ static void save_reply_code(struct probe *probe)
 
 /* ---- Running the protocol ---- */
 
-static void report_probe_success(struct probe *probe)
+static void report_success(struct probe *probe)
 {
     struct world_result result = {
         .outcome = WORLD_OK,
@@ -199,10 +199,10 @@ static void report_probe_success(struct probe *probe)
     live_request_end(&probe->head, &result);
 }
 
-static void end_probe_on_closed_connection(struct probe *probe, const char *how)
+static void report_closed(struct probe *probe, const char *how)
 {
     if (probe->step->step_kind != REQUIRED) {
-        report_probe_success(probe);
+        report_success(probe);
     } else if (probe->banner[0] == 0) {
         live_request_end_printf(&probe->head, WORLD_FAIL, -1, "%s without a banner", how);
     } else {
@@ -212,17 +212,16 @@ static void end_probe_on_closed_connection(struct probe *probe, const char *how)
 }
 
 /* Sends or receives like send(2) and recv(2), through TLS if the probe uses it. */
-static ssize_t send_or_receive_bytes(struct probe *probe, bool sends, char *bytes, size_t len)
+static ssize_t transfer_bytes(struct probe *probe, bool sends, char *bytes, size_t len)
 {
     CURLcode code;
 
-    if (!probe_uses_tls(probe)) {
+    if (!uses_tls(probe)) {
         ssize_t n = sends ? send(probe->client.fd, bytes, len, MSG_NOSIGNAL)
                           : recv(probe->client.fd, bytes, len, 0);
 
         if (n > 0) {
-            (sends ? smtp_count_sent_commands
-                   : smtp_count_received_replies)(&probe->smtp, bytes, (size_t)n);
+            (sends ? smtp_count_commands : smtp_count_replies)(&probe->smtp, bytes, (size_t)n);
         }
         return n;
     }
@@ -234,7 +233,7 @@ static ssize_t send_or_receive_bytes(struct probe *probe, bool sends, char *byte
 
 /* Returns the name for EHLO: an address literal (RFC 5321, 4.1.3). A host name that is not fully
  * qualified or not in the DNS would fail common HELO restrictions. */
-static const char *format_own_ip_for_smtp_helo(const struct probe *probe)
+static const char *format_helo_name(const struct probe *probe)
 {
     static char name[INET6_ADDRSTRLEN + sizeof "[IPv6:]"];
     char text[INET6_ADDRSTRLEN] = "";
@@ -255,22 +254,19 @@ static const char *format_own_ip_for_smtp_helo(const struct probe *probe)
 }
 
 /* Sends a step's command, which fits into the socket buffer but may take several writes. */
-static void send_protocol_command(struct probe *probe, int number)
+static void send_command(struct probe *probe, int number)
 {
     const struct step *step = &probe->steps[number];
     char text[96], *at = text, *end = stpcpy(text, step->send);
     size_t left =
-        (size_t)(stpcpy(
-                     stpcpy(end, end[-1] == ' ' ? format_own_ip_for_smtp_helo(probe) : ""),
-                     "\r\n") -
-                 text);
+        (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? format_helo_name(probe) : ""), "\r\n") - text);
 
     if (probe->step->step_kind == REQUIRED) {
         probe->latency_us = live_uptime_us() - probe->head.began_us;
     }
     probe->step = step;
     for (int tries = 0; tries < 4 && left > 0; tries++) {
-        ssize_t n = send_or_receive_bytes(probe, true, at, left);
+        ssize_t n = transfer_bytes(probe, true, at, left);
 
         if (n > 0) {
             at += n;
@@ -279,19 +275,18 @@ static void send_protocol_command(struct probe *probe, int number)
             break;
         }
     }
-    if (left > 0 &&
-        (step->step_kind == CLOSING || tcp_client_classify_error(errno) == WORLD_FAIL)) {
-        end_probe_on_closed_connection(probe, tcp_client_strerror(errno));
+    if (left > 0 && (step->step_kind == CLOSING || tcp_client_classify(errno) == WORLD_FAIL)) {
+        report_closed(probe, tcp_client_strerror(errno));
     } else if (left > 0) {
         tcp_client_fail_request(&probe->head, errno);
     }
 }
 
-static void evaluate_tcp_banner(struct probe *probe)
+static void evaluate_banner(struct probe *probe)
 {
     save_reply_line(probe, probe->line, probe->line_len);
     if (strncmp(probe->line, probe->expect, strlen(probe->expect)) == 0 ||
-        (probe_expects_smtp_server(probe) && is_rate_limit_banner(probe->line))) {
+        (expects_smtp(probe) && is_rate_limited(probe->line))) {
         live_request_end_printf(
             &probe->head, WORLD_OK, -1, "connected, banner \"%.200s\"", probe->last);
     } else {
@@ -303,7 +298,7 @@ static void evaluate_tcp_banner(struct probe *probe)
 
 /* Evaluates a reply whose last line is in probe->line. Returns true if another pipelined reply is
  * expected; otherwise the probe may have been freed. */
-static bool check_reply_and_send_next_command(struct probe *probe)
+static bool handle_reply(struct probe *probe)
 {
     const struct step *step = probe->step;
     bool expected = begins_with_any(probe->line, step->expect);
@@ -314,19 +309,19 @@ static bool check_reply_and_send_next_command(struct probe *probe)
     if (step->step_kind != CLOSING) {
         save_reply_code(probe);
     }
-    if (step->step_kind == STORAGE_CHECK && is_smtp_storage_error_reply(probe)) {
+    if (step->step_kind == STORAGE_CHECK && is_storage_error(probe)) {
         live_request_end_printf(
             &probe->head, WORLD_FAIL, probe->code, "takes no mail: \"%.200s\"", probe->last);
-    } else if (step == smtp_steps && is_rate_limit_banner(probe->line)) {
-        report_probe_success(probe);
+    } else if (step == smtp_steps && is_rate_limited(probe->line)) {
+        report_success(probe);
     } else if (expected && next == 0) {
         probe->quit_answered = true;
-        report_probe_success(probe);
+        report_success(probe);
     } else if (expected && probe->steps[next].send == NULL) {
         probe->step = &probe->steps[next];
         return true;
     } else if (expected || begins_with_any(probe->line, step->other)) {
-        send_protocol_command(probe, next);
+        send_command(probe, next);
     } else {
         live_request_end_printf(
             &probe->head, WORLD_FAIL, probe->code, "%s \"%.200s\"", step->what, probe->last);
@@ -335,12 +330,12 @@ static bool check_reply_and_send_next_command(struct probe *probe)
 }
 
 /* Handles one line. Returns true if reading must stop; the probe may then have been freed. */
-static bool handle_reply_line(struct probe *probe)
+static bool handle_line(struct probe *probe)
 {
     const struct step *step = probe->step;
 
     if (probe->protocol == NULL) {
-        evaluate_tcp_banner(probe);
+        evaluate_banner(probe);
         return true;
     }
     if (step->step_kind != CLOSING) {
@@ -355,11 +350,11 @@ static bool handle_reply_line(struct probe *probe)
                            : parse_reply_code(probe->line) >= 0 && probe->line[3] == '-') {
         return false;
     }
-    return !check_reply_and_send_next_command(probe);
+    return !handle_reply(probe);
 }
 
 /* Returns true if a plain TCP probe has its banner, which need not end with a line break. */
-static bool is_tcp_banner_complete(const struct probe *probe, bool closed)
+static bool is_banner_complete(const struct probe *probe, bool closed)
 {
     return probe->protocol == NULL && probe->line_len > 0 &&
            (closed || probe->line_len == sizeof probe->line - 1 ||
@@ -368,15 +363,15 @@ static bool is_tcp_banner_complete(const struct probe *probe, bool closed)
 }
 
 /* Reads reply lines. Bytes after the last expected reply can't be replies, and are dropped. */
-static void read_and_handle_reply_lines(struct probe *probe)
+static void read_replies(struct probe *probe)
 {
     char received[1024];
-    ssize_t n = send_or_receive_bytes(probe, false, received, sizeof received);
+    ssize_t n = transfer_bytes(probe, false, received, sizeof received);
 
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (n > 0 && probe_uses_tls(probe)) {
+    if (n > 0 && uses_tls(probe)) {
         event_active(&probe->readable, EV_READ, 0); /* TLS may have more data buffered */
     }
     probe->received += n > 0 ? (size_t)n : 0;
@@ -385,14 +380,14 @@ static void read_and_handle_reply_lines(struct probe *probe)
             probe->line[probe->line_len++] = received[i];
         }
         probe->line[probe->line_len] = 0;
-        if (received[i] == '\n' && handle_reply_line(probe)) {
+        if (received[i] == '\n' && handle_line(probe)) {
             return;
         }
     }
-    if (is_tcp_banner_complete(probe, n == 0)) {
-        evaluate_tcp_banner(probe);
+    if (is_banner_complete(probe, n == 0)) {
+        evaluate_banner(probe);
     } else if (n <= 0 || probe->received > REPLIES_MAX_BYTES) {
-        end_probe_on_closed_connection(
+        report_closed(
             probe, n < 0    ? tcp_client_strerror(errno)
                    : n == 0 ? "closed"
                             : "the server's answer is too long");
@@ -402,9 +397,9 @@ static void read_and_handle_reply_lines(struct probe *probe)
 /* ---- Without TLS ------------------------------------------------------------------------ */
 
 /* Discards data on a long-lived connection, and fails the probe when the server closes it. */
-static void discard_data_and_fail_on_close(struct probe *probe)
+static void discard_input(struct probe *probe)
 {
-    ssize_t n = send_or_receive_bytes(probe, false, probe->line, sizeof probe->line);
+    ssize_t n = transfer_bytes(probe, false, probe->line, sizeof probe->line);
 
     if (n == 0) {
         live_request_end_printf(
@@ -414,21 +409,21 @@ static void discard_data_and_fail_on_close(struct probe *probe)
     }
 }
 
-static void on_tcp_connected_or_readable(struct live_request *request)
+static void on_tcp_ready(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
     if (probe->client.long_lived) {
-        discard_data_and_fail_on_close(probe);
+        discard_input(probe);
     } else if (probe->unsent_len > 0) { /* The payload fits into the empty socket buffer. */
         size_t len = probe->unsent_len;
 
         probe->unsent_len = 0;
-        if (send_or_receive_bytes(probe, true, probe->unsent, len) < 0) {
+        if (transfer_bytes(probe, true, probe->unsent, len) < 0) {
             tcp_client_fail_request(request, errno);
         }
     } else if (probe->client.receives) {
-        read_and_handle_reply_lines(probe);
+        read_replies(probe);
     } else {
         live_request_end_printf(request, WORLD_OK, -1, "connected");
     }
@@ -450,17 +445,16 @@ static void on_tls_readable(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    read_and_handle_reply_lines(arg);
+    read_replies(arg);
 }
 
-static void end_probe_on_tls_or_banner_error(struct probe *probe, CURLcode code)
+static void report_tls_error(struct probe *probe, CURLcode code)
 {
     char why[320];
-    enum world_outcome outcome =
-        curl_transfer_classify_error(&probe->transfer, code, why, sizeof why);
+    enum world_outcome outcome = curl_transfer_classify(&probe->transfer, code, why, sizeof why);
 
-    if (is_rate_limit_banner(probe->banner)) {
-        report_probe_success(probe);
+    if (is_rate_limited(probe->banner)) {
+        report_success(probe);
     } else if (probe->banner[0] == 0 || outcome == WORLD_UNKNOWN) {
         live_request_end_printf(&probe->head, outcome, probe->code, "%s", why);
     } else if (code == CURLE_WEIRD_SERVER_REPLY && strcmp(probe->last, probe->banner) == 0) {
@@ -472,18 +466,18 @@ static void end_probe_on_tls_or_banner_error(struct probe *probe, CURLcode code)
     }
 }
 
-static void on_tls_and_greeting_done(struct curl_transfer *transfer, CURLcode code)
+static void on_tls_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct probe *probe = (struct probe *)((char *)transfer - offsetof(struct probe, transfer));
     curl_socket_t fd = CURL_SOCKET_BAD;
 
     if (code != CURLE_OK) {
-        end_probe_on_tls_or_banner_error(probe, code);
+        report_tls_error(probe, code);
         return;
     }
     curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     if (fd == CURL_SOCKET_BAD) {
-        end_probe_on_closed_connection(probe, "closed");
+        report_closed(probe, "closed");
         return;
     }
     event_assign(
@@ -491,11 +485,11 @@ static void on_tls_and_greeting_done(struct curl_transfer *transfer, CURLcode co
     if (event_add(&probe->readable, NULL) != 0) {
         tcp_client_fail_request(&probe->head, errno);
     } else {
-        send_protocol_command(probe, probe->protocol->greeted);
+        send_command(probe, probe->protocol->greeted);
     }
 }
 
-static bool start_tls_mail_probe(
+static bool start_tls(
     struct probe *probe, const struct world_request *wanted, char *why, size_t why_size)
 {
     const char *host = wanted->u.mail.host;
@@ -503,25 +497,24 @@ static bool start_tls_mail_probe(
     char url[320];
     CURL *easy;
 
-    curl_transfer_init(&probe->transfer, probe->head.live, on_tls_and_greeting_done);
+    curl_transfer_init(&probe->transfer, probe->head.live, on_tls_done);
     easy = probe->transfer.easy;
     snprintf(
         url, sizeof url, "%s%s://%s%s%s:%d/", probe->protocol->scheme,
         wanted->u.mail.tls == WORLD_TLS ? "s" : "", six ? "[" : "", host, six ? "]" : "",
         wanted->u.mail.port);
     curl_easy_setopt(easy, CURLOPT_URL, url);
-    curl_transfer_set_connect_only(&probe->transfer);
+    curl_transfer_keep_open(&probe->transfer);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_greeting_line);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, probe);
     curl_easy_setopt(easy, CURLOPT_USE_SSL, (long)CURLUSESSL_ALL);
-    curl_transfer_set_tls_verification(
-        &probe->transfer, wanted->u.mail.verify, wanted->u.mail.ca_file);
+    curl_transfer_set_verify(&probe->transfer, wanted->u.mail.verify, wanted->u.mail.ca_file);
     return curl_transfer_start(&probe->transfer, host, wanted->u.mail.port, false, why, why_size);
 }
 
 /* ---- The request ------------------------------------------------------------------------ */
 
-static bool start_tcp_or_mail_probe(
+static bool probe_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct probe *probe = (struct probe *)request;
@@ -539,7 +532,7 @@ static bool start_tcp_or_mail_probe(
         return false;
     }
     if (mail && wanted->u.mail.tls != WORLD_PLAIN) {
-        return start_tls_mail_probe(probe, wanted, why, why_size);
+        return start_tls(probe, wanted, why, why_size);
     }
     probe->client.long_lived = !mail && wanted->u.tcp.stay_connected;
     if (!mail && wanted->u.tcp.expect != NULL && wanted->u.tcp.expect[0] != 0) {
@@ -555,8 +548,7 @@ static bool start_tcp_or_mail_probe(
         probe->expect = probe->expect != NULL ? probe->expect : strdup("");
     }
     probe->client.receives = mail || probe->client.long_lived || probe->expect != NULL;
-    tcp_client_resolve_and_connect(
-        &probe->client, request, host, port, on_tcp_connected_or_readable);
+    tcp_client_connect(&probe->client, request, host, port, on_tcp_ready);
     return true;
 }
 
@@ -564,12 +556,11 @@ static bool probe_is_connected(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
-    return probe_uses_tls(probe)
-               ? curl_transfer_is_connected(&probe->transfer)
-               : probe->client.open && tcp_client_keepalive_if_connected(probe->client.fd);
+    return uses_tls(probe) ? curl_transfer_is_connected(&probe->transfer)
+                           : probe->client.open && tcp_client_monitor(probe->client.fd);
 }
 
-static void on_tcp_or_mail_probe_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[LINE_MAX_BYTES + 64];
     struct probe *probe = (struct probe *)request;
@@ -585,7 +576,7 @@ static void on_tcp_or_mail_probe_timeout(struct live_request *request, struct wo
         snprintf(
             text, sizeof text, "no further reply within %.6g s; last answer \"%.200s\"", seconds,
             probe->last);
-    } else if (probe_uses_tls(probe) ? probe->transfer.resolve != NULL : !probe->client.open) {
+    } else if (uses_tls(probe) ? probe->transfer.resolve != NULL : !probe->client.open) {
         result->outcome = WORLD_UNKNOWN;
         snprintf(text, sizeof text, "name not resolved within %.6g s", seconds);
     } else if (!probe_is_connected(request)) {
@@ -594,7 +585,7 @@ static void on_tcp_or_mail_probe_timeout(struct live_request *request, struct wo
         result->outcome = WORLD_OK;
         snprintf(text, sizeof text, "still connected after %.6g s", seconds);
     } else if (probe->line_len > 0) {
-        tcp_client_sanitize_line(probe->line);
+        tcp_client_sanitize(probe->line);
         snprintf(
             text, sizeof text, "incomplete banner \"%.60s\" after %.6g s", probe->line, seconds);
     } else {
@@ -602,7 +593,7 @@ static void on_tcp_or_mail_probe_timeout(struct live_request *request, struct wo
     }
 }
 
-static void stop_tcp_or_mail_probe(struct live_request *request)
+static void probe_stop(struct live_request *request)
 {
     struct probe *probe = (struct probe *)request;
 
@@ -610,9 +601,8 @@ static void stop_tcp_or_mail_probe(struct live_request *request)
         event_del(&probe->readable);
     }
     curl_transfer_fini(&probe->transfer);
-    if (!probe->quit_answered && (probe_expects_smtp_server(probe) || probe->smtp.greeted)) {
-        smtp_send_quit_in_background(
-            request->live->smtp_quits, tcp_client_take_socket_fd(&probe->client), &probe->smtp);
+    if (!probe->quit_answered && (expects_smtp(probe) || probe->smtp.greeted)) {
+        smtp_quit_start(request->live->smtp_quits, tcp_client_detach(&probe->client), &probe->smtp);
     }
     /* Avoid a TCP reset after sending a request, because the server would log it. */
     tcp_client_close(
@@ -622,10 +612,10 @@ static void stop_tcp_or_mail_probe(struct live_request *request)
 
 const struct live_kind live_kind_probe = {
     .size = sizeof(struct probe),
-    .start = start_tcp_or_mail_probe,
-    .stop = stop_tcp_or_mail_probe,
+    .start = probe_start,
+    .stop = probe_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = on_tcp_or_mail_probe_timeout,
+    .at_deadline = on_timeout,
     .is_connected = probe_is_connected,
 };

@@ -80,7 +80,7 @@ static void handle_echo_reply(const struct ping_socket *sock, const uint8_t *pac
     }
 }
 
-static void on_ping_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     uint8_t packet[512];
     ssize_t len = 0;
@@ -95,7 +95,7 @@ static void on_ping_readable(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-static bool open_ping_socket(struct pinger *pinger, struct ping_socket *sock, int family)
+static bool open_socket(struct pinger *pinger, struct ping_socket *sock, int family)
 {
     int protocol = family == AF_INET ? (int)IPPROTO_ICMP : (int)IPPROTO_ICMPV6;
 
@@ -109,12 +109,11 @@ static bool open_ping_socket(struct pinger *pinger, struct ping_socket *sock, in
     if (sock->fd < 0) {
         return false;
     }
-    sock->event =
-        event_new(pinger->live->base, sock->fd, EV_READ | EV_PERSIST, on_ping_readable, sock);
+    sock->event = event_new(pinger->live->base, sock->fd, EV_READ | EV_PERSIST, on_readable, sock);
     return event_add(sock->event, NULL) == 0;
 }
 
-static struct pinger *get_or_create_ping_state(struct live *live)
+static struct pinger *ensure_pinger(struct live *live)
 {
     struct pinger *pinger = live->pinger;
 
@@ -127,16 +126,16 @@ static struct pinger *get_or_create_ping_state(struct live *live)
     return pinger;
 }
 
-static struct ping_socket *get_ping_socket(struct live *live, int family)
+static struct ping_socket *get_socket(struct live *live, int family)
 {
-    struct pinger *pinger = get_or_create_ping_state(live);
+    struct pinger *pinger = ensure_pinger(live);
     struct ping_socket *sock = &pinger->sock[family == AF_INET6];
 
-    return sock->fd >= 0 || open_ping_socket(pinger, sock, family) ? sock : NULL;
+    return sock->fd >= 0 || open_socket(pinger, sock, family) ? sock : NULL;
 }
 
 /* Computes the Internet checksum (RFC 1071). For IPv6 the kernel computes its own. */
-static uint16_t compute_icmp_checksum(const struct echo *echo)
+static uint16_t compute_checksum(const struct echo *echo)
 {
     uint16_t word[sizeof *echo / 2];
     uint32_t sum = 0;
@@ -151,32 +150,32 @@ static uint16_t compute_icmp_checksum(const struct echo *echo)
 }
 
 /* Sends one echo request. Returns 0 or errno. */
-static int send_icmp_echo_request(struct ping *ping, const struct ping_socket *sock)
+static int send_echo(struct ping *ping, const struct ping_socket *sock)
 {
     struct echo echo = {.request = ping->head.id, .cookie = sock->pinger->cookie};
     const struct sockaddr *to = (const struct sockaddr *)&ping->address;
 
     echo.type = sock->family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
     echo.number = (uint16_t)(ping->head.id * WORLD_ECHOES + (uint64_t)ping->sent++);
-    echo.sum = compute_icmp_checksum(&echo);
+    echo.sum = compute_checksum(&echo);
     return sendto(sock->fd, &echo, sizeof echo, 0, to, ping->len) < 0 ? errno : 0;
 }
 
-static void schedule_next_echo(struct ping *ping)
+static void schedule_echo(struct ping *ping)
 {
     if (ping->sent < WORLD_ECHOES) {
         util_set_timer_us(&ping->resend_timer, ping->head.timeout_ms * 1000 / WORLD_ECHOES);
     }
 }
 
-static void send_next_echo_on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_echo_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct ping *ping = arg;
 
     (void)fd;
     (void)what;
-    send_icmp_echo_request(ping, get_ping_socket(ping->head.live, ping->address.ss_family));
-    schedule_next_echo(ping);
+    send_echo(ping, get_socket(ping->head.live, ping->address.ss_family));
+    schedule_echo(ping);
 }
 
 static bool ping_start(
@@ -187,23 +186,23 @@ static bool ping_start(
     const struct ping_socket *sock;
     int error;
 
-    event_assign(&ping->resend_timer, request->live->base, -1, 0, send_next_echo_on_timer, ping);
-    if (host == NULL || !resolve_parse_ip_literal(host, 0, &ping->address, &ping->len)) {
+    event_assign(&ping->resend_timer, request->live->base, -1, 0, on_echo_timer, ping);
+    if (host == NULL || !resolve_parse_literal(host, 0, &ping->address, &ping->len)) {
         snprintf(
             why, why_size, "a ping needs an address, not \"%.100s\"", host != NULL ? host : "");
         return false;
     }
-    sock = get_ping_socket(request->live, ping->address.ss_family);
+    sock = get_socket(request->live, ping->address.ss_family);
     if (sock == NULL) {
         snprintf(
             why, why_size, "can't open a socket for ping (needs CAP_NET_RAW): %s", strerror(errno));
         return false;
     }
-    error = send_icmp_echo_request(ping, sock);
+    error = send_echo(ping, sock);
     if (error != 0) {
         tcp_client_fail_request(request, error);
     } else {
-        schedule_next_echo(ping);
+        schedule_echo(ping);
     }
     return true;
 }
@@ -213,7 +212,7 @@ static void ping_stop(struct live_request *request)
     event_del(&((struct ping *)request)->resend_timer);
 }
 
-static void on_ping_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[64];
 
@@ -227,7 +226,7 @@ const struct live_kind live_kind_ping = {
     .stop = ping_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = on_ping_timeout,
+    .at_deadline = on_timeout,
 };
 
 void pinger_free(struct pinger *pinger)

@@ -29,7 +29,7 @@ struct smtp_quits {
     int count;
 };
 
-void smtp_count_sent_commands(struct smtp_state *state, const char *bytes, size_t len)
+void smtp_count_commands(struct smtp_state *state, const char *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         state->commands += bytes[i] == '\n';
@@ -38,7 +38,7 @@ void smtp_count_sent_commands(struct smtp_state *state, const char *bytes, size_
 }
 
 /* All lines of an SMTP reply but the last have a hyphen after the code (RFC 5321, 4.2.1). */
-void smtp_count_received_replies(struct smtp_state *state, const char *bytes, size_t len)
+void smtp_count_replies(struct smtp_state *state, const char *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         if (state->column < sizeof state->head) {
@@ -57,7 +57,7 @@ void smtp_count_received_replies(struct smtp_state *state, const char *bytes, si
 }
 
 /* Closes the session. If no reply is pending, a TCP reset avoids leaving a socket in TIME-WAIT. */
-static void close_and_free_smtp_session(struct session *session)
+static void close_session(struct session *session)
 {
     const struct linger reset = {.l_onoff = session->state.replies > session->state.commands};
 
@@ -70,7 +70,7 @@ static void close_and_free_smtp_session(struct session *session)
 }
 
 /* Sends QUIT once all replies have arrived. Returns false if the session should be closed. */
-static bool send_quit_if_no_reply_pending(struct session *session)
+static bool try_quit(struct session *session)
 {
     static const char quit[] = "QUIT\r\n";
 
@@ -81,26 +81,26 @@ static bool send_quit_if_no_reply_pending(struct session *session)
         send(session->fd, quit, sizeof quit - 1, MSG_NOSIGNAL) != (ssize_t)sizeof quit - 1) {
         return false;
     }
-    smtp_count_sent_commands(&session->state, quit, sizeof quit - 1);
+    smtp_count_commands(&session->state, quit, sizeof quit - 1);
     return true;
 }
 
-static void read_smtp_reply_then_quit_or_close(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct session *session = arg;
     char bytes[1024];
     ssize_t n = what & EV_READ ? recv(fd, bytes, sizeof bytes, 0) : 0;
 
     if (n > 0) {
-        smtp_count_received_replies(&session->state, bytes, (size_t)n);
+        smtp_count_replies(&session->state, bytes, (size_t)n);
     }
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR) || ++session->reads == QUIT_READS ||
-        !send_quit_if_no_reply_pending(session)) {
-        close_and_free_smtp_session(session);
+        !try_quit(session)) {
+        close_session(session);
     }
 }
 
-void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct smtp_state *state)
+void smtp_quit_start(struct smtp_quits *quits, int fd, const struct smtp_state *state)
 {
     struct session *session;
 
@@ -109,12 +109,11 @@ void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct
     }
     session = calloc(1, sizeof *session);
     *session = (struct session){.quits = quits, .state = *state, .fd = fd};
-    session->event = event_new(
-        quits->base, fd, EV_READ | EV_PERSIST, read_smtp_reply_then_quit_or_close, session);
+    session->event = event_new(quits->base, fd, EV_READ | EV_PERSIST, on_readable, session);
     DL_APPEND(quits->sessions, session);
-    if (++quits->count > QUITS_MAX || !send_quit_if_no_reply_pending(session) ||
+    if (++quits->count > QUITS_MAX || !try_quit(session) ||
         event_add(session->event, &(struct timeval){QUIT_S, 0}) != 0) {
-        close_and_free_smtp_session(session);
+        close_session(session);
     }
 }
 
@@ -126,7 +125,7 @@ struct smtp_quits *smtp_quit_list_new(struct event_base *base)
     return quits;
 }
 
-void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms)
+void smtp_quit_list_free(struct smtp_quits *quits, int timeout_ms)
 {
     int64_t end_us = live_uptime_us() + timeout_ms * INT64_C(1000);
 
@@ -135,8 +134,7 @@ void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms
         int left_ms = (int)((end_us - live_uptime_us()) / 1000);
         bool readable = poll(&first, 1, left_ms > 0 ? left_ms : 0) > 0;
 
-        read_smtp_reply_then_quit_or_close(
-            first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
+        on_readable(first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
     }
     free(quits);
 }

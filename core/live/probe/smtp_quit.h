@@ -24,15 +24,15 @@ struct smtp_state {
 
 /* Update the counters with bytes that were sent or received. Commands must be sent as whole
  * lines. */
-void smtp_count_sent_commands(struct smtp_state *state, const char *bytes, size_t len);
-void smtp_count_received_replies(struct smtp_state *state, const char *bytes, size_t len);
+void smtp_count_commands(struct smtp_state *state, const char *bytes, size_t len);
+void smtp_count_replies(struct smtp_state *state, const char *bytes, size_t len);
 
 struct smtp_quits *smtp_quit_list_new(struct event_base *base);
 /* Ends the sessions that are still open, blocking for up to `timeout_ms`. Accepts NULL. */
-void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms);
+void smtp_quit_list_free(struct smtp_quits *quits, int timeout_ms);
 
 /* Takes ownership of `fd`, waits for pending replies, sends QUIT, and closes the socket after the
  * reply or a timeout. Does nothing if `fd` is -1. */
-void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct smtp_state *state);
+void smtp_quit_start(struct smtp_quits *quits, int fd, const struct smtp_state *state);
 
 #endif

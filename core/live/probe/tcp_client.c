@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum world_outcome tcp_client_classify_error(int error)
+enum world_outcome tcp_client_classify(int error)
 {
     switch (error) {
     case ECONNREFUSED:
@@ -62,7 +62,7 @@ const char *tcp_client_strerror(int error)
 void tcp_client_fail_request(struct live_request *request, int error)
 {
     struct world_result result = {
-        .outcome = tcp_client_classify_error(error),
+        .outcome = tcp_client_classify(error),
         .code = -1,
         .detail = tcp_client_strerror(error),
         .refused = error == ECONNREFUSED,
@@ -71,7 +71,7 @@ void tcp_client_fail_request(struct live_request *request, int error)
     live_request_end(request, &result);
 }
 
-void tcp_client_sanitize_line(char *line)
+void tcp_client_sanitize(char *line)
 {
     line[strcspn(line, "\r\n")] = 0;
     for (; *line != 0; line++) {
@@ -81,7 +81,7 @@ void tcp_client_sanitize_line(char *line)
     }
 }
 
-static void close_client_socket(struct tcp_client *client)
+static void close_socket(struct tcp_client *client)
 {
     if (client->open) {
         event_del(&client->event);
@@ -92,7 +92,7 @@ static void close_client_socket(struct tcp_client *client)
 
 static void connect_next_address(struct tcp_client *client, int error);
 
-static void on_socket_connected_or_readable(evutil_socket_t fd, short what, void *arg)
+static void on_socket_ready(evutil_socket_t fd, short what, void *arg)
 {
     struct tcp_client *client = arg;
     int error = 0;
@@ -107,8 +107,8 @@ static void on_socket_connected_or_readable(evutil_socket_t fd, short what, void
     if (client->sends && !client->connected) {
         event_del(&client->event);
         event_assign(
-            &client->event, client->request->live->base, fd, EV_READ | EV_PERSIST,
-            on_socket_connected_or_readable, client);
+            &client->event, client->request->live->base, fd, EV_READ | EV_PERSIST, on_socket_ready,
+            client);
         if (event_add(&client->event, NULL) != 0) {
             tcp_client_fail_request(client->request, errno);
             return;
@@ -128,8 +128,7 @@ static void enable_keepalive(int fd, int idle_s, int interval_s)
 }
 
 /* Starts connecting to one address. Returns 0, or errno if the attempt failed immediately. */
-static int start_nonblocking_connect(
-    struct tcp_client *client, const struct sockaddr *address, socklen_t len)
+static int start_connect(struct tcp_client *client, const struct sockaddr *address, socklen_t len)
 {
     short wanted = EV_READ | EV_PERSIST | (client->receives && !client->sends ? 0 : EV_WRITE);
 
@@ -149,13 +148,12 @@ static int start_nonblocking_connect(
         enable_keepalive(client->fd, 30, 10);
     }
     event_assign(
-        &client->event, client->request->live->base, client->fd, wanted,
-        on_socket_connected_or_readable, client);
+        &client->event, client->request->live->base, client->fd, wanted, on_socket_ready, client);
     if ((connect(client->fd, address, len) != 0 && errno != EINPROGRESS) ||
         event_add(&client->event, NULL) != 0) {
         int error = errno;
 
-        close_client_socket(client);
+        close_socket(client);
         return error;
     }
     return 0;
@@ -164,18 +162,18 @@ static int start_nonblocking_connect(
 /* Tries the next resolved address, or ends the request with an error if none is left. */
 static void connect_next_address(struct tcp_client *client, int error)
 {
-    close_client_socket(client);
+    close_socket(client);
     for (;;) {
         struct evutil_addrinfo *at = client->next;
 
-        if (tcp_client_classify_error(error) == WORLD_FAIL) {
+        if (tcp_client_classify(error) == WORLD_FAIL) {
             client->remote_error = error;
         }
         if (at == NULL) {
             break;
         }
         client->next = at->ai_next;
-        error = start_nonblocking_connect(client, at->ai_addr, (socklen_t)at->ai_addrlen);
+        error = start_connect(client, at->ai_addr, (socklen_t)at->ai_addrlen);
         if (error == 0) {
             return;
         }
@@ -184,7 +182,7 @@ static void connect_next_address(struct tcp_client *client, int error)
     tcp_client_fail_request(client->request, error);
 }
 
-static void connect_to_resolved_addresses(void *arg, struct evutil_addrinfo *found, const char *why)
+static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct tcp_client *client = arg;
 
@@ -197,7 +195,7 @@ static void connect_to_resolved_addresses(void *arg, struct evutil_addrinfo *fou
     connect_next_address(client, EADDRNOTAVAIL);
 }
 
-void tcp_client_resolve_and_connect(
+void tcp_client_connect(
     struct tcp_client *client, struct live_request *request, const char *host, int port,
     tcp_client_ready_fn *ready)
 {
@@ -207,12 +205,11 @@ void tcp_client_resolve_and_connect(
 
     client->request = request;
     client->ready = ready;
-    if (!resolve_parse_ip_literal(host, port, &address, &len)) {
-        client->resolve = resolve_start_dns_lookup(
-            request->live, host, port, connect_to_resolved_addresses, client);
+    if (!resolve_parse_literal(host, port, &address, &len)) {
+        client->resolve = resolve_start(request->live, host, port, on_resolved, client);
         return;
     }
-    error = start_nonblocking_connect(client, (const struct sockaddr *)&address, len);
+    error = start_connect(client, (const struct sockaddr *)&address, len);
     if (error != 0) {
         tcp_client_fail_request(request, error);
     }
@@ -222,17 +219,17 @@ void tcp_client_close(struct tcp_client *client, bool reset)
 {
     static const struct linger at_once = {.l_onoff = 1, .l_linger = 0}; /* close sends a RST */
 
-    resolve_cancel_dns_lookup(client->resolve);
+    resolve_cancel(client->resolve);
     if (client->open && reset) {
         setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     }
-    close_client_socket(client);
+    close_socket(client);
     if (client->found != NULL) {
         evutil_freeaddrinfo(client->found);
     }
 }
 
-int tcp_client_take_socket_fd(struct tcp_client *client)
+int tcp_client_detach(struct tcp_client *client)
 {
     struct sockaddr_storage other;
     socklen_t len = sizeof other;
@@ -247,7 +244,7 @@ int tcp_client_take_socket_fd(struct tcp_client *client)
 
 /* The short TCP keepalive interval detects a host that loses power while a probe awaits its
  * reply. */
-bool tcp_client_keepalive_if_connected(int fd)
+bool tcp_client_monitor(int fd)
 {
     struct sockaddr_storage other;
     socklen_t len = sizeof other;

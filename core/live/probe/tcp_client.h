@@ -28,7 +28,7 @@ struct tcp_client { /* embedded in the request's struct; zeroed if unused */
     int remote_error; /* errno of a remote failure; takes priority over local errors */
 };
 
-void tcp_client_resolve_and_connect(
+void tcp_client_connect(
     struct tcp_client *client, struct live_request *request, const char *host, int port,
     tcp_client_ready_fn *ready);
 
@@ -37,14 +37,14 @@ void tcp_client_resolve_and_connect(
 void tcp_client_close(struct tcp_client *client, bool reset);
 
 /* Transfers the socket to the caller. Returns -1 if no connection is established. */
-int tcp_client_take_socket_fd(struct tcp_client *client);
+int tcp_client_detach(struct tcp_client *client);
 
 /* Returns true if the socket is connected, and then enables TCP keepalive at 1 s intervals. */
-bool tcp_client_keepalive_if_connected(int fd);
+bool tcp_client_monitor(int fd);
 
 /* Maps an errno to an outcome: WORLD_FAIL if the remote host or the network refused or timed out,
  * WORLD_UNKNOWN for a local error, such as no route, descriptor or port. */
-enum world_outcome tcp_client_classify_error(int error);
+enum world_outcome tcp_client_classify(int error);
 
 /* Ends the request with the outcome and the message for the errno `error`. */
 void tcp_client_fail_request(struct live_request *request, int error);
@@ -54,6 +54,6 @@ const char *tcp_client_strerror(int error);
 
 /* Makes untrusted text safe for logs, JSON and terminals: truncates it at the first line break, and
  * replaces all but printable ASCII with '?'. */
-void tcp_client_sanitize_line(char *line);
+void tcp_client_sanitize(char *line);
 
 #endif

@@ -56,7 +56,7 @@ void mux_append_hello(struct evbuffer *packet)
     mux_append_uint32(packet, MUX_VERSION);
 }
 
-static void append_mux_new_session_message(struct evbuffer *packet, const char *command)
+static void append_session_request(struct evbuffer *packet, const char *command)
 {
     int i;
 
@@ -72,12 +72,12 @@ static void append_mux_new_session_message(struct evbuffer *packet, const char *
 }
 
 /* Sends the session request, which fits into the socket buffer. Returns false with errno set. */
-static bool send_mux_new_session_request(int fd, const char *command)
+static bool request_session(int fd, const char *command)
 {
     struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
     bool ok = true;
 
-    append_mux_new_session_message(session, command);
+    append_session_request(session, command);
     mux_append_hello(all);
     mux_append_uint32(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
@@ -91,7 +91,7 @@ static bool send_mux_new_session_request(int fd, const char *command)
     return ok;
 }
 
-static bool send_fd_over_unix_socket(int fd, int given)
+static bool send_descriptor(int fd, int given)
 {
     union {
         struct cmsghdr head;
@@ -129,20 +129,20 @@ void mux_close_session(struct mux *mux)
 }
 
 /* Returns true if the errno means that the ssh master has exited; other errors are local. */
-static bool is_master_gone_error(int error)
+static bool is_master_gone(int error)
 {
     return error == ENOENT || error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
 }
 
 /* Reports the remote command's result once the ssh master has closed the connection, by which time
  * all output has arrived. */
-static void report_exit_and_free_mux_session(struct mux *mux)
+static void finish_session(struct mux *mux)
 {
     struct child_result result = {.code = mux->code};
     char text[160];
 
     event_del(mux->event);
-    streams_drain_and_close_output(&mux->streams);
+    streams_drain(&mux->streams);
     streams_peek_output(&mux->streams, &result);
     if (mux->error != 0) {
         snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
@@ -155,7 +155,7 @@ static void report_exit_and_free_mux_session(struct mux *mux)
 }
 
 /* Reads the first three numbers of the next packet. Returns false if no packet is complete. */
-static bool read_mux_packet(struct mux *mux, uint32_t packet[3])
+static bool read_packet(struct mux *mux, uint32_t packet[3])
 {
     size_t len = evbuffer_get_length(mux->received);
     uint32_t size = 0;
@@ -177,7 +177,7 @@ static bool read_mux_packet(struct mux *mux, uint32_t packet[3])
     return true;
 }
 
-static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct mux *mux = arg;
     uint32_t packet[3]; /* type, request or session ID, and exit code if any */
@@ -187,10 +187,10 @@ static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (got < 0 && !is_master_gone_error(errno)) {
+    if (got < 0 && !is_master_gone(errno)) {
         mux->error = errno;
     }
-    while (read_mux_packet(mux, packet)) {
+    while (read_packet(mux, packet)) {
         if (packet[0] == MUX_S_SESSION_OPENED) {
             mux->code = SSH_FAILED; /* assume failure until the ssh master reports the exit code */
         } else if (packet[0] == MUX_S_EXIT_MESSAGE) {
@@ -202,11 +202,11 @@ static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
         }
     }
     if (got <= 0 || evbuffer_get_length(mux->received) > MUX_PACKET_MAX) {
-        report_exit_and_free_mux_session(mux);
+        finish_session(mux);
     }
 }
 
-int mux_connect_to_control_socket(const char *socket_path)
+int mux_connect(const char *socket_path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -219,7 +219,7 @@ int mux_connect_to_control_socket(const char *socket_path)
     return fd;
 }
 
-struct mux *mux_start_remote_command(
+struct mux *mux_open_session(
     struct event_base *base, const char *socket_path, const char *command,
     const struct child_setup *setup)
 {
@@ -232,19 +232,16 @@ struct mux *mux_start_remote_command(
     mux->code = MUX_NOT_OPENED;
     mux->done = setup->done;
     mux->arg = setup->arg;
-    mux->fd = mux_connect_to_control_socket(socket_path);
+    mux->fd = mux_connect(socket_path);
     mux->received = evbuffer_new();
-    mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_mux_readable, mux);
-    ok =
-        mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_create(&pipes, NULL) &&
-        streams_register_pipe_events(&mux->streams, setup, &pipes) &&
-        send_mux_new_session_request(mux->fd, command) &&
-        send_fd_over_unix_socket(mux->fd, pipes.in[0]) &&
-        send_fd_over_unix_socket(mux->fd, pipes.out[1]) &&
-        send_fd_over_unix_socket(mux->fd, pipes.err[1]); /* the ssh master starts the command now */
+    mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_readable, mux);
+    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_create(&pipes, NULL) &&
+         streams_start(&mux->streams, setup, &pipes) && request_session(mux->fd, command) &&
+         send_descriptor(mux->fd, pipes.in[0]) && send_descriptor(mux->fd, pipes.out[1]) &&
+         send_descriptor(mux->fd, pipes.err[1]); /* the ssh master starts the command now */
     mux->error = ok ? 0 : errno != 0 ? errno : EIO;
     spawn_pipes_close(&pipes);
-    if (is_master_gone_error(mux->error)) {
+    if (is_master_gone(mux->error)) {
         mux_close_session(mux);
         return NULL;
     }
@@ -256,5 +253,5 @@ struct mux *mux_start_remote_command(
 
 bool mux_write_stdin(struct mux *mux, const char *text, size_t len)
 {
-    return streams_queue_stdin_data(&mux->streams, text, len);
+    return streams_write_stdin(&mux->streams, text, len);
 }

@@ -13,7 +13,7 @@ struct mux;
  * callbacks of `setup` are used. A lost session ends with code 255, as with ssh. So does a session
  * for which a local system call fails, with that error as its stderr. Returns NULL if the master
  * has exited. */
-struct mux *mux_start_remote_command(
+struct mux *mux_open_session(
     struct event_base *base, const char *socket, const char *command,
     const struct child_setup *setup);
 /* Queues data for the stdin of an interactive session. Returns false if stdin is closed or its
@@ -27,7 +27,7 @@ void mux_close_session(struct mux *mux);
 struct evbuffer;
 
 /* Returns a non-blocking connection to a master's control socket, or -1. */
-int mux_connect_to_control_socket(const char *socket);
+int mux_connect(const char *socket);
 /* Append a uint32, a string (RFC 4251, 5) or the initial hello message to a packet. */
 void mux_append_uint32(struct evbuffer *packet, uint32_t number);
 void mux_append_string(struct evbuffer *packet, const char *text);

@@ -38,7 +38,7 @@ struct mux_keepalive {
 };
 
 /* Writes `body`, retrying after short or interrupted writes. Returns false if bytes remain. */
-static bool flush_keepalive_buffer(struct mux_keepalive *keepalive)
+static bool flush_buffer(struct mux_keepalive *keepalive)
 {
     for (int i = 0; i < WRITES_MAX && evbuffer_get_length(keepalive->body) > 0; i++) {
         evbuffer_write(keepalive->body, keepalive->fd);
@@ -48,14 +48,14 @@ static bool flush_keepalive_buffer(struct mux_keepalive *keepalive)
 
 /* Sends `body` as an SSH message. It always fits into the socket buffer; if the master has exited,
  * the next read detects that. */
-static void send_ssh_packet_over_mux_socket(struct mux_keepalive *keepalive, enum message type)
+static void send_packet(struct mux_keepalive *keepalive, enum message type)
 {
     uint32_t len = htonl((uint32_t)evbuffer_get_length(keepalive->body) + 2);
     const uint8_t head[] = {0, (uint8_t)type}; /* no padding */
 
     evbuffer_prepend(keepalive->body, head, sizeof head);
     evbuffer_prepend(keepalive->body, &len, sizeof len);
-    flush_keepalive_buffer(keepalive);
+    flush_buffer(keepalive);
     evbuffer_drain(keepalive->body, evbuffer_get_length(keepalive->body));
 }
 
@@ -66,7 +66,7 @@ void mux_keepalive_send(struct mux_keepalive *keepalive)
         mux_append_uint32(keepalive->body, keepalive->channel);
         mux_append_string(keepalive->body, "keepalive@openssh.com");
         evbuffer_add(keepalive->body, "\1", 1); /* want reply */
-        send_ssh_packet_over_mux_socket(keepalive, CHANNEL_REQUEST);
+        send_packet(keepalive, CHANNEL_REQUEST);
     }
 }
 
@@ -84,8 +84,7 @@ static uint32_t read_uint32(const uint8_t *bytes)
 }
 
 /* Parses an SSH message (padding length, type, channel, payload). Returns true for a reply. */
-static bool handle_ssh_channel_message(
-    struct mux_keepalive *keepalive, const uint8_t *message, size_t len)
+static bool handle_message(struct mux_keepalive *keepalive, const uint8_t *message, size_t len)
 {
     switch (len >= 6 ? message[1] : CHANNEL_CLOSE) {
     case CHANNEL_OPEN_CONFIRMATION:
@@ -98,7 +97,7 @@ static bool handle_ssh_channel_message(
         if (len > 10 && read_uint32(message + 6) < len - 10 &&
             message[10 + read_uint32(message + 6)] != 0) {
             mux_append_uint32(keepalive->body, keepalive->channel);
-            send_ssh_packet_over_mux_socket(keepalive, CHANNEL_FAILURE);
+            send_packet(keepalive, CHANNEL_FAILURE);
         }
         return false;
     case CHANNEL_OPEN_FAILURE:
@@ -111,7 +110,7 @@ static bool handle_ssh_channel_message(
 }
 
 /* Parses all complete packets in the input buffer. Returns true if any was a reply from sshd. */
-static bool handle_buffered_ssh_packets(struct mux_keepalive *keepalive)
+static bool handle_packets(struct mux_keepalive *keepalive)
 {
     bool answered = false;
 
@@ -125,18 +124,18 @@ static bool handle_buffered_ssh_packets(struct mux_keepalive *keepalive)
         if (keepalive->replies < MUX_REPLIES) {
             keepalive->replies++;
         } else {
-            answered = handle_ssh_channel_message(keepalive, packet + 4, size) || answered;
+            answered = handle_message(keepalive, packet + 4, size) || answered;
         }
         evbuffer_drain(keepalive->in, 4 + size);
     }
 }
 
-static void on_ssh_master_readable(evutil_socket_t fd, short what, void *arg)
+static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct mux_keepalive *keepalive = arg;
     int got = evbuffer_read(keepalive->in, fd, KEEPALIVE_IN_MAX);
     bool failed = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
-    bool answered = handle_buffered_ssh_packets(keepalive);
+    bool answered = handle_packets(keepalive);
 
     (void)what;
     if (failed || keepalive->closed || evbuffer_get_length(keepalive->in) > KEEPALIVE_IN_MAX) {
@@ -154,9 +153,9 @@ struct mux_keepalive *mux_keepalive_new(
 {
     struct mux_keepalive *keepalive = calloc(1, sizeof *keepalive);
 
-    keepalive->fd = mux_connect_to_control_socket(socket);
+    keepalive->fd = mux_connect(socket);
     keepalive->readable =
-        event_new(base, keepalive->fd, EV_READ | EV_PERSIST, on_ssh_master_readable, keepalive);
+        event_new(base, keepalive->fd, EV_READ | EV_PERSIST, on_readable, keepalive);
     keepalive->in = evbuffer_new();
     keepalive->body = evbuffer_new();
     keepalive->pending = true;
@@ -166,7 +165,7 @@ struct mux_keepalive *mux_keepalive_new(
     mux_append_uint32(keepalive->body, 8);
     mux_append_uint32(keepalive->body, MUX_C_PROXY);
     mux_append_uint32(keepalive->body, 1); /* request ID */
-    if (keepalive->fd < 0 || !flush_keepalive_buffer(keepalive) ||
+    if (keepalive->fd < 0 || !flush_buffer(keepalive) ||
         event_add(keepalive->readable, NULL) != 0) {
         mux_keepalive_free(keepalive);
         return NULL;
@@ -175,7 +174,7 @@ struct mux_keepalive *mux_keepalive_new(
     mux_append_uint32(keepalive->body, 0); /* sender channel number */
     mux_append_uint32(keepalive->body, 0); /* initial window size */
     mux_append_uint32(keepalive->body, KEEPALIVE_PACKETS);
-    send_ssh_packet_over_mux_socket(keepalive, CHANNEL_OPEN);
+    send_packet(keepalive, CHANNEL_OPEN);
     return keepalive;
 }
 

@@ -8,7 +8,7 @@
 #define SSH_TEXT_MAX 512
 
 /* Within single quotes, only the single quote itself needs escaping. */
-char *ssh_shell_quote_argv(const char *const *argv)
+char *ssh_quote_argv(const char *const *argv)
 {
     size_t size = 1;
     char *line, *at;
@@ -70,7 +70,7 @@ static void add_path_option(struct ssh_args *args, const char *option, const cha
     ssh_args_add_option(args, text);
 }
 
-void ssh_args_add_connection_options(struct ssh_args *args, const struct config_node *node)
+void ssh_args_add_login(struct ssh_args *args, const struct config_node *node)
 {
     static const char *const always[] = {
         "BatchMode=yes", "StrictHostKeyChecking=yes", "LogLevel=ERROR", "ForwardAgent=no",

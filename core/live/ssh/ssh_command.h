@@ -15,10 +15,10 @@ struct ssh_args { /* argument vector; empty if zeroed */
 void ssh_args_add(struct ssh_args *args, const char *arg);
 void ssh_args_add_option(struct ssh_args *args, const char *option); /* adds "-o" and `option` */
 /* Adds the node's login options, but not its host name. The options override any ssh_config. */
-void ssh_args_add_connection_options(struct ssh_args *args, const struct config_node *node);
+void ssh_args_add_login(struct ssh_args *args, const struct config_node *node);
 void ssh_args_free(struct ssh_args *args);
 
 /* Joins argv into a malloc'd shell command line, with each argument in single quotes. */
-char *ssh_shell_quote_argv(const char *const *argv);
+char *ssh_quote_argv(const char *const *argv);
 
 #endif

@@ -10,7 +10,7 @@
 #define SSH_PORT 22
 
 /* Returns true if ssh's user can't read the file, as after another user ran `ssh-keygen -R`. */
-static bool is_file_unreadable_by_ssh_user(const struct ssh *ssh, const char *file)
+static bool is_unreadable(const struct ssh *ssh, const char *file)
 {
     struct stat info;
 
@@ -21,7 +21,7 @@ static bool is_file_unreadable_by_ssh_user(const struct ssh *ssh, const char *fi
            (info.st_mode & (info.st_uid == ssh->uid ? S_IRUSR : S_IRGRP | S_IROTH)) == 0;
 }
 
-void ssh_format_error(
+void ssh_explain_error(
     const struct ssh_endpoint *endpoint, const char *name, const char *err, size_t err_len,
     char *text, size_t size)
 {
@@ -29,7 +29,7 @@ void ssh_format_error(
         endpoint->known_hosts != NULL ? endpoint->known_hosts : endpoint->ssh->known_hosts;
     char line[200], host[300];
 
-    child_copy_last_line(err, err_len, line, sizeof line);
+    child_last_line(err, err_len, line, sizeof line);
     /* Format the host as it appears in known_hosts. */
     if (endpoint->port > 0 && endpoint->port != SSH_PORT) {
         snprintf(host, sizeof host, "[%s]:%d", endpoint->host, endpoint->port);
@@ -44,7 +44,7 @@ void ssh_format_error(
             name, known, host, known);
     } else if (
         strstr(err, "Host key verification failed") != NULL && endpoint->known_hosts != NULL &&
-        is_file_unreadable_by_ssh_user(endpoint->ssh, known)) {
+        is_unreadable(endpoint->ssh, known)) {
         snprintf(
             text, size,
             "host key of %s can't be verified: the daemon's user can't read known_hosts: chown %u "
@@ -81,13 +81,13 @@ void ssh_format_error(
     }
 }
 
-void ssh_format_login_error(
+void ssh_explain_login(
     const struct ssh_endpoint *endpoint, const char *name, bool earlier, char *text, size_t size)
 {
     const struct ssh_login *login = &endpoint->login;
     size_t len;
 
-    ssh_format_error(endpoint, name, login->errors, strlen(login->errors), text, size);
+    ssh_explain_error(endpoint, name, login->errors, strlen(login->errors), text, size);
     len = strlen(text);
     if (earlier) {
         snprintf(

@@ -41,11 +41,11 @@ static const struct {
 };
 
 /* Returns the environment for ssh: the default environment, plus SSH_AUTH_SOCK if it is set. */
-static const char *const *build_ssh_environment(void)
+static const char *const *build_environment(void)
 {
     static char agent[256];
     static const char *env[16];
-    const char *const *common = spawn_build_default_environment();
+    const char *const *common = spawn_default_environment();
     const char *socket = getenv("SSH_AUTH_SOCK");
     int n;
 
@@ -61,7 +61,7 @@ static const char *const *build_ssh_environment(void)
 }
 
 /* Returns a hash that changes with the content or permissions of the key or of known_hosts. */
-static int64_t hash_key_file_change_times(const struct ssh_endpoint *endpoint)
+static int64_t hash_key_files(const struct ssh_endpoint *endpoint)
 {
     const char *files[] = {
         endpoint->identity,
@@ -77,7 +77,7 @@ static int64_t hash_key_file_change_times(const struct ssh_endpoint *endpoint)
     return hash;
 }
 
-static void append_login_error(struct ssh_login *login, const char *line)
+static void append_error(struct ssh_login *login, const char *line)
 {
     size_t len = strlen(login->errors);
 
@@ -99,17 +99,17 @@ static void parse_connected_address(struct ssh_login *login, const char *text)
 }
 
 /* Skips the prefix "file.c:function():line (pid=N): " that LogVerbose adds to a message. */
-static const char *skip_ssh_log_prefix(const char *line)
+static const char *skip_log_prefix(const char *line)
 {
     const char *origin = strstr(line, "():"), *end = strstr(line, "): ");
 
     return origin != NULL && end != NULL && origin < end ? end + strlen("): ") : line;
 }
 
-static void parse_ssh_log_line(struct ssh_login *login, const char *line)
+static void parse_log_line(struct ssh_login *login, const char *line)
 {
     if (strncmp(line, "debug", strlen("debug")) != 0) {
-        append_login_error(login, skip_ssh_log_prefix(line));
+        append_error(login, skip_log_prefix(line));
         return;
     }
     for (size_t i = 0; i < sizeof progress / sizeof progress[0]; i++) {
@@ -122,7 +122,7 @@ static void parse_ssh_log_line(struct ssh_login *login, const char *line)
     }
 }
 
-static void on_ssh_master_stderr(void *arg, const char *text, size_t len)
+static void on_stderr(void *arg, const char *text, size_t len)
 {
     struct ssh_master *master = arg;
     struct ssh_login *login = &master->endpoint->login;
@@ -131,7 +131,7 @@ static void on_ssh_master_stderr(void *arg, const char *text, size_t len)
         if (text[i] == '\n') {
             login->line[login->line_len] = '\0';
             login->line_len = 0;
-            parse_ssh_log_line(login, login->line);
+            parse_log_line(login, login->line);
         } else if (text[i] != '\r' && login->line_len < sizeof login->line - 1) {
             login->line[login->line_len++] = text[i];
         }
@@ -139,7 +139,7 @@ static void on_ssh_master_stderr(void *arg, const char *text, size_t len)
 }
 
 /* setpriv --pdeathsig kills the ssh master if batond dies, even by SIGKILL. */
-bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *done)
+bool ssh_login_start(struct ssh_master *master, child_done_fn *done)
 {
     struct ssh_endpoint *endpoint = master->endpoint;
     struct ssh_login *login = &endpoint->login;
@@ -151,17 +151,16 @@ bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *do
     const char *const *parts[] = {bound, (const char *const *)endpoint->args.arg, own};
     const char *args[SSH_ARGS_MAX + 16] = {NULL};
     struct child_setup setup = {
-        .program = {.argv = args, .env = build_ssh_environment()},
+        .program = {.argv = args, .env = build_environment()},
         .done = done,
         .arg = master,
-        .on_stderr = on_ssh_master_stderr,
+        .on_stderr = on_stderr,
         .output_arg = master};
     int n = 0;
 
-    *login = (struct ssh_login){.refusals = login->refusals,
-                                .files = hash_key_file_change_times(endpoint)};
+    *login = (struct ssh_login){.refusals = login->refusals, .files = hash_key_files(endpoint)};
     if (endpoint->ssh->directory[0] == '\0') {
-        append_login_error(login, "no directory for ssh's control socket: make /tmp writable");
+        append_error(login, "no directory for ssh's control socket: make /tmp writable");
         return false;
     }
     snprintf(path, sizeof path, "-oControlPath=\"%s\"", master->path);
@@ -176,13 +175,13 @@ bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *do
     return master->child != NULL;
 }
 
-bool ssh_login_has_connect_timed_out(const struct ssh_master *master)
+bool ssh_login_is_stalled(const struct ssh_master *master)
 {
     return master->endpoint->login.stage == SSH_LOGIN_CONNECTING &&
            live_uptime_us() - master->started_us >= SYN_US;
 }
 
-static bool was_ssh_login_refused(const struct ssh_login *login)
+static bool was_refused(const struct ssh_login *login)
 {
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         if (strstr(login->errors, refusals[i]) != NULL) {
@@ -192,7 +191,7 @@ static bool was_ssh_login_refused(const struct ssh_login *login)
     return false;
 }
 
-void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char *why)
+void ssh_login_back_off(struct ssh_endpoint *endpoint, const char *why)
 {
     struct ssh_login *login = &endpoint->login;
     int last = sizeof pause_refused_s / sizeof pause_refused_s[0] - 1;
@@ -201,9 +200,9 @@ void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char 
                                                         : 0;
 
     if (why != NULL) {
-        append_login_error(login, why);
+        append_error(login, why);
     }
-    if (was_ssh_login_refused(login)) {
+    if (was_refused(login)) {
         pause_s = pause_refused_s[login->refusals];
         login->refusals += login->refusals < last;
     }
@@ -211,10 +210,10 @@ void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char 
     login->pause_us = pause_s * SECOND_US;
 }
 
-int64_t ssh_login_backoff_left_us(const struct ssh_endpoint *endpoint)
+int64_t ssh_login_delay_us(const struct ssh_endpoint *endpoint)
 {
     const struct ssh_login *login = &endpoint->login;
     int64_t left_us = login->failed_us + login->pause_us - live_uptime_us();
 
-    return left_us > 0 && login->files == hash_key_file_change_times(endpoint) ? left_us : 0;
+    return left_us > 0 && login->files == hash_key_files(endpoint) ? left_us : 0;
 }

@@ -23,43 +23,43 @@
 #define UNANSWERED_MAX 3        /* unanswered intervals until the connection is dropped */
 #define POLL_MIN_US    2000     /* minimum poll interval for a new master's control socket */
 
-static void schedule_ssh_queue_dispatch(struct ssh_endpoint *endpoint, int64_t delay_us)
+static void schedule_dispatch(struct ssh_endpoint *endpoint, int64_t delay_us)
 {
     util_set_timer_us(endpoint->dispatch_timer, delay_us);
 }
 
 /* ---- Masters ------------------------------------------------------------------------- */
 
-static void kill_and_free_ssh_master(struct ssh_master *master)
+static void free_master(struct ssh_master *master)
 {
     assert(master->users == 0);
-    child_kill_and_detach(master->child);
+    child_kill(master->child);
     mux_keepalive_free(master->keepalive);
     unlink(master->path);
     free(master);
 }
 
-static void stop_reusing_ssh_master(struct ssh_master *master)
+static void retire_master(struct ssh_master *master)
 {
     master->retired = true;
     unlink(master->path);
-    schedule_ssh_queue_dispatch(master->endpoint, 0);
+    schedule_dispatch(master->endpoint, 0);
 }
 
 /* Kills the ssh master process, which ends all its channels at once. */
-static void kill_ssh_master_process(struct ssh_master *master)
+static void kill_master(struct ssh_master *master)
 {
-    child_kill_and_detach(master->child);
+    child_kill(master->child);
     master->child = NULL;
-    stop_reusing_ssh_master(master);
+    retire_master(master);
 }
 
-static int count_ssh_master_sessions(const struct ssh_master *master)
+static int count_sessions(const struct ssh_master *master)
 {
     return master->users + (master->keepalive != NULL);
 }
 
-static bool is_oldest_usable_master(const struct ssh_master *master)
+static bool is_oldest_usable(const struct ssh_master *master)
 {
     const struct ssh_master *first = master->endpoint->masters;
 
@@ -69,7 +69,7 @@ static bool is_oldest_usable_master(const struct ssh_master *master)
     return master == first;
 }
 
-static struct ssh_master *find_ssh_master_with_keepalive(const struct ssh_endpoint *endpoint)
+static struct ssh_master *find_keepalive_master(const struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->masters;
 
@@ -79,39 +79,39 @@ static struct ssh_master *find_ssh_master_with_keepalive(const struct ssh_endpoi
     return master;
 }
 
-void ssh_master_decrement_users(struct ssh_master *master)
+void ssh_pool_release_master(struct ssh_master *master)
 {
     assert(master->users > 0);
     master->users--;
     master->used_us = live_uptime_us();
-    schedule_ssh_queue_dispatch(master->endpoint, 0);
+    schedule_dispatch(master->endpoint, 0);
 }
 
 /* Handles sshd's refusal to open a session: MaxSessions is below its default, or abandoned commands
  * still occupy sessions. An ssh master that can run nothing is replaced, unless MaxSessions is 1
  * and the keepalive channel uses that session. */
-void ssh_handle_session_refusal(struct ssh_master *master)
+void ssh_pool_handle_refusal(struct ssh_master *master)
 {
     struct ssh_endpoint *endpoint = master->endpoint;
 
-    master->sessions_max = count_ssh_master_sessions(master);
+    master->sessions_max = count_sessions(master);
     if (!master->retired && master->users == 0) {
         if (!master->worked && master->keepalive == NULL && endpoint->connecting == NULL) {
-            ssh_login_back_off_after_failure(
+            ssh_login_back_off(
                 endpoint, "sshd opened no session: check MaxSessions in sshd_config");
         }
         if (master->worked || master->keepalive == NULL) {
-            stop_reusing_ssh_master(master);
+            retire_master(master);
         } else {
             endpoint->one_session = true;
         }
     }
-    schedule_ssh_queue_dispatch(endpoint, 0);
+    schedule_dispatch(endpoint, 0);
 }
 
 /* ---- Waiters ------------------------------------------------------------------------- */
 
-static void dequeue_ssh_request(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+static void dequeue_waiter(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     if (waiter->queued) {
         DL_DELETE(endpoint->waiters, waiter);
@@ -119,29 +119,26 @@ static void dequeue_ssh_request(struct ssh_endpoint *endpoint, struct ssh_waiter
     }
 }
 
-static bool can_master_serve_request(
-    const struct ssh_master *master, const struct ssh_waiter *waiter)
+static bool can_serve(const struct ssh_master *master, const struct ssh_waiter *waiter)
 {
     return !master->retired && master->started_us >= waiter->login_after_us &&
            (waiter->need != SSH_NEED_CONNECTION ||
-            (!master->used && (!master->endpoint->probed ||
-                               master != find_ssh_master_with_keepalive(master->endpoint))));
+            (!master->used &&
+             (!master->endpoint->probed || master != find_keepalive_master(master->endpoint))));
 }
 
 /* Returns true if a queued request needs a new login, because no open ssh master can serve it. */
-static bool needs_new_ssh_login(
-    const struct ssh_endpoint *endpoint, const struct ssh_waiter *waiter)
+static bool needs_login(const struct ssh_endpoint *endpoint, const struct ssh_waiter *waiter)
 {
     const struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_ssh_master_with_keepalive(endpoint);
+        master = find_keepalive_master(endpoint);
         return master == NULL || master->slow;
     }
     DL_FOREACH(endpoint->masters, master)
     {
-        if (can_master_serve_request(master, waiter) &&
-            master->sessions_max > (master->keepalive != NULL)) {
+        if (can_serve(master, waiter) && master->sessions_max > (master->keepalive != NULL)) {
             return false;
         }
     }
@@ -150,83 +147,81 @@ static bool needs_new_ssh_login(
 
 /* Completes queued requests after a reply from sshd (`answered`) or a failed login. They are marked
  * first, because a callback may change the queue. */
-static void notify_waiters_of_reply_or_login_error(struct ssh_endpoint *endpoint, bool answered)
+static void notify_waiters(struct ssh_endpoint *endpoint, bool answered)
 {
     struct ssh_waiter *waiter;
 
     DL_FOREACH(endpoint->waiters, waiter)
     {
-        waiter->due =
-            answered ? waiter->need == SSH_NEED_ANSWER : needs_new_ssh_login(endpoint, waiter);
+        waiter->due = answered ? waiter->need == SSH_NEED_ANSWER : needs_login(endpoint, waiter);
     }
     for (;;) {
         DL_SEARCH_SCALAR(endpoint->waiters, waiter, due, true);
         if (waiter == NULL) {
             return;
         }
-        dequeue_ssh_request(endpoint, waiter);
+        dequeue_waiter(endpoint, waiter);
         waiter->done(waiter, answered);
     }
 }
 
 /* Starts a queued request on a suitable ssh master. Returns false if another master is needed. */
-static bool start_queued_ssh_request(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+static bool start_waiter(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_ssh_master_with_keepalive(endpoint);
+        master = find_keepalive_master(endpoint);
         if (master != NULL) {
             mux_keepalive_send(master->keepalive);
         }
-        return !needs_new_ssh_login(endpoint, waiter);
+        return !needs_login(endpoint, waiter);
     }
     DL_FOREACH(endpoint->masters, master)
     {
-        if (can_master_serve_request(master, waiter) && !master->slow &&
-            count_ssh_master_sessions(master) < master->sessions_max &&
-            waiter->start(waiter, master)) {
+        if (can_serve(master, waiter) && !master->slow &&
+            count_sessions(master) < master->sessions_max && waiter->start(waiter, master)) {
             master->users++;
             master->used = true;
             master->retired = waiter->need == SSH_NEED_CONNECTION;
-            dequeue_ssh_request(endpoint, waiter);
+            dequeue_waiter(endpoint, waiter);
             return true;
         }
     }
     return false;
 }
 
-void ssh_queue_request_for_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+void ssh_pool_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     assert(!waiter->queued);
     waiter->queued = true;
     DL_APPEND(endpoint->waiters, waiter);
     endpoint->probed = endpoint->probed || waiter->need == SSH_NEED_ANSWER;
-    schedule_ssh_queue_dispatch(endpoint, 0);
+    schedule_dispatch(endpoint, 0);
 }
 
-void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint)
+void ssh_pool_mark_slow(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = find_ssh_master_with_keepalive(endpoint);
+    struct ssh_master *master = find_keepalive_master(endpoint);
 
     if (master != NULL && mux_keepalive_is_pending(master->keepalive)) {
         master->slow = true;
-        schedule_ssh_queue_dispatch(endpoint, 0);
+        schedule_dispatch(endpoint, 0);
     }
 }
 
 /* ---- Logins -------------------------------------------------------------------------- */
 
-static void handle_ssh_login_failure(struct ssh_endpoint *endpoint, const char *why)
+static void fail_login(struct ssh_endpoint *endpoint, const char *why)
 {
-    kill_and_free_ssh_master(endpoint->connecting);
+    free_master(endpoint->connecting);
     endpoint->connecting = NULL;
-    ssh_login_back_off_after_failure(endpoint, why);
-    schedule_ssh_queue_dispatch(endpoint, 0);
-    notify_waiters_of_reply_or_login_error(endpoint, false);
+    ssh_login_back_off(endpoint, why);
+    schedule_dispatch(endpoint, 0);
+    notify_waiters(endpoint, false);
 }
 
-static void add_logged_in_master_to_pool(struct ssh_endpoint *endpoint)
+static void finish_login(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->connecting;
 
@@ -234,20 +229,20 @@ static void add_logged_in_master_to_pool(struct ssh_endpoint *endpoint)
     endpoint->login.refusals = 0;
     master->used_us = live_uptime_us();
     DL_APPEND(endpoint->masters, master);
-    schedule_ssh_queue_dispatch(endpoint, 0);
-    notify_waiters_of_reply_or_login_error(endpoint, true);
+    schedule_dispatch(endpoint, 0);
+    notify_waiters(endpoint, true);
 }
 
-static void on_ssh_master_exited(void *arg, const struct child_result *result)
+static void on_master_exited(void *arg, const struct child_result *result)
 {
     struct ssh_master *master = arg;
 
     (void)result;
     master->child = NULL;
     if (master == master->endpoint->connecting) {
-        handle_ssh_login_failure(master->endpoint, NULL);
+        fail_login(master->endpoint, NULL);
     } else {
-        stop_reusing_ssh_master(master);
+        retire_master(master);
     }
 }
 
@@ -257,23 +252,22 @@ static void on_keepalive_reply(void *arg, bool answered)
     struct ssh_endpoint *endpoint = master->endpoint;
 
     if (master == endpoint->connecting && answered) {
-        add_logged_in_master_to_pool(endpoint);
+        finish_login(endpoint);
     } else if (master == endpoint->connecting) {
-        handle_ssh_login_failure(
-            endpoint, "sshd opened no session: check its log, and MaxSessions");
+        fail_login(endpoint, "sshd opened no session: check its log, and MaxSessions");
     } else if (answered) {
         if (master->slow) {
-            schedule_ssh_queue_dispatch(endpoint, 0);
+            schedule_dispatch(endpoint, 0);
         }
         master->slow = false;
         master->unanswered = 0;
-        notify_waiters_of_reply_or_login_error(endpoint, true);
+        notify_waiters(endpoint, true);
     } else {
-        stop_reusing_ssh_master(master);
+        retire_master(master);
     }
 }
 
-static void start_new_ssh_master(struct ssh_endpoint *endpoint)
+static void start_master(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->connecting = calloc(1, sizeof *master);
 
@@ -283,30 +277,29 @@ static void start_new_ssh_master(struct ssh_endpoint *endpoint)
     snprintf(
         master->path, sizeof master->path, "%.*s/ssh-%d", SSH_SOCKET_PATH_MAX - 16,
         endpoint->ssh->directory, ++endpoint->ssh->last_socket);
-    if (!ssh_login_spawn_master_process(master, on_ssh_master_exited)) {
-        handle_ssh_login_failure(endpoint, NULL);
+    if (!ssh_login_start(master, on_master_exited)) {
+        fail_login(endpoint, NULL);
     }
 }
 
 /* Checks whether an ssh login has completed, and then opens its keepalive channel before any
  * command. Closes an older connection that stayed silent throughout the login, as it is broken. */
-static void poll_ssh_login_progress(struct ssh_endpoint *endpoint)
+static void poll_login(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = endpoint->connecting,
-                      *older = find_ssh_master_with_keepalive(endpoint);
+    struct ssh_master *master = endpoint->connecting, *older = find_keepalive_master(endpoint);
 
-    if (ssh_login_has_connect_timed_out(master)) {
-        handle_ssh_login_failure(endpoint, "Connection timed out");
+    if (ssh_login_is_stalled(master)) {
+        fail_login(endpoint, "Connection timed out");
         return;
     }
     if (master->keepalive != NULL || access(master->path, F_OK) != 0) {
         return;
     }
     if (older != NULL && older->slow) {
-        kill_ssh_master_process(older);
+        kill_master(older);
     }
-    if (endpoint->one_session && find_ssh_master_with_keepalive(endpoint) != NULL) {
-        add_logged_in_master_to_pool(endpoint);
+    if (endpoint->one_session && find_keepalive_master(endpoint) != NULL) {
+        finish_login(endpoint);
         return;
     }
     /* Opening the keepalive channel fails only locally (no descriptors); the next poll retries. */
@@ -315,18 +308,18 @@ static void poll_ssh_login_progress(struct ssh_endpoint *endpoint)
 }
 
 /* Starts a login unless a back-off or limit applies. Returns the delay until the next try. */
-static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
+static int64_t try_login(struct ssh_endpoint *endpoint)
 {
-    int64_t wait_us = ssh_login_backoff_left_us(endpoint);
+    int64_t wait_us = ssh_login_delay_us(endpoint);
     const struct ssh_waiter *waiter = endpoint->waiters;
     const struct ssh_master *master;
     int count;
 
     if (wait_us > 0) {
-        notify_waiters_of_reply_or_login_error(endpoint, false);
+        notify_waiters(endpoint, false);
         return wait_us;
     }
-    while (waiter != NULL && !needs_new_ssh_login(endpoint, waiter)) {
+    while (waiter != NULL && !needs_login(endpoint, waiter)) {
         waiter = waiter->next;
     }
     DL_COUNT(endpoint->masters, master, count);
@@ -334,7 +327,7 @@ static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
         (waiter == NULL && live_uptime_us() - endpoint->login.failed_us < RETRY_US)) {
         return RETRY_US;
     }
-    start_new_ssh_master(endpoint);
+    start_master(endpoint);
     return POLL_MIN_US;
 }
 
@@ -342,7 +335,7 @@ static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
 
 /* Closes ssh connections that are idle or accept no new commands. Recently used ones, and one spare
  * for the next burst of commands, are kept until they have been idle for a minute. */
-static void close_unused_ssh_masters(struct ssh_endpoint *endpoint)
+static void close_unused_masters(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master, *next;
     bool has_spare = false;
@@ -350,20 +343,19 @@ static void close_unused_ssh_masters(struct ssh_endpoint *endpoint)
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
         bool spare = !master->retired && master->users == 0 &&
-                     master != find_ssh_master_with_keepalive(endpoint) &&
-                     !is_oldest_usable_master(master);
+                     master != find_keepalive_master(endpoint) && !is_oldest_usable(master);
 
         if ((master->retired && master->users == 0) ||
             (spare &&
              ((has_spare && !master->used) || live_uptime_us() - master->used_us >= IDLE_US))) {
             DL_DELETE(endpoint->masters, master);
-            kill_and_free_ssh_master(master);
+            free_master(master);
         }
         has_spare = has_spare || spare;
     }
 }
 
-static void serve_queued_ssh_requests(evutil_socket_t fd, short what, void *arg)
+static void dispatch_waiters(evutil_socket_t fd, short what, void *arg)
 {
     struct ssh_endpoint *endpoint = arg;
     struct ssh_waiter *waiter, *next;
@@ -373,24 +365,24 @@ static void serve_queued_ssh_requests(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (endpoint->connecting != NULL) {
-        poll_ssh_login_progress(endpoint);
+        poll_login(endpoint);
     }
     DL_FOREACH_SAFE(endpoint->waiters, waiter, next)
     {
-        wants_master = !start_queued_ssh_request(endpoint, waiter) || wants_master;
+        wants_master = !start_waiter(endpoint, waiter) || wants_master;
     }
-    close_unused_ssh_masters(endpoint);
+    close_unused_masters(endpoint);
     if (endpoint->connecting != NULL) {
         delay_us = POLL_MIN_US + (live_uptime_us() - endpoint->connecting->started_us) / 32;
     } else if (wants_master) {
-        delay_us = start_login_unless_throttled(endpoint);
+        delay_us = try_login(endpoint);
     }
     if (!event_pending(endpoint->dispatch_timer, EV_TIMEOUT, NULL)) {
-        schedule_ssh_queue_dispatch(endpoint, delay_us);
+        schedule_dispatch(endpoint, delay_us);
     }
 }
 
-static void send_keepalives_and_kill_dead_masters(evutil_socket_t fd, short what, void *arg)
+static void on_keepalive_timer(evutil_socket_t fd, short what, void *arg)
 {
     const struct ssh_endpoint *endpoint = arg;
 
@@ -400,12 +392,12 @@ static void send_keepalives_and_kill_dead_masters(evutil_socket_t fd, short what
         if (master->keepalive != NULL && !mux_keepalive_is_pending(master->keepalive)) {
             mux_keepalive_send(master->keepalive);
         } else if (master->keepalive != NULL && ++master->unanswered == UNANSWERED_MAX) {
-            kill_ssh_master_process(master);
+            kill_master(master);
         }
     }
 }
 
-static void append_ssh_program_to_argv(const struct ssh *ssh, struct ssh_args *args)
+static void add_program(const struct ssh *ssh, struct ssh_args *args)
 {
     const char *as[] = {SSH_SETPRIV,     "--reuid",     ssh->user, "--regid", ssh->group,
                         "--init-groups", "--pdeathsig", "KILL",    "--"};
@@ -416,27 +408,27 @@ static void append_ssh_program_to_argv(const struct ssh *ssh, struct ssh_args *a
     ssh_args_add(args, "ssh");
 }
 
-static const char *get_ssh_hostname_or_node_address(const struct config_node *node)
+static const char *get_host(const struct config_node *node)
 {
     return node->ssh.host != NULL ? node->ssh.host : node->address;
 }
 
-char *ssh_format_connection_key(const struct config_node *node)
+char *ssh_pool_format_key(const struct config_node *node)
 {
     struct ssh_args args = {0};
     char *key;
 
-    ssh_args_add_connection_options(&args, node);
-    ssh_args_add(&args, get_ssh_hostname_or_node_address(node));
+    ssh_args_add_login(&args, node);
+    ssh_args_add(&args, get_host(node));
     ssh_args_add(&args, node->ssh.powershell ? "powershell" : "sh");
-    key = ssh_shell_quote_argv((const char *const *)args.arg);
+    key = ssh_quote_argv((const char *const *)args.arg);
     ssh_args_free(&args);
     return key;
 }
 
-struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct config_node *node)
+struct ssh_endpoint *ssh_pool_acquire(struct ssh *ssh, const struct config_node *node)
 {
-    char *key = ssh_format_connection_key(node);
+    char *key = ssh_pool_format_key(node);
     struct ssh_endpoint *endpoint;
 
     HASH_FIND_STR(ssh->endpoints, key, endpoint);
@@ -446,17 +438,16 @@ struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct c
         endpoint = calloc(1, sizeof *endpoint);
         endpoint->ssh = ssh;
         endpoint->key = key;
-        append_ssh_program_to_argv(ssh, &endpoint->args);
-        ssh_args_add_connection_options(&endpoint->args, node);
-        endpoint->host = strdup(get_ssh_hostname_or_node_address(node));
-        endpoint->known_hosts = util_strdup_or_null(node->ssh.known_hosts);
-        endpoint->identity = util_strdup_or_null(node->ssh.identity);
+        add_program(ssh, &endpoint->args);
+        ssh_args_add_login(&endpoint->args, node);
+        endpoint->host = strdup(get_host(node));
+        endpoint->known_hosts = util_strdup(node->ssh.known_hosts);
+        endpoint->identity = util_strdup(node->ssh.identity);
         endpoint->port = node->ssh.port;
         endpoint->windows = node->ssh.powershell;
-        endpoint->dispatch_timer =
-            event_new(ssh->live->base, -1, 0, serve_queued_ssh_requests, endpoint);
-        endpoint->keepalive_timer = event_new(
-            ssh->live->base, -1, EV_PERSIST, send_keepalives_and_kill_dead_masters, endpoint);
+        endpoint->dispatch_timer = event_new(ssh->live->base, -1, 0, dispatch_waiters, endpoint);
+        endpoint->keepalive_timer =
+            event_new(ssh->live->base, -1, EV_PERSIST, on_keepalive_timer, endpoint);
         event_add(endpoint->keepalive_timer, &(struct timeval){KEEPALIVE_S, 0});
         HASH_ADD_KEYPTR(hh, ssh->endpoints, key, strlen(key), endpoint);
     }
@@ -464,24 +455,24 @@ struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct c
     return endpoint;
 }
 
-void ssh_dequeue_and_unref_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+void ssh_pool_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
-    dequeue_ssh_request(endpoint, waiter);
+    dequeue_waiter(endpoint, waiter);
     assert(endpoint->references > 0);
     endpoint->references--;
 }
 
-static void free_ssh_endpoint_and_masters(struct ssh_endpoint *endpoint)
+static void free_endpoint(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master, *next;
 
     assert(endpoint->references == 0);
     if (endpoint->connecting != NULL) {
-        kill_and_free_ssh_master(endpoint->connecting);
+        free_master(endpoint->connecting);
     }
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
-        kill_and_free_ssh_master(master);
+        free_master(master);
     }
     HASH_DEL(endpoint->ssh->endpoints, endpoint);
     event_free(endpoint->dispatch_timer);
@@ -497,7 +488,7 @@ static void free_ssh_endpoint_and_masters(struct ssh_endpoint *endpoint)
 /* ---- The transport's state ---- */
 
 /* Determines the account that runs ssh: `user`, or the current user if `user` is NULL. */
-static void look_up_local_account_for_ssh(struct ssh *ssh, const char *user)
+static void find_account(struct ssh *ssh, const char *user)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -518,7 +509,7 @@ static void look_up_local_account_for_ssh(struct ssh *ssh, const char *user)
 
 /* Control sockets are in the state directory, or under /tmp if that path is too long for a socket.
  * Root runs ssh as the daemon's user, whose keys and known hosts ssh needs. */
-void *ssh_create_transport_state(struct live *live)
+void *ssh_pool_new(struct live *live)
 {
     const char *directory = live->config->state_directory;
     struct ssh *ssh = calloc(1, sizeof *ssh);
@@ -526,7 +517,7 @@ void *ssh_create_transport_state(struct live *live)
     struct stat info;
 
     ssh->live = live;
-    look_up_local_account_for_ssh(ssh, geteuid() == 0 ? live->config->user : NULL);
+    find_account(ssh, geteuid() == 0 ? live->config->user : NULL);
     if (ssh->user[0] == 0 && directory != NULL && strlen(directory) <= SSH_SOCKET_PATH_MAX - 16 &&
         strchr(directory, '%') == NULL && stat(directory, &info) == 0 && S_ISDIR(info.st_mode)) {
         snprintf(ssh->directory, sizeof ssh->directory, "%s", directory);
@@ -542,9 +533,9 @@ void *ssh_create_transport_state(struct live *live)
     return ssh;
 }
 
-static void mark_endpoint_still_configured(struct ssh *ssh, const struct config_node *node)
+static void mark_configured(struct ssh *ssh, const struct config_node *node)
 {
-    char *key = ssh_format_connection_key(node);
+    char *key = ssh_pool_format_key(node);
     struct ssh_endpoint *endpoint;
 
     HASH_FIND_STR(ssh->endpoints, key, endpoint);
@@ -556,35 +547,35 @@ static void mark_endpoint_still_configured(struct ssh *ssh, const struct config_
 
 /* A configuration reload lets a refused ssh login be retried at once. Connections that are no
  * longer configured are closed when their last command ends. */
-void ssh_apply_reloaded_config(void *state, const struct config *config)
+void ssh_pool_reload(void *state, const struct config *config)
 {
     struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;
 
     for (int g = 0; g < config->n_groups; g++) {
         for (int n = 0; n < config->group[g].n_nodes; n++) {
-            mark_endpoint_still_configured(ssh, &config->group[g].node[n]);
+            mark_configured(ssh, &config->group[g].node[n]);
         }
     }
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
         for (struct ssh_master *master = endpoint->masters; master != NULL && !endpoint->configured;
              master = master->next) {
-            stop_reusing_ssh_master(master);
+            retire_master(master);
         }
         endpoint->configured = false;
         endpoint->login.pause_us = 0;
-        schedule_ssh_queue_dispatch(endpoint, 0);
+        schedule_dispatch(endpoint, 0);
         if (endpoint->references == 0 && endpoint->masters == NULL &&
             endpoint->connecting == NULL && endpoint->login.refusals == 0) {
-            free_ssh_endpoint_and_masters(endpoint);
+            free_endpoint(endpoint);
         }
     }
 }
 
 /* Waits at shutdown for a login to finish. The event loop has ended, so the login's stage is no
  * longer updated. A SYN that has been unanswered for a second is not waited for. */
-static void wait_for_ssh_login_at_shutdown(const struct ssh_endpoint *endpoint, int64_t end_us)
+static void wait_for_login(const struct ssh_endpoint *endpoint, int64_t end_us)
 {
     const struct ssh_master *master = endpoint->connecting;
 
@@ -596,7 +587,7 @@ static void wait_for_ssh_login_at_shutdown(const struct ssh_endpoint *endpoint, 
     }
 }
 
-void ssh_destroy_transport_state(void *state)
+void ssh_pool_free(void *state)
 {
     struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;
@@ -605,9 +596,9 @@ void ssh_destroy_transport_state(void *state)
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
         if (endpoint->connecting != NULL) {
-            wait_for_ssh_login_at_shutdown(endpoint, end_us);
+            wait_for_login(endpoint, end_us);
         }
-        free_ssh_endpoint_and_masters(endpoint);
+        free_endpoint(endpoint);
     }
     if (ssh->own_directory) {
         rmdir(ssh->directory);

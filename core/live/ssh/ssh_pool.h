@@ -122,47 +122,47 @@ struct ssh_waiter {
 /* ---- ssh_pool.c ---- */
 
 /* Members of ssh_transport: see transport.h. The state is a struct ssh. */
-void *ssh_create_transport_state(struct live *live);
-void ssh_apply_reloaded_config(void *state, const struct config *config);
-void ssh_destroy_transport_state(void *state);
-char *ssh_format_connection_key(const struct config_node *node);
+void *ssh_pool_new(struct live *live);
+void ssh_pool_reload(void *state, const struct config *config);
+void ssh_pool_free(void *state);
+char *ssh_pool_format_key(const struct config_node *node);
 
-/* Returns the node's endpoint with a new reference, which ssh_dequeue_and_unref_endpoint drops. */
-struct ssh_endpoint *ssh_find_or_create_endpoint(struct ssh *ssh, const struct config_node *node);
+/* Returns the node's endpoint with a new reference, which ssh_pool_release drops. */
+struct ssh_endpoint *ssh_pool_acquire(struct ssh *ssh, const struct config_node *node);
 /* Drops a reference to the endpoint, and removes `waiter` from the queue if it is queued. */
-void ssh_dequeue_and_unref_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
-void ssh_queue_request_for_endpoint(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
+void ssh_pool_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
+void ssh_pool_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
 /* Marks the keepalive as overdue. This triggers a new login, which shows whether the node is slow
  * or down, and replaces the connection if only the connection is broken. */
-void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint);
+void ssh_pool_mark_slow(struct ssh_endpoint *endpoint);
 
 /* Records that a channel has stopped using the ssh master connection. */
-void ssh_master_decrement_users(struct ssh_master *master);
+void ssh_pool_release_master(struct ssh_master *master);
 /* Handles sshd's refusal to open another session on an ssh master connection. */
-void ssh_handle_session_refusal(struct ssh_master *master);
+void ssh_pool_handle_refusal(struct ssh_master *master);
 
 /* ---- ssh_login.c ---- */
 
 /* Starts ssh for `master`. `done` is called with `master` when ssh exits. Returns false if ssh
  * could not be started; the reason is in the login's `errors`. */
-bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *done);
+bool ssh_login_start(struct ssh_master *master, child_done_fn *done);
 /* Returns true if the SYN has been unanswered for so long that a new attempt would connect sooner.
  * sshd has not seen this connection, so abandoning it incurs no penalty. */
-bool ssh_login_has_connect_timed_out(const struct ssh_master *master);
+bool ssh_login_is_stalled(const struct ssh_master *master);
 /* Records a failed login and sets the back-off. `why` is added to ssh's errors, unless NULL. */
-void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char *why);
+void ssh_login_back_off(struct ssh_endpoint *endpoint, const char *why);
 /* Returns the remaining back-off, or 0 if a login may begin. */
-int64_t ssh_login_backoff_left_us(const struct ssh_endpoint *endpoint);
+int64_t ssh_login_delay_us(const struct ssh_endpoint *endpoint);
 
 /* ---- ssh_explain.c ---- */
 
 /* Formats a message with advice from `err`, ssh's stderr, for the node `name`. */
-void ssh_format_error(
+void ssh_explain_error(
     const struct ssh_endpoint *endpoint, const char *name, const char *err, size_t err_len,
     char *text, size_t size);
 /* Formats a message with advice for the endpoint's last failed login. With `earlier`, the login
  * failed before the request began, and the message also states when the next login is due. */
-void ssh_format_login_error(
+void ssh_explain_login(
     const struct ssh_endpoint *endpoint, const char *name, bool earlier, char *text, size_t size);
 
 #endif

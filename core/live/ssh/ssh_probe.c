@@ -24,7 +24,7 @@ struct ssh_probe {
     char why[512]; /* error of the last failed login */
 };
 
-/* ssh errors that are local, and imply nothing about the node; see tcp_client_classify_error. */
+/* ssh errors that are local, and imply nothing about the node; see tcp_client_classify. */
 static const char *const local_errors[] = {
     "Network is unreachable",
     "Cannot assign requested address",
@@ -42,14 +42,14 @@ static enum world_outcome classify_login_failure(const struct ssh_login *login)
     return login->stage == SSH_LOGIN_STARTING ? WORLD_UNKNOWN : WORLD_FAIL;
 }
 
-static void report_sshd_up_despite_login_error(struct live_request *request)
+static void report_sshd_alive(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;
 
     live_request_end_printf(request, WORLD_OK, -1, "sshd answers, but %s", probe->why);
 }
 
-static void on_sshd_reply_or_login_failure(struct ssh_waiter *waiter, bool answered)
+static void on_result(struct ssh_waiter *waiter, bool answered)
 {
     struct ssh_probe *probe =
         (struct ssh_probe *)((char *)waiter - offsetof(struct ssh_probe, waiter));
@@ -60,7 +60,7 @@ static void on_sshd_reply_or_login_failure(struct ssh_waiter *waiter, bool answe
         live_request_end_printf(&probe->head, WORLD_OK, -1, "answered");
         return;
     }
-    ssh_format_login_error(probe->endpoint, probe->name, earlier, probe->why, sizeof probe->why);
+    ssh_explain_login(probe->endpoint, probe->name, earlier, probe->why, sizeof probe->why);
     if (login->stage != SSH_LOGIN_GREETED) {
         struct world_result result = {
             .outcome = classify_login_failure(login),
@@ -70,11 +70,10 @@ static void on_sshd_reply_or_login_failure(struct ssh_waiter *waiter, bool answe
 
         live_request_end(&probe->head, &result);
     } else if (login->address[0] != '\0') {
-        tcp_client_resolve_and_connect(
-            &probe->client, &probe->head, login->address, login->port,
-            report_sshd_up_despite_login_error);
+        tcp_client_connect(
+            &probe->client, &probe->head, login->address, login->port, report_sshd_alive);
     } else if (!earlier) {
-        report_sshd_up_despite_login_error(&probe->head);
+        report_sshd_alive(&probe->head);
     } else {
         live_request_end_printf(&probe->head, WORLD_UNKNOWN, -1, "%s", probe->why);
     }
@@ -86,7 +85,7 @@ static void on_keepalive_overdue(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    ssh_mark_slow_if_keepalive_pending(probe->endpoint);
+    ssh_pool_mark_slow(probe->endpoint);
 }
 
 static bool ssh_probe_start(
@@ -94,7 +93,7 @@ static bool ssh_probe_start(
 {
     struct ssh_probe *probe = (struct ssh_probe *)request;
     const struct config_node *node =
-        live_find_node_config(request->live, wanted->group, wanted->u.ssh.node);
+        live_find_node(request->live, wanted->group, wanted->u.ssh.node);
 
     if (node != NULL && node->transport == CONFIG_LOCAL) {
         live_request_end_printf(
@@ -106,11 +105,10 @@ static bool ssh_probe_start(
         return false;
     }
     probe->name = strdup(node->name);
-    probe->endpoint = ssh_find_or_create_endpoint(
-        session_get_or_create_transport(request->live->sessions, CONFIG_SSH), node);
-    probe->waiter =
-        (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_sshd_reply_or_login_failure};
-    ssh_queue_request_for_endpoint(probe->endpoint, &probe->waiter);
+    probe->endpoint =
+        ssh_pool_acquire(sessions_get_transport(request->live->sessions, CONFIG_SSH), node);
+    probe->waiter = (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_result};
+    ssh_pool_enqueue(probe->endpoint, &probe->waiter);
     event_assign(&probe->overdue, request->live->base, -1, 0, on_keepalive_overdue, probe);
     util_set_timer_us(&probe->overdue, request->timeout_ms * 1000 / 2);
     return true;
@@ -118,7 +116,7 @@ static bool ssh_probe_start(
 
 /* Returns true if the probe should wait for a slow login: the node has accepted the connection, or
  * ssh is still starting and no older connection has stopped responding. */
-static bool is_connected_and_still_logging_in(struct live_request *request)
+static bool is_logging_in(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;
     enum ssh_login_stage stage = probe->endpoint->login.stage;
@@ -128,13 +126,13 @@ static bool is_connected_and_still_logging_in(struct live_request *request)
             (stage == SSH_LOGIN_STARTING && probe->endpoint->masters == NULL));
 }
 
-static void on_ssh_probe_timeout(struct live_request *request, struct world_result *result)
+static void on_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[64];
 
     snprintf(
         text, sizeof text, "%s within %.6g s",
-        is_connected_and_still_logging_in(request) ? "connected, but no login" : "no answer",
+        is_logging_in(request) ? "connected, but no login" : "no answer",
         (double)request->timeout_ms / 1000);
     result->detail = text;
 }
@@ -146,7 +144,7 @@ static void ssh_probe_stop(struct live_request *request)
     if (probe->endpoint != NULL) {
         event_del(&probe->overdue);
         tcp_client_close(&probe->client, true);
-        ssh_dequeue_and_unref_endpoint(probe->endpoint, &probe->waiter);
+        ssh_pool_release(probe->endpoint, &probe->waiter);
         free(probe->name);
     }
 }
@@ -157,6 +155,6 @@ const struct live_kind live_kind_ssh = {
     .stop = ssh_probe_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = on_ssh_probe_timeout,
-    .is_connected = is_connected_and_still_logging_in,
+    .at_deadline = on_timeout,
+    .is_connected = is_logging_in,
 };

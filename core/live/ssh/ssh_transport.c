@@ -20,7 +20,7 @@ struct ssh_channel {
     char node[GROUP_NAME_MAX];
 };
 
-static void on_ssh_stdout(void *arg, const char *data, size_t len)
+static void on_stdout(void *arg, const char *data, size_t len)
 {
     struct ssh_channel *ssh = arg;
 
@@ -28,14 +28,14 @@ static void on_ssh_stdout(void *arg, const char *data, size_t len)
     ssh->channel->on_data(ssh->channel, 0, data, len);
 }
 
-static void on_ssh_stderr(void *arg, const char *data, size_t len)
+static void on_stderr(void *arg, const char *data, size_t len)
 {
     struct ssh_channel *ssh = arg;
 
     ssh->channel->on_data(ssh->channel, 1, data, len);
 }
 
-static void on_ssh_command_exited(void *arg, const struct child_result *result)
+static void on_exited(void *arg, const struct child_result *result)
 {
     struct ssh_channel *ssh = arg;
     struct ssh_master *master = ssh->master;
@@ -43,46 +43,46 @@ static void on_ssh_command_exited(void *arg, const struct child_result *result)
 
     ssh->mux = NULL;
     ssh->master = NULL;
-    ssh_master_decrement_users(master);
+    ssh_pool_release_master(master);
     if (result->code == MUX_NOT_OPENED) {
-        ssh_handle_session_refusal(master);
-        ssh_queue_request_for_endpoint(ssh->endpoint, &ssh->waiter);
+        ssh_pool_handle_refusal(master);
+        ssh_pool_enqueue(ssh->endpoint, &ssh->waiter);
         return;
     }
-    ssh_format_error(ssh->endpoint, ssh->node, result->err, result->err_len, error, sizeof error);
+    ssh_explain_error(ssh->endpoint, ssh->node, result->err, result->err_len, error, sizeof error);
     ssh->channel->on_end(
         ssh->channel, result->code, result->code == SSH_FAILED ? error : NULL, false);
 }
 
-static void on_ssh_login_failed(struct ssh_waiter *waiter, bool answered)
+static void on_login_failed(struct ssh_waiter *waiter, bool answered)
 {
     struct ssh_channel *ssh = (struct ssh_channel *)waiter;
     bool earlier = ssh->endpoint->login.failed_us < ssh->opened_us;
     char error[1024];
 
     (void)answered;
-    ssh_format_login_error(ssh->endpoint, ssh->node, earlier, error, sizeof error);
+    ssh_explain_login(ssh->endpoint, ssh->node, earlier, error, sizeof error);
     ssh->channel->on_end(ssh->channel, -1, error, true);
 }
 
-static bool start_command_on_ssh_master(struct ssh_waiter *waiter, struct ssh_master *master)
+static bool start_command(struct ssh_waiter *waiter, struct ssh_master *master)
 {
     struct ssh_channel *ssh = (struct ssh_channel *)waiter;
     struct child_setup setup = {
         .input = ssh->input,
         .input_len = ssh->input_len,
         .keep_stdin = true,
-        .done = on_ssh_command_exited,
+        .done = on_exited,
         .arg = ssh,
-        .on_stdout = on_ssh_stdout,
-        .on_stderr = on_ssh_stderr,
+        .on_stdout = on_stdout,
+        .on_stderr = on_stderr,
         .output_arg = ssh,
     };
 
-    ssh->mux = mux_start_remote_command(
+    ssh->mux = mux_open_session(
         ssh->endpoint->ssh->live->base, master->path, ssh->channel->command, &setup);
     if (ssh->mux == NULL) {
-        ssh_handle_session_refusal(master);
+        ssh_pool_handle_refusal(master);
         return false;
     }
     ssh->master = master;
@@ -90,7 +90,7 @@ static bool start_command_on_ssh_master(struct ssh_waiter *waiter, struct ssh_ma
 }
 
 /* On Windows each program gets its own ssh connection, because only a disconnect ends it. */
-static bool ssh_open_command_channel(
+static bool ssh_open(
     void *state, const struct config_node *node, struct channel *channel, char *why, size_t size)
 {
     struct ssh_channel *ssh = channel->handle = calloc(1, sizeof *ssh);
@@ -104,15 +104,15 @@ static bool ssh_open_command_channel(
     ssh->waiter = (struct ssh_waiter){
         .need = node->ssh.powershell ? SSH_NEED_CONNECTION : SSH_NEED_SESSION,
         .login_after_us = channel->new_login ? ssh->opened_us : 0,
-        .start = start_command_on_ssh_master,
-        .done = on_ssh_login_failed,
+        .start = start_command,
+        .done = on_login_failed,
     };
-    ssh->endpoint = ssh_find_or_create_endpoint(state, node);
-    ssh_queue_request_for_endpoint(ssh->endpoint, &ssh->waiter);
+    ssh->endpoint = ssh_pool_acquire(state, node);
+    ssh_pool_enqueue(ssh->endpoint, &ssh->waiter);
     return true;
 }
 
-static bool write_to_ssh_command_stdin(struct channel *channel, const char *data, size_t len)
+static bool ssh_write(struct channel *channel, const char *data, size_t len)
 {
     struct ssh_channel *ssh = channel->handle;
 
@@ -123,22 +123,21 @@ static bool write_to_ssh_command_stdin(struct channel *channel, const char *data
     return true;
 }
 
-static void ssh_close_command_channel(struct channel *channel, bool abandoned)
+static void ssh_close(struct channel *channel, bool abandoned)
 {
     struct ssh_channel *ssh = channel->handle;
 
     (void)abandoned;
     mux_close_session(ssh->mux);
     if (ssh->master != NULL) {
-        ssh_master_decrement_users(ssh->master);
+        ssh_pool_release_master(ssh->master);
     }
-    ssh_dequeue_and_unref_endpoint(ssh->endpoint, &ssh->waiter);
+    ssh_pool_release(ssh->endpoint, &ssh->waiter);
     free(ssh->input);
     free(ssh);
 }
 
 const struct transport ssh_transport = {
-    ssh_create_transport_state, ssh_apply_reloaded_config, ssh_destroy_transport_state,
-    ssh_format_connection_key,  ssh_open_command_channel,  write_to_ssh_command_stdin,
-    ssh_close_command_channel,
+    ssh_pool_new, ssh_pool_reload, ssh_pool_free, ssh_pool_format_key,
+    ssh_open,     ssh_write,       ssh_close,
 };

@@ -52,7 +52,7 @@ void lockout_free(struct lockout *lockout)
     }
 }
 
-const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered)
+const char *lockout_advice(const struct lockout *lockout, bool remembered)
 {
     return remembered ? lockout->advice
                       : "Baton tries a refused password at most twice per server in 30 min";
@@ -60,7 +60,7 @@ const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool 
 
 /* Only 16 bits of the password's hash are kept: enough to detect a new password, too few to recover
  * it. */
-struct lockout_attempt lockout_make_attempt_record(
+struct lockout_attempt lockout_make_attempt(
     enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms)
 {
@@ -76,7 +76,7 @@ struct lockout_attempt lockout_make_attempt_record(
 }
 
 /* Locks the state directory and loads the recent login attempts. Returns its descriptor, or -1. */
-static int lock_and_load_login_attempts(struct lockout *lockout)
+static int open_attempts(struct lockout *lockout)
 {
     int directory = open(lockout->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd;
     ssize_t len;
@@ -98,7 +98,7 @@ static int lock_and_load_login_attempts(struct lockout *lockout)
 }
 
 /* Saves the login attempts. Root chowns the file, as batond may run as the directory's owner. */
-static void save_login_attempts_and_unlock(struct lockout *lockout, int directory)
+static void commit_attempts(struct lockout *lockout, int directory)
 {
     size_t len = (size_t)lockout->count * sizeof lockout->entry[0];
     struct stat owner;
@@ -120,7 +120,7 @@ static void save_login_attempts_and_unlock(struct lockout *lockout, int director
     close(directory);
 }
 
-static void append_login_attempt_to_list(
+static void append_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt, bool refused)
 {
     if (lockout->count == ENTRIES_MAX) {
@@ -130,19 +130,19 @@ static void append_login_attempt_to_list(
 }
 
 /* Returns false if a recorded login attempt has expired or is dated in the future. */
-static bool is_login_attempt_recent(const struct entry *entry, int64_t now_ms)
+static bool is_recent(const struct entry *entry, int64_t now_ms)
 {
     return entry->attempt.at_ms < now_ms + LOCKOUT_ANSWER_MS &&
            entry->attempt.at_ms > now_ms - (entry->refused ? LOCKOUT_WINDOW_MS : LOCKOUT_ANSWER_MS);
 }
 
-static uint64_t combine_account_and_server_hash(const struct lockout_attempt *attempt)
+static uint64_t hash_login(const struct lockout_attempt *attempt)
 {
     return (uint64_t)attempt->account << 32 | attempt->server;
 }
 
 /* Returns the index of `key` among the successful logins, or the last index if it is missing. */
-static int find_successful_login_index(const struct lockout *lockout, uint64_t key)
+static int find_success(const struct lockout *lockout, uint64_t key)
 {
     int i = 0;
 
@@ -152,15 +152,12 @@ static int find_successful_login_index(const struct lockout *lockout, uint64_t k
     return i;
 }
 
-static bool has_login_succeeded_before(
-    const struct lockout *lockout, const struct lockout_attempt *attempt)
+static bool has_succeeded(const struct lockout *lockout, const struct lockout_attempt *attempt)
 {
-    return lockout->accepted[find_successful_login_index(
-               lockout, combine_account_and_server_hash(attempt))] ==
-           combine_account_and_server_hash(attempt);
+    return lockout->accepted[find_success(lockout, hash_login(attempt))] == hash_login(attempt);
 }
 
-static enum lockout_verdict decide_if_login_is_allowed(
+static enum lockout_verdict check_attempt(
     const struct lockout *lockout, const struct lockout_attempt *attempt)
 {
     int tries = 0, refusals = 0, refusals_here = 0;
@@ -181,7 +178,7 @@ static enum lockout_verdict decide_if_login_is_allowed(
             busy_here = true;
         }
     }
-    if (refusals_here == 0 && has_login_succeeded_before(lockout, attempt)) {
+    if (refusals_here == 0 && has_succeeded(lockout, attempt)) {
         tries -= refusals;
         refusals = 0;
     }
@@ -192,59 +189,54 @@ static enum lockout_verdict decide_if_login_is_allowed(
 }
 
 /* Switches root to the directory's owner. On failure, login attempts are kept only in memory. */
-static bool switch_uid_to_directory_owner(const struct lockout *lockout, struct owner_saved *saved)
+static bool impersonate_owner(const struct lockout *lockout, struct owner_saved *saved)
 {
     char file[PATH_MAX];
 
     snprintf(file, sizeof file, "%s/" LOCKOUT_FILE, lockout->directory);
-    return owner_impersonate_path_owner(file, TRUST_NO_USER, saved);
+    return owner_impersonate(file, TRUST_NO_USER, saved);
 }
 
-enum lockout_verdict lockout_check_and_record_attempt(
+enum lockout_verdict lockout_begin_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt)
 {
     struct owner_saved saved;
-    int directory = switch_uid_to_directory_owner(lockout, &saved)
-                        ? lock_and_load_login_attempts(lockout)
-                        : -1,
-        kept = 0;
+    int directory = impersonate_owner(lockout, &saved) ? open_attempts(lockout) : -1, kept = 0;
     enum lockout_verdict verdict;
 
     for (int i = 0; i < lockout->count; i++) {
-        if (is_login_attempt_recent(&lockout->entry[i], attempt->at_ms)) {
+        if (is_recent(&lockout->entry[i], attempt->at_ms)) {
             lockout->entry[kept++] = lockout->entry[i];
         }
     }
     lockout->count = kept;
-    verdict = decide_if_login_is_allowed(lockout, attempt);
+    verdict = check_attempt(lockout, attempt);
     if (verdict == LOCKOUT_GO) {
-        append_login_attempt_to_list(lockout, attempt, false);
-        save_login_attempts_and_unlock(lockout, directory);
+        append_attempt(lockout, attempt, false);
+        commit_attempts(lockout, directory);
     } else if (directory >= 0) {
         close(directory);
     }
-    owner_end_impersonation(&saved);
+    owner_restore(&saved);
     return verdict;
 }
 
-void lockout_record_login_result(
+void lockout_end_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt, enum lockout_answer answer)
 {
     struct owner_saved saved;
-    bool usable = switch_uid_to_directory_owner(lockout, &saved);
+    bool usable = impersonate_owner(lockout, &saved);
     int directory, kept = 0;
 
-    if (answer == LOCKOUT_ACCEPTED && !has_login_succeeded_before(lockout, attempt)) {
-        lockout->accepted[find_successful_login_index(lockout, 0)] =
-            combine_account_and_server_hash(attempt);
+    if (answer == LOCKOUT_ACCEPTED && !has_succeeded(lockout, attempt)) {
+        lockout->accepted[find_success(lockout, 0)] = hash_login(attempt);
     } else if (answer == LOCKOUT_REFUSED) {
-        lockout->accepted[find_successful_login_index(
-            lockout, combine_account_and_server_hash(attempt))] = 0;
+        lockout->accepted[find_success(lockout, hash_login(attempt))] = 0;
     }
     if (usable && answer == LOCKOUT_REFUSED) {
         mkdir(lockout->directory, 0700); /* missing before batond's first start */
     }
-    directory = usable ? lock_and_load_login_attempts(lockout) : -1;
+    directory = usable ? open_attempts(lockout) : -1;
     for (int i = 0; i < lockout->count; i++) {
         const struct entry *entry = &lockout->entry[i];
         bool here =
@@ -257,8 +249,8 @@ void lockout_record_login_result(
     }
     lockout->count = kept;
     if (answer == LOCKOUT_REFUSED) {
-        append_login_attempt_to_list(lockout, attempt, true);
+        append_attempt(lockout, attempt, true);
     }
-    save_login_attempts_and_unlock(lockout, directory);
-    owner_end_impersonation(&saved);
+    commit_attempts(lockout, directory);
+    owner_restore(&saved);
 }

@@ -48,18 +48,18 @@ enum lockout_answer {
 struct lockout *lockout_new(const char *directory);
 void lockout_free(struct lockout *lockout);
 
-struct lockout_attempt lockout_make_attempt_record(
+struct lockout_attempt lockout_make_attempt(
     enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms);
-/* Decides whether a password may be tried now. LOCKOUT_GO requires lockout_record_login_result
+/* Decides whether a password may be tried now. LOCKOUT_GO requires lockout_end_attempt
  * later.
  */
-enum lockout_verdict lockout_check_and_record_attempt(
+enum lockout_verdict lockout_begin_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt);
-void lockout_record_login_result(
+void lockout_end_attempt(
     struct lockout *lockout, const struct lockout_attempt *attempt, enum lockout_answer answer);
 /* Returns advice after a refused login. `remembered` means that the password was not even tried,
  * because it was refused earlier. */
-const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered);
+const char *lockout_advice(const struct lockout *lockout, bool remembered);
 
 #endif

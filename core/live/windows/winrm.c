@@ -10,7 +10,7 @@
 
 #define LOGOUT_MS 2000 /* at shutdown: timeout for deleting all shells */
 
-static void free_winrm_host(struct winrm_host *host)
+static void host_free(struct winrm_host *host)
 {
     free(host->endpoint);
     free(host->name);
@@ -25,20 +25,19 @@ static void free_winrm_host(struct winrm_host *host)
     free(host);
 }
 
-static struct winrm_host *create_winrm_host_from_config(
-    struct winrm *winrm, const struct config_node *node)
+static struct winrm_host *host_new(struct winrm *winrm, const struct config_node *node)
 {
     struct winrm_host *host = calloc(1, sizeof *host);
 
     host->winrm = winrm;
     host->name = strdup(node->name);
     host->address = strdup(node->address);
-    host->alias = util_strdup_or_null(node->winrm.host);
+    host->alias = util_strdup(node->winrm.host);
     host->user = strdup(node->winrm.user);
-    host->secret = util_strdup_or_null(node->winrm.secret);
-    host->keytab = util_strdup_or_null(node->winrm.keytab);
-    host->ca_file = util_strdup_or_null(node->winrm.ca_file);
-    host->fingerprint = util_strdup_or_null(node->winrm.fingerprint);
+    host->secret = util_strdup(node->winrm.secret);
+    host->keytab = util_strdup(node->winrm.keytab);
+    host->ca_file = util_strdup(node->winrm.ca_file);
+    host->fingerprint = util_strdup(node->winrm.fingerprint);
     host->auth = node->winrm.auth;
     host->scheme = node->winrm.scheme;
     host->port = node->winrm.port;
@@ -46,7 +45,7 @@ static struct winrm_host *create_winrm_host_from_config(
     return host;
 }
 
-static char *winrm_format_connection_key(const struct config_node *node)
+static char *winrm_format_key(const struct config_node *node)
 {
     const char *texts[] = {
         node->winrm.host, node->winrm.secret, node->winrm.keytab, node->winrm.ca_file,
@@ -61,9 +60,9 @@ static char *winrm_format_connection_key(const struct config_node *node)
         texts[2], texts[3], texts[4]);
 }
 
-struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct config_node *node)
+struct winrm_host *winrm_get_host(struct winrm *winrm, const struct config_node *node)
 {
-    char *endpoint = winrm_format_connection_key(node);
+    char *endpoint = winrm_format_key(node);
     struct winrm_host *host;
 
     DL_FOREACH(winrm->hosts, host)
@@ -73,12 +72,12 @@ struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct c
             return host;
         }
     }
-    host = create_winrm_host_from_config(winrm, node);
+    host = host_new(winrm, node);
     host->endpoint = endpoint;
     return host;
 }
 
-static void *winrm_create_transport_state(struct live *live)
+static void *winrm_new(struct live *live)
 {
     struct winrm *winrm = calloc(1, sizeof *winrm);
 
@@ -87,7 +86,7 @@ static void *winrm_create_transport_state(struct live *live)
 }
 
 /* Frees the WinRM hosts that have no open shell, with their cached URL scheme and addresses. */
-static void winrm_free_unused_hosts(void *state, const struct config *config)
+static void winrm_reload(void *state, const struct config *config)
 {
     struct winrm *winrm = state;
     struct winrm_host *host, *next;
@@ -97,12 +96,12 @@ static void winrm_free_unused_hosts(void *state, const struct config *config)
     {
         if (host->shells == NULL) {
             DL_DELETE(winrm->hosts, host);
-            free_winrm_host(host);
+            host_free(host);
         }
     }
 }
 
-static void winrm_delete_shells_and_free_state(void *state)
+static void winrm_free(void *state)
 {
     struct winrm *winrm = state;
     int64_t end_us = live_uptime_us() + (int64_t)LOGOUT_MS * 1000;
@@ -111,27 +110,22 @@ static void winrm_delete_shells_and_free_state(void *state)
     winrm->ending = true;
     DL_FOREACH(winrm->hosts, host)
     {
-        winrm_delete_closed_remote_shells(host);
+        winrm_shell_delete_closed(host);
     }
     while (winrm->requests > 0 && live_uptime_us() < end_us) {
-        live_curl_poll_transfers_once(winrm->live->curl, 50);
+        live_curl_poll(winrm->live->curl, 50);
     }
     DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
-        winrm_free_all_shells_of_host(host);
+        winrm_shell_free_all(host);
         DL_DELETE(winrm->hosts, host);
-        free_winrm_host(host);
+        host_free(host);
     }
-    winrm_free_cached_tickets(winrm);
+    winrm_ticket_free_all(winrm);
     free(winrm);
 }
 
 const struct transport winrm_transport = {
-    winrm_create_transport_state,
-    winrm_free_unused_hosts,
-    winrm_delete_shells_and_free_state,
-    winrm_format_connection_key,
-    winrm_shell_open,
-    winrm_shell_write_stdin,
-    winrm_shell_close,
+    winrm_new,        winrm_reload,      winrm_free,        winrm_format_key,
+    winrm_shell_open, winrm_shell_write, winrm_shell_close,
 };

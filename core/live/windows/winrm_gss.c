@@ -21,12 +21,12 @@
 static char ntlm_oid[] = "\x2b\x06\x01\x04\x01\x82\x37\x02\x02\x0a";
 static gss_OID_desc ntlm = {sizeof ntlm_oid - 1, ntlm_oid};
 
-static gss_OID_desc *get_gss_mechanism(const struct winrm_gss *gss)
+static gss_OID_desc *get_mechanism(const struct winrm_gss *gss)
 {
     return gss->kerberos ? gss_mech_krb5 : &ntlm;
 }
 
-static bool format_gss_error(const char *what, OM_uint32 major, OM_uint32 minor, char *why)
+static bool format_error(const char *what, OM_uint32 major, OM_uint32 minor, char *why)
 {
     gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
     OM_uint32 more = 0, ignored;
@@ -39,7 +39,7 @@ static bool format_gss_error(const char *what, OM_uint32 major, OM_uint32 minor,
     return false;
 }
 
-static gss_name_t import_gss_name(const char *text, gss_OID type)
+static gss_name_t import_name(const char *text, gss_OID type)
 {
     gss_buffer_desc buffer = {strlen(text), (void *)(uintptr_t)text};
     gss_name_t name = GSS_C_NO_NAME;
@@ -59,15 +59,15 @@ bool winrm_gss_init_kerberos(
 
     winrm_gss_fini(gss);
     gss->kerberos = true;
-    gss->service = import_gss_name(service, GSS_KRB5_NT_PRINCIPAL_NAME);
+    gss->service = import_name(service, GSS_KRB5_NT_PRINCIPAL_NAME);
     major = gss_acquire_cred_from(
         &minor, GSS_C_NO_NAME, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &store, &gss->account, NULL,
         NULL);
     return !GSS_ERROR(major) ||
-           format_gss_error("the Kerberos ticket can't be used", major, minor, why);
+           format_error("the Kerberos ticket can't be used", major, minor, why);
 }
 
-static bool is_ntlm_mechanism_installed(void)
+static bool is_ntlm_installed(void)
 {
     gss_OID_set all = GSS_C_NO_OID_SET;
     OM_uint32 minor;
@@ -109,8 +109,8 @@ bool winrm_gss_init_ntlm(
     char *service;
 
     winrm_gss_fini(gss);
-    if (!is_ntlm_mechanism_installed()) {
-        const char *manager = spawn_get_distro_package_manager_name();
+    if (!is_ntlm_installed()) {
+        const char *manager = spawn_package_manager();
 
         snprintf(
             why, WINRM_WHY_MAX, "NTLM support is not installed on this machine: %s install %s",
@@ -118,10 +118,10 @@ bool winrm_gss_init_ntlm(
         return false;
     }
     service = text_format_alloc("HTTP@%s", host);
-    gss->service = import_gss_name(service, GSS_C_NT_HOSTBASED_SERVICE);
+    gss->service = import_name(service, GSS_C_NT_HOSTBASED_SERVICE);
     free(service);
     /* On Windows ".\baton" is a local account; in NTLM that is a user name without a domain. */
-    name = import_gss_name(strncmp(user, ".\\", 2) == 0 ? user + 2 : user, GSS_C_NT_USER_NAME);
+    name = import_name(strncmp(user, ".\\", 2) == 0 ? user + 2 : user, GSS_C_NT_USER_NAME);
     if (compute_nt_hash(password, hash)) {
         secret = (gss_key_value_element_desc){"ntlmssp_nthash", hash};
     }
@@ -129,10 +129,10 @@ bool winrm_gss_init_ntlm(
         &minor, name, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &store, &gss->account, NULL, NULL);
     explicit_bzero(hash, sizeof hash);
     gss_release_name(&ignored, &name);
-    return !GSS_ERROR(major) || format_gss_error("can't start the NTLM login", major, minor, why);
+    return !GSS_ERROR(major) || format_error("can't start the NTLM login", major, minor, why);
 }
 
-bool winrm_gss_exchange_auth_token(
+bool winrm_gss_step(
     struct winrm_gss *gss, struct winrm_http *http, const char *server_token, char **client_token,
     char *why)
 {
@@ -145,7 +145,7 @@ bool winrm_gss_exchange_auth_token(
     in.value = base64_decode(coded, &in.length);
     in.length = in.value != NULL ? in.length : 0;
     major = gss_init_sec_context(
-        &minor, gss->account, &gss->context, gss->service, get_gss_mechanism(gss), REQUIRED_FLAGS,
+        &minor, gss->account, &gss->context, gss->service, get_mechanism(gss), REQUIRED_FLAGS,
         GSS_C_INDEFINITE, http->binding_len > 0 ? &binding : GSS_C_NO_CHANNEL_BINDINGS, &in, NULL,
         &out, &flags, NULL);
     free(in.value);
@@ -153,7 +153,7 @@ bool winrm_gss_exchange_auth_token(
     *client_token = NULL;
     gss->complete = major == GSS_S_COMPLETE;
     if (GSS_ERROR(major)) {
-        format_gss_error("the login failed", major, minor, why);
+        format_error("the login failed", major, minor, why);
     } else if (gss->complete && !http->tls && (flags & GSS_C_CONF_FLAG) == 0) {
         snprintf(
             why, WINRM_WHY_MAX,
@@ -182,7 +182,7 @@ void winrm_gss_fini(struct winrm_gss *gss)
 
 /* ---- Encryption: signature and data are separate in Kerberos, concatenated in NTLM ---- */
 
-static char *encrypt_body_with_kerberos(
+static char *encrypt_kerberos(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why)
 {
     gss_iov_buffer_desc part[] = {
@@ -197,21 +197,21 @@ static char *encrypt_body_with_kerberos(
     char *body = NULL;
 
     if (GSS_ERROR(major) || !encrypted) {
-        format_gss_error("the message can't be encrypted", major, minor, why);
+        format_error("the message can't be encrypted", major, minor, why);
     } else {
         sealed.data = malloc(sealed.data_len);
         memcpy(sealed.data, text, *len);
         if (part[2].buffer.length > 0) {
             memcpy(sealed.data + *len, part[2].buffer.value, part[2].buffer.length);
         }
-        body = wsman_write_encrypted_body(&sealed, kerberos_scheme, len);
+        body = wsman_format_encrypted(&sealed, kerberos_scheme, len);
         free(sealed.data);
     }
     gss_release_iov_buffer(&minor, part, 3);
     return body;
 }
 
-char *winrm_gss_encrypt_body(
+char *winrm_gss_encrypt(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why)
 {
     gss_buffer_desc in = {*len, text}, out = GSS_C_EMPTY_BUFFER;
@@ -220,30 +220,30 @@ char *winrm_gss_encrypt_body(
     int encrypted = 0;
 
     if (gss->kerberos) {
-        return encrypt_body_with_kerberos(gss, kerberos_scheme, text, len, why);
+        return encrypt_kerberos(gss, kerberos_scheme, text, len, why);
     }
     major = gss_wrap(&minor, gss->context, 1, GSS_C_QOP_DEFAULT, &in, &encrypted, &out);
     if (GSS_ERROR(major) || !encrypted || out.length < NTLM_SIGNATURE) {
-        format_gss_error("the message can't be encrypted", major, minor, why);
+        format_error("the message can't be encrypted", major, minor, why);
     } else {
         struct wsman_sealed sealed = {
             out.value, (char *)out.value + NTLM_SIGNATURE, NTLM_SIGNATURE,
             out.length - NTLM_SIGNATURE};
 
-        body = wsman_write_encrypted_body(&sealed, false, len);
+        body = wsman_format_encrypted(&sealed, false, len);
     }
     gss_release_buffer(&minor, &out);
     return body;
 }
 
-bool winrm_gss_decrypt_body(struct winrm_gss *gss, char *body, size_t *len, char *why)
+bool winrm_gss_decrypt(struct winrm_gss *gss, char *body, size_t *len, char *why)
 {
     gss_buffer_desc out = GSS_C_EMPTY_BUFFER;
     struct wsman_sealed sealed;
     OM_uint32 major, minor, ignored;
     int encrypted = 0;
 
-    if (!wsman_parse_encrypted_body(body, *len, &sealed)) {
+    if (!wsman_parse_encrypted(body, *len, &sealed)) {
         snprintf(
             why, WINRM_WHY_MAX,
             "the encrypted response is truncated; check the network connection");
@@ -269,7 +269,7 @@ bool winrm_gss_decrypt_body(struct winrm_gss *gss, char *body, size_t *len, char
         }
     }
     if (major != GSS_S_COMPLETE || !encrypted) {
-        return format_gss_error(
+        return format_error(
             "the response was modified in transit, or is not encrypted", major, minor, why);
     }
     return true;

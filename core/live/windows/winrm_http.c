@@ -53,7 +53,7 @@ static int verify_pinned_certificate(X509_STORE_CTX *store, void *arg)
     return 1;
 }
 
-static CURLcode install_certificate_pin_check(CURL *easy, void *context, void *arg)
+static CURLcode on_tls_context(CURL *easy, void *context, void *arg)
 {
     (void)easy;
     SSL_CTX_set_cert_verify_callback(context, verify_pinned_certificate, arg);
@@ -66,7 +66,7 @@ static void set_tls_verification(CURL *easy, const struct winrm_host *host)
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, host->fingerprint != NULL ? 0L : 2L);
     curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     if (host->fingerprint != NULL) {
-        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, install_certificate_pin_check);
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
         curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, host->fingerprint);
     } else if (host->ca_file != NULL) {
         curl_easy_setopt(easy, CURLOPT_CAINFO, host->ca_file);
@@ -99,8 +99,7 @@ static void compute_channel_binding(struct winrm_http *http)
 
 /* Aborts a resend or an unexpected new connection (CURLOPT_PREREQFUNCTION). If a connection breaks,
  * libcurl resends the request on a new one, and the host would execute it twice. */
-static int abort_if_resent_or_reconnected(
-    void *arg, char *their_ip, char *our_ip, int their_port, int our_port)
+static int prevent_resend(void *arg, char *their_ip, char *our_ip, int their_port, int our_port)
 {
     struct winrm_http *http = arg;
 
@@ -116,7 +115,7 @@ static int abort_if_resent_or_reconnected(
     return CURL_PREREQFUNC_OK;
 }
 
-static void on_winrm_http_transfer_done(struct curl_transfer *transfer, CURLcode code)
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct winrm_http *http =
         (struct winrm_http *)((char *)transfer - offsetof(struct winrm_http, transfer));
@@ -127,7 +126,7 @@ static void on_winrm_http_transfer_done(struct curl_transfer *transfer, CURLcode
     http->done(http, code);
 }
 
-static void set_winrm_curl_options(struct winrm_http *http, const struct winrm_post *post)
+static void set_options(struct winrm_http *http, const struct winrm_post *post)
 {
     CURL *easy = http->transfer.easy;
     char url[320], *type = text_format_alloc("Content-Type: %s", post->content_type);
@@ -151,9 +150,9 @@ static void set_winrm_curl_options(struct winrm_http *http, const struct winrm_p
     curl_easy_setopt(easy, CURLOPT_SHARE, http->connection);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
-    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, abort_if_resent_or_reconnected);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, prevent_resend);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, http);
-    curl_transfer_set_body_buffering(&http->transfer, WSMAN_RESPONSE_MAX);
+    curl_transfer_buffer_body(&http->transfer, WSMAN_RESPONSE_MAX);
     set_tls_verification(easy, http->host);
 }
 
@@ -162,7 +161,7 @@ bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, cha
     struct winrm_host *host = http->host;
     struct curl_transfer *transfer = &http->transfer;
 
-    winrm_http_cancel_transfer(http);
+    winrm_http_cancel(http);
     if (http->connection == NULL) {
         http->connection = curl_share_init();
         curl_share_setopt(http->connection, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
@@ -172,15 +171,15 @@ bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, cha
     transfer->reset_on_close = true;
     transfer->address_cache = &host->addresses;
     transfer->use_address_cache = post->same_connection || host->winrm->ending;
-    curl_transfer_init(transfer, host->winrm->live, on_winrm_http_transfer_done);
-    set_winrm_curl_options(http, post);
+    curl_transfer_init(transfer, host->winrm->live, on_transfer_done);
+    set_options(http, post);
     http->busy =
         curl_transfer_start(transfer, host->address, winrm_http_port(http), true, why, size);
     host->winrm->requests += http->busy;
     return http->busy;
 }
 
-void winrm_http_cancel_transfer(struct winrm_http *http)
+void winrm_http_cancel(struct winrm_http *http)
 {
     http->host->winrm->requests -= http->busy;
     http->busy = false;
@@ -189,7 +188,7 @@ void winrm_http_cancel_transfer(struct winrm_http *http)
 
 void winrm_http_close(struct winrm_http *http)
 {
-    winrm_http_cancel_transfer(http);
+    winrm_http_cancel(http);
     if (http->connection != NULL) {
         curl_share_cleanup(http->connection);
         http->connection = NULL;
@@ -208,7 +207,7 @@ static const char *get_response_header(
 }
 
 /* One WWW-Authenticate header may list several schemes, separated by commas (RFC 9110, 11.6.1). */
-const char *winrm_http_find_auth_challenge(const struct winrm_http *http, const char *scheme)
+const char *winrm_http_find_challenge(const struct winrm_http *http, const char *scheme)
 {
     size_t len = strlen(scheme);
     const char *value;

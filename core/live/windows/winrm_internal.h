@@ -50,19 +50,19 @@ struct winrm_host {
 };
 
 /* Returns the host for the node's current configuration, creating it if necessary. */
-struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct config_node *node);
+struct winrm_host *winrm_get_host(struct winrm *winrm, const struct config_node *node);
 
 /* ---- winrm_shell.c --------------------------------------------------------------------------- */
 
 /* Members of winrm_transport: see transport.h. */
 bool winrm_shell_open(
     void *state, const struct config_node *node, struct channel *channel, char *why, size_t size);
-bool winrm_shell_write_stdin(struct channel *channel, const char *data, size_t len);
+bool winrm_shell_write(struct channel *channel, const char *data, size_t len);
 void winrm_shell_close(struct channel *channel, bool abandoned);
 
 /* Retries deleting the closed WinRM shells on the host. */
-void winrm_delete_closed_remote_shells(struct winrm_host *host);
-void winrm_free_all_shells_of_host(struct winrm_host *host);
+void winrm_shell_delete_closed(struct winrm_host *host);
+void winrm_shell_free_all(struct winrm_host *host);
 
 /* ---- winrm_link.c ---------------------------------------------------------------------------- */
 
@@ -75,13 +75,12 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *do
 void winrm_link_free(struct winrm_link *link);
 /* Logs in if necessary, and sends a message exactly once. The link fills in `to` and `message_id`;
  * the other strings must stay valid until the response. `done` is never called synchronously. */
-void winrm_link_log_in_and_send_message(
-    struct winrm_link *link, const struct wsman_message *message);
+void winrm_link_send(struct winrm_link *link, const struct wsman_message *message);
 /* Returns true if the WinRM connection is waiting for a timer, which needs the event loop. */
-bool winrm_link_has_pending_timer(const struct winrm_link *link);
+bool winrm_link_has_timer(const struct winrm_link *link);
 /* Cancels the current message without calling `done`. */
-void winrm_link_cancel_pending_message(struct winrm_link *link);
-const char *winrm_link_get_auth_description(const struct winrm_link *link);
+void winrm_link_cancel(struct winrm_link *link);
+const char *winrm_link_describe_login(const struct winrm_link *link);
 
 /* ---- winrm_http.c ---------------------------------------------------------------------------- */
 
@@ -124,11 +123,11 @@ bool winrm_http_post(
     struct winrm_http *http, const struct winrm_post *post, char *why, size_t size);
 /* Returns the text after `scheme` in the response's WWW-Authenticate header ("" if there is none),
  * or NULL if the scheme is not offered. */
-const char *winrm_http_find_auth_challenge(const struct winrm_http *http, const char *scheme);
+const char *winrm_http_find_challenge(const struct winrm_http *http, const char *scheme);
 /* Returns how many seconds the host's clock is ahead, by the Date header; 0 if there is none. */
 long winrm_http_clock_skew_s(const struct winrm_http *http);
 /* Ends the current request, but keeps the connection. */
-void winrm_http_cancel_transfer(struct winrm_http *http);
+void winrm_http_cancel(struct winrm_http *http);
 /* Ends the current request and closes the connection. */
 void winrm_http_close(struct winrm_http *http);
 
@@ -148,14 +147,14 @@ bool winrm_gss_init_ntlm(
     struct winrm_gss *gss, const char *user, const char *password, const char *host, char *why);
 /* Processes the server's token (base64; "" for the first step), and produces the next client token:
  * malloc'd, or NULL if there is none. */
-bool winrm_gss_exchange_auth_token(
+bool winrm_gss_step(
     struct winrm_gss *gss, struct winrm_http *http, const char *server_token, char **client_token,
     char *why);
 /* Encrypts `text`, which may be overwritten. Returns a malloc'd HTTP body, or NULL on failure. */
-char *winrm_gss_encrypt_body(
+char *winrm_gss_encrypt(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why);
 /* Decrypts `body` in place, and sets `len` to the length of the plaintext. */
-bool winrm_gss_decrypt_body(struct winrm_gss *gss, char *body, size_t *len, char *why);
+bool winrm_gss_decrypt(struct winrm_gss *gss, char *body, size_t *len, char *why);
 void winrm_gss_fini(struct winrm_gss *gss);
 
 /* ---- winrm_ticket.c -------------------------------------------------------------------------- */
@@ -176,9 +175,9 @@ struct winrm_ticket_result { /* the strings are valid until the next call */
 };
 
 /* Returns the host's Kerberos ticket. A missing or old ticket is fetched in the background. */
-struct winrm_ticket_result winrm_get_or_fetch_kerberos_ticket(struct winrm_host *host);
+struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host);
 /* Discards a rejected ticket. Returns false if it is fresh, so that a new one would not help. */
-bool winrm_ticket_discard_unless_fresh(struct winrm_host *host);
-void winrm_free_cached_tickets(struct winrm *winrm);
+bool winrm_ticket_discard(struct winrm_host *host);
+void winrm_ticket_free_all(struct winrm *winrm);
 
 #endif

@@ -40,7 +40,7 @@ struct winrm_link {
     char *token;         /* next Kerberos or NTLM token to send */
     bool is_first_token; /* `token` begins a login, so a new connection may be used */
     enum lockout_stage stage;
-    bool attempting; /* lockout_record_login_result must still be called */
+    bool attempting; /* lockout_end_attempt must still be called */
     struct lockout_attempt attempt;
     char fallback_reason[WINRM_WHY_MAX]; /* why Kerberos or http failed; "" if not tried */
     char login[WINRM_WHY_MAX];
@@ -54,7 +54,7 @@ struct winrm_link {
 };
 
 static void begin_authentication(struct winrm_link *link);
-static void send_wsman_message(struct winrm_link *link);
+static void send_message(struct winrm_link *link);
 
 /* Generates a message ID from a version 4 UUID (RFC 4122, 4.4). */
 static void generate_message_id(char out[WSMAN_ID_MAX])
@@ -73,17 +73,17 @@ static void generate_message_id(char out[WSMAN_ID_MAX])
 
 /* ---- Steps and failures ---- */
 
-static void record_password_attempt_result(struct winrm_link *link, enum lockout_answer answer)
+static void record_attempt(struct winrm_link *link, enum lockout_answer answer)
 {
     if (link->attempting) {
-        lockout_record_login_result(link->host->winrm->live->lockout, &link->attempt, answer);
+        lockout_end_attempt(link->host->winrm->live->lockout, &link->attempt, answer);
     }
     link->attempting = false;
 }
 
-static void reset_winrm_connection(struct winrm_link *link)
+static void reset_connection(struct winrm_link *link)
 {
-    record_password_attempt_result(link, LOCKOUT_UNANSWERED);
+    record_attempt(link, LOCKOUT_UNANSWERED);
     event_del(link->timer);
     winrm_http_close(&link->http);
     winrm_gss_fini(&link->gss);
@@ -93,13 +93,13 @@ static void reset_winrm_connection(struct winrm_link *link)
     link->logged_in = false;
 }
 
-static void schedule_winrm_callback(struct winrm_link *link, link_step_fn *next, long us)
+static void schedule_callback(struct winrm_link *link, link_step_fn *next, long us)
 {
     link->next = next;
     event_add(link->timer, &(struct timeval){0, us});
 }
 
-static void run_scheduled_winrm_callback(evutil_socket_t fd, short what, void *arg)
+static void run_callback(evutil_socket_t fd, short what, void *arg)
 {
     struct winrm_link *link = arg;
 
@@ -108,13 +108,13 @@ static void run_scheduled_winrm_callback(evutil_socket_t fd, short what, void *a
     link->next(link);
 }
 
-static void report_winrm_failure(struct winrm_link *link)
+static void report_failure(struct winrm_link *link)
 {
     link->next = NULL;
     link->done(link->arg, NULL, link->why);
 }
 
-__attribute__((format(printf, 2, 3))) static void reset_connection_and_report_error(
+__attribute__((format(printf, 2, 3))) static void fail_connection(
     struct winrm_link *link, const char *format, ...)
 {
     va_list values;
@@ -123,11 +123,11 @@ __attribute__((format(printf, 2, 3))) static void reset_connection_and_report_er
     vsnprintf(link->why, sizeof link->why, format, values);
     va_end(values);
     text_repair_utf8(link->why);
-    reset_winrm_connection(link);
-    schedule_winrm_callback(link, report_winrm_failure, 0);
+    reset_connection(link);
+    schedule_callback(link, report_failure, 0);
 }
 
-static void post_winrm_request(struct winrm_link *link, struct winrm_post *post, link_step_fn *next)
+static void post_request(struct winrm_link *link, struct winrm_post *post, link_step_fn *next)
 {
     char why[WINRM_WHY_MAX];
 
@@ -137,7 +137,7 @@ static void post_winrm_request(struct winrm_link *link, struct winrm_post *post,
     post->timeout_ms += RESPONSE_MS;
     link->next = next;
     if (!winrm_http_post(&link->http, post, why, sizeof why)) {
-        reset_connection_and_report_error(link, "%s", why);
+        fail_connection(link, "%s", why);
     }
 }
 
@@ -145,53 +145,52 @@ static void post_winrm_request(struct winrm_link *link, struct winrm_post *post,
 static void log_in_again(struct winrm_link *link)
 {
     if (link->logins >= 3) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "the server drops each login immediately. Remove any proxy in between: Baton "
                   "needs a direct connection");
     } else {
-        reset_winrm_connection(link);
+        reset_connection(link);
         begin_authentication(link);
     }
 }
 
-static void fail_on_http_status(struct winrm_link *link)
+static void fail_http_status(struct winrm_link *link)
 {
     const struct winrm_http *http = &link->http;
     int port = winrm_http_port(http);
 
     if (http->transfer.body_len > 0 && strcasestr(http->transfer.body, "<html") != NULL) {
-        reset_connection_and_report_error(
+        fail_connection(
             link,
             "a web page (HTTP %ld) answers on port %d, not WinRM: check port=, and remove any "
             "proxy in between",
             http->status, port);
     } else if (http->status == 500 && http->transfer.body_len == 0) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "HTTP 500 with no body: the server requires encrypted messages, but did not "
                   "accept the login for encryption. Remove any proxy in between, or run on the "
                   "server: Restart-Service WinRM");
     } else {
-        reset_connection_and_report_error(
+        fail_connection(
             link,
             "HTTP status %ld: check that port %d is WinRM. On the server: Enable-PSRemoting -Force",
             http->status, port);
     }
 }
 
-static void fail_on_refused_password(struct winrm_link *link, bool remembered)
+static void fail_password(struct winrm_link *link, bool remembered)
 {
-    const char *advice =
-        lockout_get_password_retry_hint(link->host->winrm->live->lockout, remembered);
+    const char *advice = lockout_advice(link->host->winrm->live->lockout, remembered);
 
     if (link->fallback_reason[0] != '\0') {
-        reset_connection_and_report_error(
+        fail_connection(
             link,
             "%s. The NTLM login was refused too: if the password is wrong, correct the <secret>. "
             "%s",
             link->fallback_reason, advice);
         return;
     }
-    reset_connection_and_report_error(
+    fail_connection(
         link,
         "the account %.64s is refused: correct its <secret>, or make it an administrator on the "
         "server%s. %s",
@@ -200,36 +199,36 @@ static void fail_on_refused_password(struct winrm_link *link, bool remembered)
 
 /* Returns true if the password may be tried without risking an account lockout. Otherwise schedules
  * `retry`, or reports the login as refused. */
-static bool check_lockout_before_login(struct winrm_link *link, link_step_fn *retry)
+static bool check_lockout(struct winrm_link *link, link_step_fn *retry)
 {
     struct winrm *winrm = link->host->winrm;
     enum lockout_verdict verdict;
 
     link->attempt.at_ms = live_wall_ms();
-    verdict = lockout_check_and_record_attempt(winrm->live->lockout, &link->attempt);
+    verdict = lockout_begin_attempt(winrm->live->lockout, &link->attempt);
     link->attempting = verdict == LOCKOUT_GO;
     if (verdict == LOCKOUT_DENY) {
-        fail_on_refused_password(link, true);
+        fail_password(link, true);
         return false;
     }
     if (verdict == LOCKOUT_WAIT && !winrm->ending) {
-        schedule_winrm_callback(link, retry, RETRY_US);
+        schedule_callback(link, retry, RETRY_US);
         return false;
     }
     return true;
 }
 
-static bool read_winrm_password(struct winrm_link *link, char password[SECRET_MAX + 1])
+static bool read_password(struct winrm_link *link, char password[SECRET_MAX + 1])
 {
     const struct winrm_host *host = link->host;
     char why[WINRM_WHY_MAX];
 
     if (!secret_read(host->winrm->live->config, host->secret, password, why, sizeof why)) {
-        reset_connection_and_report_error(link, "%s", why);
+        fail_connection(link, "%s", why);
         return false;
     }
     link->attempt =
-        lockout_make_attempt_record(link->stage, host->user, password, host->name, live_wall_ms());
+        lockout_make_attempt(link->stage, host->user, password, host->name, live_wall_ms());
     return true;
 }
 
@@ -240,9 +239,9 @@ static const char *get_auth_scheme(const struct winrm_link *link)
     return link->gss.kerberos && link->kerberos_scheme ? "Kerberos" : "Negotiate";
 }
 
-static void record_successful_winrm_login(struct winrm_link *link, const char *how)
+static void record_login(struct winrm_link *link, const char *how)
 {
-    record_password_attempt_result(link, LOCKOUT_ACCEPTED);
+    record_attempt(link, LOCKOUT_ACCEPTED);
     link->logged_in = true;
     snprintf(
         link->login, sizeof link->login, "by %s, %s, on port %d%s%.200s", how,
@@ -250,30 +249,29 @@ static void record_successful_winrm_login(struct winrm_link *link, const char *h
         link->fallback_reason[0] != '\0' ? "; " : "", link->fallback_reason);
 }
 
-static void on_auth_token_response(struct winrm_link *link);
+static void handle_token_response(struct winrm_link *link);
 
 /* Sends the next authentication token. Only NTLM's second token proves the password, so only that
  * one counts towards the lockout. Windows closes the connection after a 401 without a token. */
-static void send_auth_token(struct winrm_link *link)
+static void send_token(struct winrm_link *link)
 {
     struct winrm_post post = {.same_connection = !link->is_first_token};
     char *header;
 
-    if (!link->gss.kerberos && link->gss.complete &&
-        !check_lockout_before_login(link, send_auth_token)) {
+    if (!link->gss.kerberos && link->gss.complete && !check_lockout(link, send_token)) {
         return;
     }
     post.authorization = header =
         text_format_alloc("Authorization: %s %s", get_auth_scheme(link), link->token);
-    post_winrm_request(link, &post, on_auth_token_response);
+    post_request(link, &post, handle_token_response);
     free(header);
 }
 
-static bool generate_next_auth_token(struct winrm_link *link, const char *server_token, char *why)
+static bool generate_token(struct winrm_link *link, const char *server_token, char *why)
 {
     free(link->token);
     link->is_first_token = server_token[0] == '\0';
-    return winrm_gss_exchange_auth_token(&link->gss, &link->http, server_token, &link->token, why);
+    return winrm_gss_step(&link->gss, &link->http, server_token, &link->token, why);
 }
 
 static void begin_ntlm_login(struct winrm_link *link)
@@ -282,19 +280,19 @@ static void begin_ntlm_login(struct winrm_link *link)
     char password[SECRET_MAX + 1], why[WINRM_WHY_MAX];
 
     if (host->keytab != NULL || (!link->negotiate_scheme && link->fallback_reason[0] != '\0')) {
-        reset_connection_and_report_error(link, "%s", link->fallback_reason);
+        fail_connection(link, "%s", link->fallback_reason);
     } else if (!link->negotiate_scheme) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "the server does not offer NTLM. On the server: Set-Item "
                   "WSMan:\\localhost\\Service\\Auth\\Negotiate $true");
-    } else if (read_winrm_password(link, password)) {
+    } else if (read_password(link, password)) {
         if (winrm_gss_init_ntlm(
                 &link->gss, host->user, password, host->alias != NULL ? host->alias : host->address,
                 why) &&
-            generate_next_auth_token(link, "", why)) {
-            send_auth_token(link);
+            generate_token(link, "", why)) {
+            send_token(link);
         } else {
-            reset_connection_and_report_error(
+            fail_connection(
                 link, "%s%s%s", link->fallback_reason,
                 link->fallback_reason[0] != '\0' ? "; and " : "", why);
         }
@@ -306,7 +304,7 @@ static void begin_kerberos_login(struct winrm_link *link);
 
 /* Retries with a new ticket, because the old one may have expired or be for an outdated host key;
  * then falls back to NTLM. */
-static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why)
+static void handle_kerberos_failure(struct winrm_link *link, const char *why)
 {
     if (labs(link->skew_s) >= SKEW_MAX_S) {
         snprintf(
@@ -314,7 +312,7 @@ static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why
             "the server's clock is %ld min off, too much for Kerberos. On the server: w32tm "
             "/resync /force",
             labs(link->skew_s) / 60);
-    } else if (link->logins++ < 2 && winrm_ticket_discard_unless_fresh(link->host)) {
+    } else if (link->logins++ < 2 && winrm_ticket_discard(link->host)) {
         begin_kerberos_login(link);
         return;
     } else {
@@ -329,18 +327,18 @@ static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why
 
 static void begin_kerberos_login(struct winrm_link *link)
 {
-    struct winrm_ticket_result ticket = winrm_get_or_fetch_kerberos_ticket(link->host);
+    struct winrm_ticket_result ticket = winrm_ticket_get(link->host);
     char why[WINRM_WHY_MAX];
 
     link->stage = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
     switch (ticket.state) {
     case WINRM_TICKET_PENDING:
-        schedule_winrm_callback(link, begin_kerberos_login, RETRY_US);
+        schedule_callback(link, begin_kerberos_login, RETRY_US);
         break;
     case WINRM_TICKET_REFUSED:
-        reset_connection_and_report_error(
+        fail_connection(
             link, "%s. %s", ticket.why,
-            lockout_get_password_retry_hint(link->host->winrm->live->lockout, ticket.remembered));
+            lockout_advice(link->host->winrm->live->lockout, ticket.remembered));
         break;
     case WINRM_TICKET_NONE:
         snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", ticket.why);
@@ -348,46 +346,46 @@ static void begin_kerberos_login(struct winrm_link *link)
         break;
     case WINRM_TICKET_READY:
         if (winrm_gss_init_kerberos(&link->gss, ticket.cache, ticket.service, why) &&
-            generate_next_auth_token(link, "", why)) {
-            send_auth_token(link);
+            generate_token(link, "", why)) {
+            send_token(link);
         } else {
-            retry_kerberos_or_fall_back(link, why);
+            handle_kerberos_failure(link, why);
         }
     }
 }
 
-static void on_auth_token_response(struct winrm_link *link)
+static void handle_token_response(struct winrm_link *link)
 {
-    const char *server_token = winrm_http_find_auth_challenge(&link->http, get_auth_scheme(link));
+    const char *server_token = winrm_http_find_challenge(&link->http, get_auth_scheme(link));
     bool refused = link->http.status == 401,
          has_token = server_token != NULL && server_token[0] != '\0';
     bool was_last = link->gss.complete, ok = true;
     char why[WINRM_WHY_MAX] = "";
 
     if (!was_last && has_token) {
-        ok = generate_next_auth_token(link, server_token, why);
+        ok = generate_token(link, server_token, why);
     }
     if (!refused && link->http.status != 200) {
-        fail_on_http_status(link);
+        fail_http_status(link);
     } else if (link->gss.kerberos && (refused || !ok)) {
-        retry_kerberos_or_fall_back(link, why);
+        handle_kerberos_failure(link, why);
     } else if (!ok) {
-        reset_connection_and_report_error(link, "%s", why);
+        fail_connection(link, "%s", why);
     } else if (refused && was_last) {
-        record_password_attempt_result(link, LOCKOUT_REFUSED);
-        fail_on_refused_password(link, false);
+        record_attempt(link, LOCKOUT_REFUSED);
+        fail_password(link, false);
     } else if (refused && !has_token) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "the server does not accept NTLM: %s",
             link->fallback_reason[0] != '\0' ? link->fallback_reason
                                              : "use a domain account, user=\"name@REALM\"");
     } else if (refused) {
-        send_auth_token(link);
+        send_token(link);
     } else if (link->gss.complete && (was_last || link->gss.kerberos)) {
-        record_successful_winrm_login(link, link->gss.kerberos ? "Kerberos" : "NTLM");
-        send_wsman_message(link);
+        record_login(link, link->gss.kerberos ? "Kerberos" : "NTLM");
+        send_message(link);
     } else {
-        reset_connection_and_report_error(
+        fail_connection(
             link,
             "the server did not complete the login, so encryption is impossible and nothing was "
             "sent. Check that port %d is WinRM",
@@ -395,22 +393,22 @@ static void on_auth_token_response(struct winrm_link *link)
     }
 }
 
-static void choose_kerberos_or_ntlm_login(struct winrm_link *link)
+static void choose_mechanism(struct winrm_link *link)
 {
     struct winrm_host *host = link->host;
 
     if (link->http.status != 401) {
-        fail_on_http_status(link);
+        fail_http_status(link);
         return;
     }
     host->scheme = link->http.tls ? CONFIG_HTTPS : CONFIG_HTTP;
-    link->kerberos_scheme = winrm_http_find_auth_challenge(&link->http, "Kerberos") != NULL;
-    link->negotiate_scheme = winrm_http_find_auth_challenge(&link->http, "Negotiate") != NULL;
+    link->kerberos_scheme = winrm_http_find_challenge(&link->http, "Kerberos") != NULL;
+    link->negotiate_scheme = winrm_http_find_challenge(&link->http, "Negotiate") != NULL;
     link->skew_s = winrm_http_clock_skew_s(&link->http);
     link->fallback_reason[0] = '\0';
     link->stage = LOCKOUT_LOGIN;
     if (!link->kerberos_scheme && !link->negotiate_scheme && link->http.transfer.body_len > 0) {
-        fail_on_http_status(link);
+        fail_http_status(link);
     } else if (
         host->keytab != NULL || strchr(host->user, '@') != NULL ||
         (link->kerberos_scheme && strchr(host->user, '\\') == NULL)) {
@@ -425,9 +423,9 @@ static void begin_authentication(struct winrm_link *link)
     link->logins++;
     link->http.tls = link->host->scheme == CONFIG_HTTPS;
     if (link->host->auth == CONFIG_BASIC) {
-        send_wsman_message(link);
+        send_message(link);
     } else {
-        post_winrm_request(link, &(struct winrm_post){0}, choose_kerberos_or_ntlm_login);
+        post_request(link, &(struct winrm_post){0}, choose_mechanism);
     }
 }
 
@@ -451,7 +449,7 @@ static void redact_basic_password(struct winrm_link *link)
     explicit_bzero(secret, sizeof secret);
 }
 
-static void parse_and_deliver_wsman_response(struct winrm_link *link)
+static void deliver_response(struct winrm_link *link)
 {
     struct wsman_response answer;
     struct baton_error error;
@@ -459,17 +457,17 @@ static void parse_and_deliver_wsman_response(struct winrm_link *link)
     if (wsman_parse_response(
             &link->message, link->http.transfer.body, link->http.transfer.body_len, &answer,
             &error) != BATON_OK) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "%s; check the network connection, and remove any proxy in between", error.text);
     } else {
-        winrm_http_cancel_transfer(&link->http);
+        winrm_http_cancel(&link->http);
         link->next = NULL;
         link->done(link->arg, &answer, "");
     }
     wsman_response_fini(&answer);
 }
 
-static void check_and_decrypt_wsman_response(struct winrm_link *link)
+static void handle_response(struct winrm_link *link)
 {
     struct winrm_http *http = &link->http;
     bool basic = link->host->auth == CONFIG_BASIC;
@@ -479,34 +477,34 @@ static void check_and_decrypt_wsman_response(struct winrm_link *link)
 
     if (http->status == 401 && basic) {
         link->attempting = true;
-        record_password_attempt_result(link, LOCKOUT_REFUSED);
-        fail_on_refused_password(link, false);
+        record_attempt(link, LOCKOUT_REFUSED);
+        fail_password(link, false);
     } else if (http->status == 401) {
         log_in_again(link);
     } else if (
         (http->status != 200 && http->status != 500) || http->transfer.body_len == 0 ||
         (!sealed && strcasestr(http->transfer.body, "<html") != NULL)) {
-        fail_on_http_status(link);
+        fail_http_status(link);
     } else if (!sealed && !http->tls) {
-        reset_connection_and_report_error(
+        fail_connection(
             link, "the response was rejected because it is not encrypted and could be forged. "
                   "Remove any proxy in between, or use https");
     } else if (
         sealed &&
-        !winrm_gss_decrypt_body(&link->gss, http->transfer.body, &http->transfer.body_len, why)) {
-        reset_connection_and_report_error(link, "%s", why);
+        !winrm_gss_decrypt(&link->gss, http->transfer.body, &http->transfer.body_len, why)) {
+        fail_connection(link, "%s", why);
     } else {
         if (basic && !link->logged_in) {
-            record_successful_winrm_login(link, "Basic");
+            record_login(link, "Basic");
         }
         if (basic && http->status == 500) {
             redact_basic_password(link);
         }
-        parse_and_deliver_wsman_response(link);
+        deliver_response(link);
     }
 }
 
-static void send_wsman_message(struct winrm_link *link)
+static void send_message(struct winrm_link *link)
 {
     bool basic = link->host->auth == CONFIG_BASIC;
     bool kerberos_scheme = link->gss.kerberos && link->kerberos_scheme;
@@ -514,8 +512,8 @@ static void send_wsman_message(struct winrm_link *link)
     struct winrm_post post = {.timeout_ms = link->message.timeout_ms, .same_connection = !basic};
     size_t len;
 
-    if (basic && (!read_winrm_password(link, password) ||
-                  (!link->logged_in && !check_lockout_before_login(link, send_wsman_message)))) {
+    if (basic && (!read_password(link, password) ||
+                  (!link->logged_in && !check_lockout(link, send_message)))) {
         explicit_bzero(password, sizeof password);
         return;
     }
@@ -529,15 +527,14 @@ static void send_wsman_message(struct winrm_link *link)
         snprintf(
             type, sizeof type,
             "multipart/encrypted;protocol=\"%s\";boundary=\"" WSMAN_BOUNDARY "\"",
-            wsman_encrypted_protocol_name(kerberos_scheme));
+            wsman_encrypted_protocol(kerberos_scheme));
         post.content_type = type;
-        post.body = body =
-            winrm_gss_encrypt_body(&link->gss, kerberos_scheme, text, &post.len, why);
+        post.body = body = winrm_gss_encrypt(&link->gss, kerberos_scheme, text, &post.len, why);
     }
     if (post.body != NULL) {
-        post_winrm_request(link, &post, check_and_decrypt_wsman_response);
+        post_request(link, &post, handle_response);
     } else {
-        reset_connection_and_report_error(link, "%s", why);
+        fail_connection(link, "%s", why);
     }
     explicit_bzero(password, sizeof password);
     explicit_bzero(text, len);
@@ -551,7 +548,7 @@ static void format_transfer_error(struct winrm_link *link, CURLcode code, char *
 {
     char error_text[WINRM_WHY_MAX];
 
-    curl_transfer_classify_error(&link->http.transfer, code, error_text, sizeof error_text);
+    curl_transfer_classify(&link->http.transfer, code, error_text, sizeof error_text);
     if (code == CURLE_ABORTED_BY_CALLBACK) {
         snprintf(error_text, sizeof error_text, "connection broken before the response");
     } else if (code == CURLE_OPERATION_TIMEDOUT) {
@@ -562,11 +559,10 @@ static void format_transfer_error(struct winrm_link *link, CURLcode code, char *
 
 /* Handles a finished WinRM request. If plain http fails or gets status 400, as on a TLS port, and
  * no scheme is configured, tries https. */
-static void on_winrm_request_done(struct winrm_http *http, CURLcode code)
+static void on_request_done(struct winrm_http *http, CURLcode code)
 {
     struct winrm_link *link = http->arg;
-    bool undecided =
-        link->next == choose_kerberos_or_ntlm_login && link->host->scheme == CONFIG_EITHER;
+    bool undecided = link->next == choose_mechanism && link->host->scheme == CONFIG_EITHER;
     const char *advice =
         code == CURLE_PEER_FAILED_VERIFICATION
             ? "Correct host=, ca= or fingerprint= of the node's <winrm>"
@@ -580,16 +576,15 @@ static void on_winrm_request_done(struct winrm_http *http, CURLcode code)
         snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", why);
         winrm_http_close(http);
         http->tls = true;
-        post_winrm_request(link, &(struct winrm_post){0}, choose_kerberos_or_ntlm_login);
+        post_request(link, &(struct winrm_post){0}, choose_mechanism);
     } else if (code == CURLE_OK) {
         link->next(link);
     } else if (http->same_connection && !http->sent && code == CURLE_ABORTED_BY_CALLBACK) {
         log_in_again(link);
     } else if (undecided && link->host->port == 0) {
-        reset_connection_and_report_error(
-            link, "%.80s; %s. %s", link->fallback_reason, why, advice);
+        fail_connection(link, "%.80s; %s. %s", link->fallback_reason, why, advice);
     } else {
-        reset_connection_and_report_error(link, "%s. %s", why, advice);
+        fail_connection(link, "%s. %s", why, advice);
     }
 }
 
@@ -600,9 +595,9 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *do
     struct winrm_link *link = calloc(1, sizeof *link);
 
     link->host = link->http.host = host;
-    link->http.done = on_winrm_request_done;
+    link->http.done = on_request_done;
     link->http.arg = link;
-    link->timer = event_new(host->winrm->live->base, -1, 0, run_scheduled_winrm_callback, link);
+    link->timer = event_new(host->winrm->live->base, -1, 0, run_callback, link);
     link->done = done;
     link->arg = arg;
     return link;
@@ -610,38 +605,37 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *do
 
 void winrm_link_free(struct winrm_link *link)
 {
-    reset_winrm_connection(link);
+    reset_connection(link);
     event_free(link->timer);
     free(link);
 }
 
-void winrm_link_log_in_and_send_message(
-    struct winrm_link *link, const struct wsman_message *message)
+void winrm_link_send(struct winrm_link *link, const struct wsman_message *message)
 {
     link->message = *message;
     generate_message_id(link->message_id);
     link->message.message_id = link->message_id;
     link->logins = 0;
     if (link->logged_in) {
-        send_wsman_message(link);
+        send_message(link);
     } else {
         begin_authentication(link);
     }
 }
 
-bool winrm_link_has_pending_timer(const struct winrm_link *link)
+bool winrm_link_has_timer(const struct winrm_link *link)
 {
     return event_pending(link->timer, EV_TIMEOUT, NULL) != 0;
 }
 
-void winrm_link_cancel_pending_message(struct winrm_link *link)
+void winrm_link_cancel(struct winrm_link *link)
 {
     if (link->next != NULL) {
-        reset_winrm_connection(link);
+        reset_connection(link);
     }
 }
 
-const char *winrm_link_get_auth_description(const struct winrm_link *link)
+const char *winrm_link_describe_login(const struct winrm_link *link)
 {
     return link->login;
 }

@@ -27,9 +27,9 @@ struct winrm_shell {
     struct winrm_shell *prev, *next;
 };
 
-static void send_next_winrm_shell_request(struct winrm_shell *shell);
+static void advance_shell(struct winrm_shell *shell);
 
-static void discard_pending_stdin(struct winrm_shell *shell)
+static void discard_stdin(struct winrm_shell *shell)
 {
     if (shell->input != NULL) {
         explicit_bzero(shell->input, shell->input_len);
@@ -44,12 +44,12 @@ static void shell_free(struct winrm_shell *shell)
     DL_DELETE(shell->host->shells, shell);
     winrm_link_free(shell->link);
     event_free(shell->expiry_timer);
-    discard_pending_stdin(shell);
+    discard_stdin(shell);
     free(shell->line);
     free(shell);
 }
 
-static void send_shell_message(struct winrm_shell *shell, enum wsman_action action)
+static void send_message(struct winrm_shell *shell, enum wsman_action action)
 {
     size_t left = shell->input_len - shell->sent;
     struct wsman_message message = {
@@ -68,11 +68,10 @@ static void send_shell_message(struct winrm_shell *shell, enum wsman_action acti
     }
     shell->action = action;
     shell->busy = true;
-    winrm_link_log_in_and_send_message(shell->link, &message);
+    winrm_link_send(shell->link, &message);
 }
 
-static void report_winrm_program_end(
-    struct winrm_shell *shell, int code, const char *why, bool unread)
+static void report_end(struct winrm_shell *shell, int code, const char *why, bool unread)
 {
     char text[2 * WINRM_WHY_MAX];
 
@@ -81,29 +80,29 @@ static void report_winrm_program_end(
     shell->channel->on_end(shell->channel, code, why != NULL ? text : NULL, unread);
 }
 
-static bool is_shell_waiting_to_send(const struct winrm_shell *shell)
+static bool is_waiting(const struct winrm_shell *shell)
 {
     return !shell->closed && !shell->ended && !shell->busy && shell->channel->expects_data;
 }
 
-static void free_shell_and_resume_others(struct winrm_shell *shell)
+static void remove_shell(struct winrm_shell *shell)
 {
     struct winrm_host *host = shell->host;
 
     shell_free(shell);
     DL_FOREACH(host->shells, shell)
     {
-        if (is_shell_waiting_to_send(shell)) {
-            send_next_winrm_shell_request(shell);
+        if (is_waiting(shell)) {
+            advance_shell(shell);
         }
     }
 }
 
-static void on_shell_expired(evutil_socket_t fd, short what, void *arg)
+static void on_expired(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    free_shell_and_resume_others(arg);
+    remove_shell(arg);
 }
 
 /* Fails the WinRM shells that wait for an earlier shell's deletion, which failed with `why`. */
@@ -113,14 +112,14 @@ static void fail_waiting_shells(struct winrm_host *host, const char *why)
 
     DL_FOREACH(host->shells, shell)
     {
-        if (is_shell_waiting_to_send(shell)) {
-            report_winrm_program_end(shell, -1, why, false);
+        if (is_waiting(shell)) {
+            report_end(shell, -1, why, false);
         }
     }
 }
 
 /* Continues deleting a closed shell. A failure is retried with the next request to the host. */
-static void continue_deleting_closed_shell(
+static void continue_deletion(
     struct winrm_shell *shell, const struct wsman_response *answer, const char *why)
 {
     if (answer == NULL && shell->id[0] != '\0') {
@@ -128,17 +127,17 @@ static void continue_deleting_closed_shell(
             fail_waiting_shells(shell->host, why);
         }
     } else if (shell->action == WSMAN_DELETE || shell->id[0] == '\0') {
-        free_shell_and_resume_others(shell);
+        remove_shell(shell);
     } else {
-        send_shell_message(shell, WSMAN_DELETE);
+        send_message(shell, WSMAN_DELETE);
     }
 }
 
-static void send_shell_terminate_or_delete(struct winrm_shell *shell)
+static void request_deletion(struct winrm_shell *shell)
 {
     bool signals = shell->command[0] != '\0' && shell->action < WSMAN_SIGNAL;
 
-    send_shell_message(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
+    send_message(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
 }
 
 /* Closes a WinRM shell. If its Create request is pending, it is deleted once its ID has arrived. */
@@ -150,29 +149,29 @@ void winrm_shell_close(struct channel *channel, bool abandoned)
     shell->abandoned = abandoned;
     event_add(shell->expiry_timer, &(struct timeval){WINRM_SHELL_IDLE_MS / 1000, 0});
     if (shell->id[0] != '\0') {
-        winrm_link_cancel_pending_message(shell->link);
-        send_shell_terminate_or_delete(shell);
+        winrm_link_cancel(shell->link);
+        request_deletion(shell);
     } else if (!shell->busy) {
         shell_free(shell);
     }
 }
 
-void winrm_delete_closed_remote_shells(struct winrm_host *host)
+void winrm_shell_delete_closed(struct winrm_host *host)
 {
     struct winrm_shell *shell;
 
     DL_FOREACH(host->shells, shell)
     {
-        bool stuck = host->winrm->ending && winrm_link_has_pending_timer(shell->link);
+        bool stuck = host->winrm->ending && winrm_link_has_timer(shell->link);
 
         if (shell->closed && shell->id[0] != '\0' && (!shell->busy || stuck)) {
-            winrm_link_cancel_pending_message(shell->link);
-            send_shell_terminate_or_delete(shell);
+            winrm_link_cancel(shell->link);
+            request_deletion(shell);
         }
     }
 }
 
-void winrm_free_all_shells_of_host(struct winrm_host *host)
+void winrm_shell_free_all(struct winrm_host *host)
 {
     while (host->shells != NULL) {
         shell_free(host->shells);
@@ -189,7 +188,7 @@ static bool has_abandoned_shell(const struct winrm_host *host)
     return shell != NULL;
 }
 
-static void send_next_winrm_shell_request(struct winrm_shell *shell)
+static void advance_shell(struct winrm_shell *shell)
 {
     bool has_input = shell->sent < shell->input_len;
 
@@ -197,36 +196,36 @@ static void send_next_winrm_shell_request(struct winrm_shell *shell)
         return;
     }
     if (has_input && has_abandoned_shell(shell->host)) {
-        winrm_delete_closed_remote_shells(shell->host);
+        winrm_shell_delete_closed(shell->host);
     } else if (shell->id[0] == '\0') {
-        send_shell_message(shell, WSMAN_CREATE);
+        send_message(shell, WSMAN_CREATE);
     } else if (shell->command[0] == '\0') {
-        send_shell_message(shell, WSMAN_COMMAND);
+        send_message(shell, WSMAN_COMMAND);
     } else if (has_input) {
-        send_shell_message(shell, WSMAN_SEND);
+        send_message(shell, WSMAN_SEND);
     } else {
-        discard_pending_stdin(shell);
-        send_shell_message(shell, WSMAN_RECEIVE);
+        discard_stdin(shell);
+        send_message(shell, WSMAN_RECEIVE);
     }
 }
 
-static void handle_shell_fault(struct winrm_shell *shell, const struct wsman_response *answer)
+static void handle_fault(struct winrm_shell *shell, const struct wsman_response *answer)
 {
     bool gone = answer->fault == WSMAN_FAULT_GONE;
     char why[WINRM_WHY_MAX];
 
     if (gone && shell->action == WSMAN_SEND && !shell->has_received) {
-        discard_pending_stdin(shell); /* The program failed to start; its stderr has the reason. */
-        send_next_winrm_shell_request(shell);
+        discard_stdin(shell); /* The program failed to start; its stderr has the reason. */
+        advance_shell(shell);
         return;
     }
     snprintf(
         why, sizeof why, "%.240s%s", answer->why,
         gone ? ". Was the server, or WinRM, restarted? See its event log" : "");
-    report_winrm_program_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
+    report_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
 }
 
-static void handle_shell_output(struct winrm_shell *shell, const struct wsman_response *answer)
+static void handle_output(struct winrm_shell *shell, const struct wsman_response *answer)
 {
     struct channel *channel = shell->channel;
 
@@ -238,14 +237,13 @@ static void handle_shell_output(struct winrm_shell *shell, const struct wsman_re
         channel->on_data(channel, 1, answer->err.text, answer->err.len);
     }
     if (answer->done) {
-        report_winrm_program_end(
-            shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
+        report_end(shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
     } else {
-        send_next_winrm_shell_request(shell);
+        advance_shell(shell);
     }
 }
 
-static void on_winrm_shell_response(void *arg, const struct wsman_response *answer, const char *why)
+static void on_response(void *arg, const struct wsman_response *answer, const char *why)
 {
     struct winrm_shell *shell = arg;
     bool ok = answer != NULL && !answer->faulty;
@@ -257,15 +255,15 @@ static void on_winrm_shell_response(void *arg, const struct wsman_response *answ
         snprintf(shell->command, sizeof shell->command, "%s", answer->command);
     }
     if (shell->closed) {
-        continue_deleting_closed_shell(shell, answer, why);
+        continue_deletion(shell, answer, why);
     } else if (answer == NULL) {
-        report_winrm_program_end(shell, -1, why, false);
+        report_end(shell, -1, why, false);
     } else if (shell->action == WSMAN_RECEIVE && (ok || answer->fault == WSMAN_FAULT_AGAIN)) {
-        handle_shell_output(shell, answer);
+        handle_output(shell, answer);
     } else if (!ok) {
-        handle_shell_fault(shell, answer);
+        handle_fault(shell, answer);
     } else {
-        send_next_winrm_shell_request(shell);
+        advance_shell(shell);
     }
 }
 
@@ -277,23 +275,23 @@ bool winrm_shell_open(
 
     (void)why;
     (void)size;
-    shell->host = winrm_find_or_create_host(winrm, node);
-    shell->link = winrm_link_new(shell->host, on_winrm_shell_response, shell);
-    shell->expiry_timer = event_new(winrm->live->base, -1, 0, on_shell_expired, shell);
+    shell->host = winrm_get_host(winrm, node);
+    shell->link = winrm_link_new(shell->host, on_response, shell);
+    shell->expiry_timer = event_new(winrm->live->base, -1, 0, on_expired, shell);
     shell->channel = channel;
     shell->line = strdup(channel->command);
-    channel->login = winrm_link_get_auth_description(shell->link);
+    channel->login = winrm_link_describe_login(shell->link);
     DL_APPEND(shell->host->shells, shell);
     return true;
 }
 
-bool winrm_shell_write_stdin(struct channel *channel, const char *data, size_t len)
+bool winrm_shell_write(struct channel *channel, const char *data, size_t len)
 {
     struct winrm_shell *shell = channel->handle;
 
     shell->input = memcpy(malloc(len), data, len);
     shell->input_len = len;
-    winrm_delete_closed_remote_shells(shell->host);
-    send_next_winrm_shell_request(shell);
+    winrm_shell_delete_closed(shell->host);
+    advance_shell(shell);
     return true;
 }

@@ -51,7 +51,7 @@ struct winrm_ticket {
     struct winrm_ticket *next;
 };
 
-static void unref_ticket_fetch(struct fetch *fetch)
+static void unref_fetch(struct fetch *fetch)
 {
     if (fetch == NULL || atomic_fetch_sub(&fetch->references, 1) > 1) {
         return;
@@ -93,7 +93,7 @@ static const struct advice {
     {KRB5_CONFIG_NODEFREALM, false, "no realm is known: write user=\"name@REALM\""},
 };
 
-static const struct advice *find_kerberos_advice(krb5_error_code error)
+static const struct advice *find_advice(krb5_error_code error)
 {
     for (size_t i = 0; i < sizeof advice / sizeof advice[0]; i++) {
         if (advice[i].error == error) {
@@ -103,13 +103,12 @@ static const struct advice *find_kerberos_advice(krb5_error_code error)
     return NULL;
 }
 
-static bool did_kdc_refuse_account(const struct fetch *fetch)
+static bool was_refused(const struct fetch *fetch)
 {
-    return find_kerberos_advice(fetch->error) != NULL &&
-           find_kerberos_advice(fetch->error)->refuses;
+    return find_advice(fetch->error) != NULL && find_advice(fetch->error)->refuses;
 }
 
-static void format_kerberos_ticket_error(struct fetch *fetch, const char *message)
+static void format_error(struct fetch *fetch, const char *message)
 {
     snprintf(
         fetch->why, sizeof fetch->why, "no Kerberos ticket for %.64s: %.200s", fetch->user,
@@ -117,7 +116,7 @@ static void format_kerberos_ticket_error(struct fetch *fetch, const char *messag
 }
 
 /* Gets a TGT without krb5_get_init_creds_password, which would try a wrong password twice. */
-static krb5_error_code fetch_kerberos_tgt(
+static krb5_error_code get_initial_ticket(
     struct fetch *fetch, krb5_principal client, krb5_ccache cache)
 {
     krb5_context context = fetch->context;
@@ -168,7 +167,7 @@ static krb5_error_code get_service_ticket(
     return error;
 }
 
-static void *fetch_kerberos_ticket_in_thread(void *arg)
+static void *run_fetch(void *arg)
 {
     struct fetch *fetch = arg;
     krb5_principal client = NULL;
@@ -178,7 +177,7 @@ static void *fetch_kerberos_ticket_in_thread(void *arg)
 
     error = error != 0 ? error : krb5_parse_name(context, fetch->user, &client);
     error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &account);
-    error = error != 0 ? error : fetch_kerberos_tgt(fetch, client, account);
+    error = error != 0 ? error : get_initial_ticket(fetch, client, account);
     explicit_bzero(fetch->password, sizeof fetch->password);
     fetch->logged_in = error == 0;
     for (int i = 0; fetch->logged_in && i < TICKET_NAMES && fetch->name[i] != NULL; i++) {
@@ -191,16 +190,14 @@ static void *fetch_kerberos_ticket_in_thread(void *arg)
     if (error != 0) {
         const char *result = krb5_get_error_message(context, error);
 
-        format_kerberos_ticket_error(
-            fetch,
-            find_kerberos_advice(error) != NULL ? find_kerberos_advice(error)->message : result);
+        format_error(fetch, find_advice(error) != NULL ? find_advice(error)->message : result);
         krb5_free_error_message(context, result);
     }
     if (account != NULL) {
         krb5_cc_destroy(context, account);
     }
     krb5_free_principal(context, client);
-    unref_ticket_fetch(fetch);
+    unref_fetch(fetch);
     return NULL;
 }
 
@@ -217,7 +214,7 @@ static void set_principal_names(struct fetch *fetch, const struct winrm_host *ho
     for (char *at = realm; at != NULL && *at != '\0'; at++) {
         *at = (char)toupper((unsigned char)*at);
     }
-    if (host->alias == NULL && resolve_parse_ip_literal(host->address, 0, &address, &len)) {
+    if (host->alias == NULL && resolve_parse_literal(host->address, 0, &address, &len)) {
         if (realm != NULL && strchr(host->name, '.') == NULL) {
             fetch->name[n++] = text_format_alloc("%s.%s", host->name, realm + 1);
         }
@@ -233,7 +230,7 @@ static void set_principal_names(struct fetch *fetch, const struct winrm_host *ho
 
 /* Reads the account's password. With a keytab, its mtime stands in for the password, so that a
  * replaced keytab is tried at once. */
-static bool load_password_or_keytab_for_login(struct fetch *fetch, const struct winrm_host *host)
+static bool load_credentials(struct fetch *fetch, const struct winrm_host *host)
 {
     struct stat info = {0};
 
@@ -248,31 +245,31 @@ static bool load_password_or_keytab_for_login(struct fetch *fetch, const struct 
     return true;
 }
 
-static bool start_kerberos_ticket_thread(struct fetch *fetch)
+static bool start_thread(struct fetch *fetch)
 {
     pthread_t thread;
     int failed;
 
     atomic_store(&fetch->references, 2);
-    failed = util_start_thread(&thread, 0, fetch_kerberos_ticket_in_thread, fetch);
+    failed = util_start_thread(&thread, 0, run_fetch, fetch);
     if (failed != 0) {
         atomic_store(&fetch->references, 1);
-        format_kerberos_ticket_error(fetch, strerror(failed));
+        format_error(fetch, strerror(failed));
         return false;
     }
     pthread_detach(thread);
     return true;
 }
 
-static void replace_and_unref_ticket_fetch(struct fetch **place, struct fetch *fetch)
+static void replace_fetch(struct fetch **place, struct fetch *fetch)
 {
-    unref_ticket_fetch(*place);
+    unref_fetch(*place);
     *place = fetch;
 }
 
 /* Starts fetching a Kerberos ticket. A refused password is not retried until the lockout ends or
  * the password changes. */
-static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_host *host)
+static void start_fetch(struct winrm_ticket *ticket, const struct winrm_host *host)
 {
     struct live *live = host->winrm->live;
     struct fetch *fetch = calloc(1, sizeof *fetch), *failed = ticket->failed;
@@ -281,36 +278,36 @@ static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_h
     atomic_init(&fetch->references, 1);
     fetch->began_us = live_uptime_us();
     set_principal_names(fetch, host);
-    if (!load_password_or_keytab_for_login(fetch, host)) {
-        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
+    if (!load_credentials(fetch, host)) {
+        replace_fetch(&ticket->failed, fetch);
         return;
     }
-    fetch->attempt = lockout_make_attempt_record(
+    fetch->attempt = lockout_make_attempt(
         LOCKOUT_LOGIN, host->user, fetch->password, host->name, live_wall_ms());
     if (failed != NULL && failed->attempt.account == fetch->attempt.account &&
         fetch->began_us - failed->began_us < TICKET_RETRY_MS * INT64_C(1000)) {
-        unref_ticket_fetch(fetch);
+        unref_fetch(fetch);
         return;
     }
-    verdict = lockout_check_and_record_attempt(live->lockout, &fetch->attempt);
-    if (verdict == LOCKOUT_GO && start_kerberos_ticket_thread(fetch)) {
+    verdict = lockout_begin_attempt(live->lockout, &fetch->attempt);
+    if (verdict == LOCKOUT_GO && start_thread(fetch)) {
         ticket->pending = fetch;
     } else if (verdict == LOCKOUT_GO) {
-        lockout_record_login_result(live->lockout, &fetch->attempt, LOCKOUT_UNANSWERED);
-        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
+        lockout_end_attempt(live->lockout, &fetch->attempt, LOCKOUT_UNANSWERED);
+        replace_fetch(&ticket->failed, fetch);
     } else if (verdict == LOCKOUT_WAIT) {
-        replace_and_unref_ticket_fetch(&ticket->failed, NULL);
-        unref_ticket_fetch(fetch);
-    } else if (failed != NULL && did_kdc_refuse_account(failed)) {
-        unref_ticket_fetch(fetch);
+        replace_fetch(&ticket->failed, NULL);
+        unref_fetch(fetch);
+    } else if (failed != NULL && was_refused(failed)) {
+        unref_fetch(fetch);
     } else {
         fetch->error = advice[0].error;
-        format_kerberos_ticket_error(fetch, advice[0].message);
-        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
+        format_error(fetch, advice[0].message);
+        replace_fetch(&ticket->failed, fetch);
     }
 }
 
-static void store_finished_ticket_fetch(struct winrm_ticket *ticket, struct live *live)
+static void finish_fetch(struct winrm_ticket *ticket, struct live *live)
 {
     struct fetch *fetch = ticket->pending;
 
@@ -318,17 +315,17 @@ static void store_finished_ticket_fetch(struct winrm_ticket *ticket, struct live
         return;
     }
     ticket->pending = NULL;
-    lockout_record_login_result(
+    lockout_end_attempt(
         live->lockout, &fetch->attempt,
-        fetch->logged_in                ? LOCKOUT_ACCEPTED
-        : did_kdc_refuse_account(fetch) ? LOCKOUT_REFUSED
-                                        : LOCKOUT_UNANSWERED);
-    replace_and_unref_ticket_fetch(&ticket->failed, NULL);
-    replace_and_unref_ticket_fetch(fetch->error == 0 ? &ticket->valid : &ticket->failed, fetch);
+        fetch->logged_in     ? LOCKOUT_ACCEPTED
+        : was_refused(fetch) ? LOCKOUT_REFUSED
+                             : LOCKOUT_UNANSWERED);
+    replace_fetch(&ticket->failed, NULL);
+    replace_fetch(fetch->error == 0 ? &ticket->valid : &ticket->failed, fetch);
 }
 
 /* Returns the host's entry in the Kerberos ticket cache, which survives a configuration reload. */
-static struct winrm_ticket *find_or_add_cached_ticket(const struct winrm_host *host)
+static struct winrm_ticket *ensure_cache_entry(const struct winrm_host *host)
 {
     char *key = text_format_alloc(
         "%s %s %s %s", host->user, host->name, host->address,
@@ -348,24 +345,24 @@ static struct winrm_ticket *find_or_add_cached_ticket(const struct winrm_host *h
     return ticket;
 }
 
-static int64_t get_ticket_fetch_age_ms(const struct fetch *fetch)
+static int64_t fetch_age_ms(const struct fetch *fetch)
 {
     return (live_uptime_us() - fetch->began_us) / 1000;
 }
 
-struct winrm_ticket_result winrm_get_or_fetch_kerberos_ticket(struct winrm_host *host)
+struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host)
 {
-    struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
+    struct winrm_ticket *ticket = ensure_cache_entry(host);
     struct winrm_ticket_result result = {.state = WINRM_TICKET_PENDING};
     bool fetched = ticket->pending != NULL;
 
-    store_finished_ticket_fetch(ticket, host->winrm->live);
+    finish_fetch(ticket, host->winrm->live);
     if (ticket->valid != NULL && !fetched && ticket->valid->ends <= time(NULL)) {
-        replace_and_unref_ticket_fetch(&ticket->valid, NULL);
+        replace_fetch(&ticket->valid, NULL);
     }
     if (!fetched && !host->winrm->ending &&
-        (ticket->valid == NULL || get_ticket_fetch_age_ms(ticket->valid) >= TICKET_FRESH_MS)) {
-        start_ticket_fetch(ticket, host);
+        (ticket->valid == NULL || fetch_age_ms(ticket->valid) >= TICKET_FRESH_MS)) {
+        start_fetch(ticket, host);
     }
     if (ticket->valid != NULL) {
         result.state = WINRM_TICKET_READY;
@@ -373,46 +370,45 @@ struct winrm_ticket_result winrm_get_or_fetch_kerberos_ticket(struct winrm_host 
         result.service = ticket->valid->service;
         result.password_is_right = true;
     } else if (ticket->pending == NULL && ticket->failed != NULL) {
-        result.state =
-            did_kdc_refuse_account(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
+        result.state = was_refused(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
         result.why = ticket->failed->why;
         result.remembered = !fetched;
         result.password_is_right = ticket->failed->logged_in;
     } else if (
         ticket->pending != NULL && host->keytab == NULL &&
-        get_ticket_fetch_age_ms(ticket->pending) >= TICKET_WAIT_MS) {
+        fetch_age_ms(ticket->pending) >= TICKET_WAIT_MS) {
         result.state = WINRM_TICKET_NONE;
         result.why = "no Kerberos ticket: the KDC does not answer";
     }
     return result;
 }
 
-bool winrm_ticket_discard_unless_fresh(struct winrm_host *host)
+bool winrm_ticket_discard(struct winrm_host *host)
 {
-    struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
+    struct winrm_ticket *ticket = ensure_cache_entry(host);
 
-    if (ticket->valid != NULL && get_ticket_fetch_age_ms(ticket->valid) < TICKET_RETRY_MS &&
+    if (ticket->valid != NULL && fetch_age_ms(ticket->valid) < TICKET_RETRY_MS &&
         ticket->valid->ends > time(NULL)) {
         return false;
     }
-    replace_and_unref_ticket_fetch(&ticket->valid, NULL);
+    replace_fetch(&ticket->valid, NULL);
     return true;
 }
 
-void winrm_free_cached_tickets(struct winrm *winrm)
+void winrm_ticket_free_all(struct winrm *winrm)
 {
     struct winrm_ticket *ticket, *next;
 
     LL_FOREACH_SAFE(winrm->tickets, ticket, next)
     {
-        store_finished_ticket_fetch(ticket, winrm->live);
+        finish_fetch(ticket, winrm->live);
         if (ticket->pending != NULL) {
-            lockout_record_login_result(
+            lockout_end_attempt(
                 winrm->live->lockout, &ticket->pending->attempt, LOCKOUT_UNANSWERED);
         }
-        unref_ticket_fetch(ticket->valid);
-        unref_ticket_fetch(ticket->pending);
-        unref_ticket_fetch(ticket->failed);
+        unref_fetch(ticket->valid);
+        unref_fetch(ticket->pending);
+        unref_fetch(ticket->failed);
         free(ticket->key);
         free(ticket);
     }

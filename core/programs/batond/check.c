@@ -31,7 +31,7 @@ struct check {
     int n_enabled;
 };
 
-static void append_error_as_new_line(struct baton_error *all, const struct baton_error *one)
+static void append_error(struct baton_error *all, const struct baton_error *one)
 {
     size_t used = strlen(all->text);
 
@@ -39,7 +39,7 @@ static void append_error_as_new_line(struct baton_error *all, const struct baton
     snprintf(all->text + used, sizeof all->text - used, "%s%s", used > 0 ? "\n" : "", one->text);
 }
 
-static void clear_progress_line(const struct check *check)
+static void clear_progress(const struct check *check)
 {
     if (check->terminal) {
         fputs("\r\033[K", stderr);
@@ -48,13 +48,13 @@ static void clear_progress_line(const struct check *check)
 
 static void print_lint_warning(void *arg, const char *file, int line, const char *text)
 {
-    clear_progress_line(arg);
+    clear_progress(arg);
     fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
 }
 
 /* Warns if the watchdog device is missing or unusable. Does not open the device, because that would
  * start its countdown. */
-static void warn_if_watchdog_unusable(const struct config *config)
+static void check_watchdog(const struct config *config)
 {
     const char *device = config->peers != NULL ? config->peers->watchdog : NULL;
     bool is_missing = device != NULL && access(device, F_OK) != 0;
@@ -70,19 +70,18 @@ static void warn_if_watchdog_unusable(const struct config *config)
     }
 }
 
-static void print_simulation_progress(void *arg, const struct explore_progress *progress)
+static void print_progress(void *arg, const struct explore_progress *progress)
 {
     const struct check *check = arg;
 
-    clear_progress_line(check);
+    clear_progress(check);
     fprintf(
         stderr, "%s: %lld runs, %.0f a second", check->group->name, (long long)progress->runs,
         progress->runs_a_second);
 }
 
 /* Loads every policy, so that all load errors are reported together before simulation starts. */
-static enum baton_err check_all_policies_load(
-    const struct config *config, struct baton_error *error)
+static enum baton_err load_policies(const struct config *config, struct baton_error *error)
 {
     struct baton_error one;
     int i;
@@ -91,10 +90,9 @@ static enum baton_err check_all_policies_load(
         struct policy *policy = NULL;
         struct site site;
 
-        if (loader_load_group_policy(
-                config, &config->group[i], loader_get_noop_io_interface(), &site, &policy, &one) !=
-            BATON_OK) {
-            append_error_as_new_line(error, &one);
+        if (loader_load_group(
+                config, &config->group[i], loader_stub_world(), &site, &policy, &one) != BATON_OK) {
+            append_error(error, &one);
         }
         policy_free(policy);
     }
@@ -110,10 +108,10 @@ static uint64_t hash_resource_names(const struct config *config, const struct co
     struct site site;
     uint64_t hash = 0;
 
-    if (group->n_addresses == 0 && config_is_group_run_here(config, group) &&
-        loader_load_group_policy(
-            config, group, loader_get_noop_io_interface(), &site, &policy, &ignored) == BATON_OK) {
-        const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
+    if (group->n_addresses == 0 && config_is_local_group(config, group) &&
+        loader_load_group(config, group, loader_stub_world(), &site, &policy, &ignored) ==
+            BATON_OK) {
+        const struct group_rules *rules = &policy_definition(policy)->rules;
 
         hash = TEXT_HASH;
         for (int i = 0; i < rules->n_resources; i++) {
@@ -124,8 +122,7 @@ static uint64_t hash_resource_names(const struct config *config, const struct co
     return hash;
 }
 
-enum baton_err check_group_resource_lists_unique(
-    const struct config *config, struct baton_error *error)
+enum baton_err check_distinct_resources(const struct config *config, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     uint64_t *hash;
@@ -153,7 +150,7 @@ enum baton_err check_group_resource_lists_unique(
     return err;
 }
 
-static enum baton_err lint_and_simulate_group_policy(struct check *check, struct baton_error *error)
+static enum baton_err check_policy(struct check *check, struct baton_error *error)
 {
     const struct config_group *group = check->group;
     struct policy_limits limits = {group->memory_max, group->instructions_max};
@@ -169,7 +166,7 @@ static enum baton_err lint_and_simulate_group_policy(struct check *check, struct
         .time_ms = share_ms < CHECK_TIME_MS ? share_ms : CHECK_TIME_MS,
         .jobs = check->for_reload ? 1 : 0,
         .found = print_lint_warning,
-        .progress = check->terminal ? print_simulation_progress : NULL,
+        .progress = check->terminal ? print_progress : NULL,
         .arg = check,
     };
     struct policy_trial trial;
@@ -180,21 +177,21 @@ static enum baton_err lint_and_simulate_group_policy(struct check *check, struct
         setup.time_ms = CHECK_TIME_MIN_MS;
     }
     if (!check->for_reload) { /* a reload must not block on DNS */
-        setup.store = etcd_count_configured_members(check->config, group);
-        etcd_placement_warn_of_quorum_risk(check->config, group, &setup.store);
+        setup.store = etcd_placement_from_config(check->config, group);
+        etcd_placement_warn(check->config, group, &setup.store);
     }
-    config_describe_group_for_policy(check->config, group, &site);
-    err = policy_trial_lint_and_simulate(&setup, &trial, error);
-    clear_progress_line(check);
+    config_describe_group(check->config, group, &site);
+    err = policy_trial_run(&setup, &trial, error);
+    clear_progress(check);
     if (err == BATON_OK) {
-        policy_trial_format_summary(&trial, text, sizeof text);
+        policy_trial_summarize(&trial, text, sizeof text);
         if (check->for_reload) {
-            printf(CHECK_DIGEST, (unsigned long long)hash_policy_and_config(trial.policy, &site));
+            printf(CHECK_DIGEST, (unsigned long long)policy_trial_hash(trial.policy, &site));
         } else {
             printf("%s: %s\n", group->name, text);
         }
         fflush(stdout); /* else the next fork would duplicate the buffered output */
-        err = policy_trial_get_failure_error(&trial, error);
+        err = policy_trial_error(&trial, error);
     }
     if (err != BATON_OK && trial.explored) {
         size_t used = strlen(error->text);
@@ -210,7 +207,7 @@ static enum baton_err lint_and_simulate_group_policy(struct check *check, struct
 
 /* Loads the configuration again in a child process as the service's user, who can read fewer files
  * than root. A failure is only a warning, because a systemd drop-in may set another user. */
-static void check_config_as_service_user(const char *file, const char *node)
+static void check_unprivileged(const char *file, const char *node)
 {
     struct baton_error error;
     struct config *config = NULL;
@@ -239,11 +236,11 @@ static void check_config_as_service_user(const char *file, const char *node)
 /* True if the group is to be checked. A reload checks only the groups of this daemon. */
 static bool should_check_group(const struct check *check, const struct config_group *group)
 {
-    return check->for_reload ? config_is_group_run_here(check->config, group) : group->enabled;
+    return check->for_reload ? config_is_local_group(check->config, group) : group->enabled;
 }
 
 /* Warns only of the certificate that expires first, because the groups share most certificates. */
-static void warn_of_certificate_expiry(const struct check *check)
+static void check_certificates(const struct check *check)
 {
     const struct config *config = check->config;
     struct expiry *expiry = certificate_expiry_new(config, config->state_directory, NULL);
@@ -293,22 +290,21 @@ enum baton_err check_configuration(
     }
     /* With --node, the configuration may be meant for another machine. */
     if (for_reload || node == NULL) {
-        warn_if_watchdog_unusable(config);
+        check_watchdog(config);
     }
     if (!for_reload && config->user == NULL) {
-        check_config_as_service_user(file, node);
+        check_unprivileged(file, node);
     }
-    warn_of_certificate_expiry(&check);
+    check_certificates(&check);
     *error = (struct baton_error){0};
-    err = check_all_policies_load(config, error);
+    err = load_policies(config, error);
     if (err == BATON_OK) {
-        err = check_group_resource_lists_unique(config, error);
+        err = check_distinct_resources(config, error);
     }
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
         check.group = &config->group[i];
-        if (should_check_group(&check, check.group) &&
-            lint_and_simulate_group_policy(&check, &one) != BATON_OK) {
-            append_error_as_new_line(error, &one);
+        if (should_check_group(&check, check.group) && check_policy(&check, &one) != BATON_OK) {
+            append_error(error, &one);
         }
     }
     config_free(config);

@@ -30,7 +30,6 @@ struct config;
 
 /* Returns BATON_INVALID if two groups of this node have no address and the same resource names.
  * Peers use these names to recognize a renamed group without an address. */
-enum baton_err check_group_resource_lists_unique(
-    const struct config *config, struct baton_error *error);
+enum baton_err check_distinct_resources(const struct config *config, struct baton_error *error);
 
 #endif

@@ -37,9 +37,9 @@ void daemon_config_unref(struct daemon_config *config)
 }
 
 /* Appends `suffix` to a path that `config` owns. */
-static void add_suffix_to_configured_path(struct config *config, char **path, const char *suffix)
+static void add_suffix(struct config *config, char **path, const char *suffix)
 {
-    *path = config_take_string_ownership(config, text_format_alloc("%s%s", *path, suffix));
+    *path = config_adopt_text(config, text_format_alloc("%s%s", *path, suffix));
 }
 
 enum baton_err daemon_config_load(
@@ -56,8 +56,8 @@ enum baton_err daemon_config_load(
     }
     config->refcount = 1;
     if (setup->shadow) { /* shadow mode avoids the paths and the port of the normal daemon */
-        add_suffix_to_configured_path(config->config, &config->config->state_directory, "/shadow");
-        add_suffix_to_configured_path(config->config, &config->config->control_socket, ".shadow");
+        add_suffix(config->config, &config->config->state_directory, "/shadow");
+        add_suffix(config->config, &config->config->control_socket, ".shadow");
         config->config->api.port++;
     }
     *out = config;
@@ -79,7 +79,7 @@ void daemon_log(
     daemon->world->ops->log(daemon->world, &line);
 }
 
-static void log_peer_mode_start(struct daemon *daemon)
+static void log_peer_mode(struct daemon *daemon)
 {
     const struct config_peers *peers = daemon->config->config->peers;
 
@@ -98,7 +98,7 @@ static void log_peer_mode_start(struct daemon *daemon)
 }
 
 /* Logs how long each service that this node owns keeps running after the daemon has exited. */
-static void warn_of_upcoming_guardian_stop(struct daemon *daemon)
+static void warn_guardian_stop(struct daemon *daemon)
 {
     int64_t now_ms = world_now_ms(daemon->world);
     int i;
@@ -127,10 +127,10 @@ static void on_exit_signal(evutil_socket_t signal, short what, void *arg)
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s: exiting%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
         daemon->config->config->peers == NULL ? "; all services keep running" : "");
-    warn_of_upcoming_guardian_stop(daemon);
+    warn_guardian_stop(daemon);
     notify_systemd("STOPPING=1");
     if (daemon->shared != NULL) {
-        controller_pool_mode_shut_down(daemon->shared);
+        pool_mode_shut_down(daemon->shared);
     } else {
         event_base_loopbreak(daemon->base);
     }
@@ -143,7 +143,7 @@ static void on_sighup(evutil_socket_t signal, short what, void *arg)
     daemon_reload(arg, NULL, NULL);
 }
 
-static void send_systemd_watchdog_ping(evutil_socket_t fd, short what, void *arg)
+static void ping_watchdog(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
@@ -151,11 +151,10 @@ static void send_systemd_watchdog_ping(evutil_socket_t fd, short what, void *arg
     notify_systemd("WATCHDOG=1");
 }
 
-static enum baton_err add_signal_and_watchdog_events(
-    struct daemon *daemon, struct baton_error *error)
+static enum baton_err add_events(struct daemon *daemon, struct baton_error *error)
 {
     static const int number[DAEMON_SIGNALS] = {SIGTERM, SIGINT, SIGHUP};
-    int64_t watchdog_us = systemd_watchdog_timeout_us() / 2;
+    int64_t watchdog_us = notify_watchdog_us() / 2;
     struct timeval interval = {watchdog_us / 1000000, watchdog_us % 1000000};
     int i;
 
@@ -166,7 +165,7 @@ static enum baton_err add_signal_and_watchdog_events(
             return baton_fail(error, BATON_IO, "can't install a handler for signal %d", number[i]);
         }
     }
-    daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, send_systemd_watchdog_ping, daemon);
+    daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, ping_watchdog, daemon);
     if (watchdog_us > 0) {
         event_add(daemon->watchdog, &interval);
     }
@@ -175,7 +174,7 @@ static enum baton_err add_signal_and_watchdog_events(
 
 /* ---- Startup and shutdown ---- */
 
-static enum baton_err open_journal_and_io_layer(struct daemon *daemon, struct baton_error *error)
+static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     struct journal_setup journal = {
@@ -214,7 +213,7 @@ static enum baton_err open_journal_and_io_layer(struct daemon *daemon, struct ba
     return err;
 }
 
-static enum baton_err open_control_api(struct daemon *daemon, struct baton_error *error)
+static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     struct control_setup control = {
@@ -226,7 +225,7 @@ static enum baton_err open_control_api(struct daemon *daemon, struct baton_error
         .controller = daemon->controller,
         .pool = daemon->pool,
         .reload = daemon_reload,
-        .reload_was_group_skipped = reload_was_group_skipped,
+        .reload_was_skipped = reload_was_skipped,
         .reload_arg = daemon,
         .api = &config->api,
         .state_directory = config->state_directory,
@@ -252,16 +251,16 @@ static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *er
         err = drop_root(daemon, error);
     }
     if (err == BATON_OK) {
-        err = open_journal_and_io_layer(daemon, error);
+        err = open_io(daemon, error);
     }
     if (err == BATON_OK) {
         err = daemon_start_groups(daemon, error);
     }
     if (err == BATON_OK) {
-        daemon->trial = reload_config_checker_new(daemon);
-        err = add_signal_and_watchdog_events(daemon, error);
+        daemon->trial = reload_trial_new(daemon);
+        err = add_events(daemon, error);
     }
-    return err == BATON_OK ? open_control_api(daemon, error) : err;
+    return err == BATON_OK ? open_api(daemon, error) : err;
 }
 
 static enum baton_err run_event_loop(struct daemon *daemon, struct baton_error *error)
@@ -273,7 +272,7 @@ static enum baton_err run_event_loop(struct daemon *daemon, struct baton_error *
             daemon->config->config->state_directory);
     }
     log_privileges(daemon);
-    log_peer_mode_start(daemon);
+    log_peer_mode(daemon);
     daemon_log(
         daemon, WORLD_INFO, NULL, "ready: %d group(s) from %s, control socket %s", daemon->n_groups,
         daemon->config->config->file, daemon->config->config->control_socket);
@@ -284,7 +283,7 @@ static enum baton_err run_event_loop(struct daemon *daemon, struct baton_error *
     return BATON_OK;
 }
 
-static void free_signal_and_watchdog_events(struct daemon *daemon)
+static void free_events(struct daemon *daemon)
 {
     int i;
 
@@ -302,14 +301,14 @@ static void free_daemon(struct daemon *daemon)
 {
     control_free(daemon->control);
     daemon->control = NULL;
-    reload_config_checker_free(daemon->trial);
+    reload_trial_free(daemon->trial);
     while (daemon->n_groups > 0) {
         daemon_remove_group(daemon, daemon->n_groups - 1);
     }
     if (daemon->journal != NULL) {
         journal_close(daemon->journal);
     }
-    controller_pool_mode_free(daemon->shared);
+    pool_mode_free(daemon->shared);
     certificate_expiry_free(daemon->expiry);
     etcd_health_free(daemon->etcd_health);
     if (daemon->setup.shadow && daemon->world != daemon->live) {
@@ -318,7 +317,7 @@ static void free_daemon(struct daemon *daemon)
     if (daemon->live != NULL) {
         live_free(daemon->live);
     }
-    free_signal_and_watchdog_events(daemon);
+    free_events(daemon);
     daemon_config_unref(daemon->config);
     if (daemon->base != NULL) {
         event_base_free(daemon->base);

@@ -16,40 +16,38 @@
 #include <unistd.h>
 
 /* Creates a missing directory and its parents for `owner`; in /run and /var/lib only root can. */
-static void make_directory_tree_for_user(const char *path, mode_t mode, const struct passwd *owner)
+static void make_directory_tree(const char *path, mode_t mode, const struct passwd *owner)
 {
     char *copy = strdup(path);
     struct owner_saved saved;
 
     if (access(path, F_OK) != 0) {
-        make_directory_tree_for_user(dirname(copy), 0755, owner);
+        make_directory_tree(dirname(copy), 0755, owner);
         /* A failure to create a directory is reported later, by the code that uses it. */
-        if (owner_impersonate_path_owner(path, TRUST_LOGIN_USERS, &saved) &&
-            mkdir(path, mode) == 0 && chmod(path, mode) == 0 &&
-            chown(path, owner->pw_uid, owner->pw_gid) != 0) {
+        if (owner_impersonate(path, TRUST_LOGIN_USERS, &saved) && mkdir(path, mode) == 0 &&
+            chmod(path, mode) == 0 && chown(path, owner->pw_uid, owner->pw_gid) != 0) {
             errno = 0;
         }
-        owner_end_impersonation(&saved);
+        owner_restore(&saved);
     }
     free(copy);
 }
 
-static void make_state_and_socket_directories(const struct config *config)
+static void make_directories(const struct config *config)
 {
     char buffer[4096], *socket = strdup(config->control_socket);
     struct passwd entry, *owner = NULL;
 
     if (getpwnam_r(config->user, &entry, buffer, sizeof buffer, &owner) == 0 && owner != NULL) {
-        make_directory_tree_for_user(config->state_directory, 0700, owner);
-        make_directory_tree_for_user(dirname(socket), 0755, owner);
+        make_directory_tree(config->state_directory, 0700, owner);
+        make_directory_tree(dirname(socket), 0755, owner);
     }
     free(socket);
 }
 
 /* Checks that the state directory and the journal are writable; an earlier daemon may have created
  * them as root. */
-static enum baton_err check_state_directory_writable(
-    const struct config *config, struct baton_error *error)
+static enum baton_err check_writable(const struct config *config, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     char *journal = text_format_alloc("%s/" JOURNAL_FILE, config->state_directory);
@@ -69,12 +67,12 @@ static enum baton_err start_hook_runner(struct daemon *daemon, struct baton_erro
 {
     const struct config *config = daemon->config->config;
     struct hooks_user user;
-    enum baton_err err = hooks_look_up_user_account(config->hooks_user, false, &user, error);
+    enum baton_err err = hooks_find_user(config->hooks_user, false, &user, error);
 
     if (err != BATON_OK || !user.other || strcmp(user.name, config->user) == 0) {
         return err;
     }
-    return runner_fork_helper_process(&user, &daemon->runner, error);
+    return runner_link_fork(&user, &daemon->runner, error);
 }
 
 static enum baton_err switch_from_root(struct daemon *daemon, struct baton_error *error)
@@ -82,13 +80,13 @@ static enum baton_err switch_from_root(struct daemon *daemon, struct baton_error
     const struct config *config = daemon->config->config;
     enum baton_err err;
 
-    make_state_and_socket_directories(config);
+    make_directories(config);
     err = start_hook_runner(daemon, error);
     if (err == BATON_OK) {
         err = privileges_switch_user(config->user, config->peers != NULL, error);
     }
     if (err == BATON_OK) {
-        err = check_state_directory_writable(config, error);
+        err = check_writable(config, error);
     }
     if (err == BATON_OK) {
         daemon_config_unref(daemon->config);
@@ -98,10 +96,10 @@ static enum baton_err switch_from_root(struct daemon *daemon, struct baton_error
     return err;
 }
 
-static enum baton_err check_path_owned_by_root(
+static enum baton_err check_root_owns(
     const struct config *config, const char *path, const char *directory, struct baton_error *error)
 {
-    uid_t uid = trust_find_untrusted_path_owner(path, TRUST_NO_USER);
+    uid_t uid = trust_find_untrusted_owner(path, TRUST_NO_USER);
     struct passwd entry, *found = NULL;
     char buffer[4096], name[64];
 
@@ -121,11 +119,11 @@ static enum baton_err check_path_owned_by_root(
 
 /* Checks that root controls the socket's directory. The socket itself needs no check, because
  * bind() does not follow a symlink. */
-static enum baton_err check_socket_dir_owned_by_root(
+static enum baton_err check_socket_directory(
     const struct config *config, const char *socket, struct baton_error *error)
 {
     char *copy = strdup(socket), *directory = dirname(copy);
-    enum baton_err err = check_path_owned_by_root(config, directory, directory, error);
+    enum baton_err err = check_root_owns(config, directory, directory, error);
 
     free(copy);
     return err;
@@ -133,18 +131,17 @@ static enum baton_err check_socket_dir_owned_by_root(
 
 /* If the daemon stays root, refuses state and socket directories that another user controls,
  * because the daemon and its guardian write there. */
-static enum baton_err check_directories_owned_by_root(
-    const struct config *config, struct baton_error *error)
+static enum baton_err check_directories(const struct config *config, struct baton_error *error)
 {
     char *journal = text_format_alloc("%s/" JOURNAL_FILE, config->state_directory);
-    enum baton_err err = check_path_owned_by_root(config, journal, config->state_directory, error);
+    enum baton_err err = check_root_owns(config, journal, config->state_directory, error);
 
     free(journal);
     if (err == BATON_OK) {
-        err = check_socket_dir_owned_by_root(config, config->control_socket, error);
+        err = check_socket_directory(config, config->control_socket, error);
     }
     if (err == BATON_OK && config->peers != NULL) {
-        err = check_socket_dir_owned_by_root(config, config->peers->guardian_socket, error);
+        err = check_socket_directory(config, config->peers->guardian_socket, error);
     }
     return err;
 }
@@ -159,10 +156,10 @@ enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
                              : privileges_switch_user(user, false, error);
     }
     if (err == BATON_OK) {
-        err = check_directories_owned_by_root(daemon->config->config, error);
+        err = check_directories(daemon->config->config, error);
     }
     if (err == BATON_OK) {
-        privileges_forbid_dumps_and_ambient();
+        privileges_harden();
         syscall_filter_load(daemon->filter_error, sizeof daemon->filter_error);
     }
     return err;
@@ -172,7 +169,7 @@ void log_privileges(struct daemon *daemon)
 {
     char text[256];
 
-    privileges_describe_process(text, sizeof text);
+    privileges_describe(text, sizeof text);
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s%s", text,
         geteuid() == 0 ? "; to drop root privileges, add <daemon user=\"…\"/> to the configuration"

@@ -14,19 +14,19 @@
 
 #define GROUP_STAGGER_MS 4 /* delay between the groups' first probes at startup */
 
-static void forward_group_event_to_api(
+static void on_group_event(
     void *arg, const struct controller *controller, const struct group_record *record)
 {
     struct daemon *daemon = arg;
 
     if (daemon->control != NULL) {
-        control_dispatch_group_event(daemon->control, controller, record);
+        control_dispatch(daemon->control, controller, record);
     }
 }
 
 /* Evaluates one readiness check for a group's controller. In shadow mode the exploration results
  * are read from the normal state directory, where `baton explore` writes them. */
-static void evaluate_readiness_check(
+static void evaluate_readiness(
     void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
 {
     const struct daemon_group *group = arg;
@@ -40,7 +40,7 @@ static void evaluate_readiness_check(
         return;
     }
     if (fact == READINESS_FENCE) {
-        readiness_check_fencing_configured(config, policy, result);
+        readiness_check_fencing(config, policy, result);
         return;
     }
     /* Use the newest configuration, because the certificate expiry checker was built from it. */
@@ -56,22 +56,22 @@ static void evaluate_readiness_check(
     if (group->daemon->setup.shadow && len > strlen("/shadow")) {
         state[len - strlen("/shadow")] = '\0';
     }
-    readiness_check_policy_explored(
+    readiness_check_explored(
         state, config->file, policy, group->site, group->config->read_ms, result);
 }
 
 /* If the journal names an owner that is no longer configured, the service may still run there
  * unmonitored. The group then starts paused, until an operator has checked that node. */
-enum baton_err daemon_load_group_state(
+enum baton_err daemon_load_state(
     struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
     struct baton_error *error)
 {
     struct site site = {0};
     enum baton_err err;
 
-    config_describe_group_for_policy(daemon->config->config, group, &site);
+    config_describe_group(daemon->config->config, group, &site);
     memory->owner = GROUP_NOBODY;
-    err = journal_load_group_state(daemon->journal, &site, memory, error);
+    err = journal_load_state(daemon->journal, &site, memory, error);
     if (err == BATON_INVALID) {
         memory->paused = true;
         snprintf(memory->paused_why, sizeof memory->paused_why, "%s", error->text);
@@ -92,7 +92,7 @@ enum baton_err daemon_policy_load(
     struct loader_options options;
 
     loaded->site = calloc(1, sizeof *loaded->site);
-    options = loader_make_policy_load_options(config, group, daemon->world, loaded->site);
+    options = loader_make_options(config, group, daemon->world, loaded->site);
     options.checks = group->ready_every_ms > 0;
     return loader_load_policy(&options, &loaded->policy, error);
 }
@@ -103,7 +103,7 @@ void daemon_policy_fini(struct daemon_policy *loaded)
     free(loaded->site);
 }
 
-static void append_group_to_daemon(struct daemon *daemon, struct daemon_group *slot)
+static void append_group(struct daemon *daemon, struct daemon_group *slot)
 {
     size_t count = (size_t)++daemon->n_groups;
 
@@ -116,7 +116,7 @@ static void append_group_to_daemon(struct daemon *daemon, struct daemon_group *s
     }
 }
 
-void daemon_add_loaded_group(
+void daemon_attach_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct daemon_policy *loaded)
 {
@@ -127,13 +127,13 @@ void daemon_add_loaded_group(
         .world = daemon->world,
         .shadow = daemon->setup.shadow,
         .ready_every_ms = group->ready_every_ms,
-        .fact = evaluate_readiness_check,
+        .fact = evaluate_readiness,
         .certificates = true,
         .etcd = daemon->etcd_health != NULL,
-        .on_record = forward_group_event_to_api,
+        .on_record = on_group_event,
         .record_arg = daemon,
         .headline = control_format_headline,
-        .fencing_tokens = config_uses_fencing_tokens(config, group),
+        .fencing_tokens = config_uses_tokens(config, group),
         .peers = config->peers != NULL,
     };
     struct daemon_group *slot = calloc(1, sizeof *slot);
@@ -144,7 +144,7 @@ void daemon_add_loaded_group(
     *slot = (struct daemon_group){.daemon = daemon, .site = loaded->site};
     if (setup.peers) {
         setup.self = group->self;
-        setup.machine = live_hash_boot_id_and_netns();
+        setup.machine = live_hash_boot_id();
         setup.times = config->peers->times;
         setup.peer_consent = config->peers->failsafe;
         setup.guardian = config->peers->guardian;
@@ -154,12 +154,12 @@ void daemon_add_loaded_group(
     /* Multiples of the golden ratio spread the probe phases evenly for any number of groups. */
     setup.phase = position * 0.6180339887 - floor(position * 0.6180339887);
     /* On error the readiness check reports the time of the last drill as unknown. */
-    journal_get_last_planned_move_time(journal, group->name, &setup.drilled_ms, &ignored);
+    journal_last_planned_move(journal, group->name, &setup.drilled_ms, &ignored);
     free(journal);
     slot->controller = controller_new(&setup);
     *loaded = (struct daemon_policy){NULL, NULL};
     slot->config = daemon_config_ref(daemon->config);
-    append_group_to_daemon(daemon, slot);
+    append_group(daemon, slot);
 }
 
 enum baton_err daemon_add_group(
@@ -170,7 +170,7 @@ enum baton_err daemon_add_group(
     enum baton_err err = daemon_policy_load(daemon, daemon->config->config, group, &loaded, error);
 
     if (err == BATON_OK) {
-        daemon_add_loaded_group(daemon, group, memory, &loaded);
+        daemon_attach_group(daemon, group, memory, &loaded);
     }
     daemon_policy_fini(&loaded);
     return err;
@@ -208,11 +208,11 @@ void daemon_remove_group(struct daemon *daemon, int index)
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
-    enum baton_err err = check_group_resource_lists_unique(config, error);
+    enum baton_err err = check_distinct_resources(config, error);
     int i;
 
     if (config->pool != NULL && !daemon->setup.shadow) {
-        controller_pool_mode_new(daemon);
+        pool_mode_new(daemon);
         return BATON_OK;
     }
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
@@ -224,14 +224,14 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
                 "not watched: its failoverConfig.xml says IsEnabled = False");
             continue;
         }
-        if (!config_is_group_run_here(config, &config->group[i])) {
+        if (!config_is_local_group(config, &config->group[i])) {
             daemon_log(
                 daemon, WORLD_INFO, config->group[i].name,
                 "batond does not manage the group: %s is not one of its nodes",
                 config->peers->self);
             continue;
         }
-        err = daemon_load_group_state(daemon, &config->group[i], &memory, error);
+        err = daemon_load_state(daemon, &config->group[i], &memory, error);
         if (err == BATON_OK) {
             err = daemon_add_group(daemon, &config->group[i], &memory, error);
         }

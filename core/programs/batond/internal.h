@@ -96,7 +96,7 @@ enum baton_err daemon_add_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct baton_error *error);
 /* Like daemon_add_group, but with a policy that is already loaded. */
-void daemon_add_loaded_group(
+void daemon_attach_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct daemon_policy *loaded);
 /* Returns the index of a group that this daemon monitors, or -1. */
@@ -104,19 +104,19 @@ int daemon_find_group(const struct daemon *daemon, const char *name);
 /* Stops monitoring a group. The group's service is left as it is. */
 void daemon_remove_group(struct daemon *daemon, int index);
 /* Reads a group's saved state from the journal. */
-enum baton_err daemon_load_group_state(
+enum baton_err daemon_load_state(
     struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
     struct baton_error *error);
 
 /* ---- pool_mode.c: groups shared with other controllers ---- */
 
-void controller_pool_mode_new(struct daemon *daemon);
+void pool_mode_new(struct daemon *daemon);
 /* Frees the controller pool's state; call it after closing the journal. Accepts NULL. */
-void controller_pool_mode_free(struct pool_mode *shared);
+void pool_mode_free(struct pool_mode *shared);
 /* Updates the controller pool's groups after a reload; `config` must contain all the old groups. */
-void controller_pool_mode_reload(struct pool_mode *shared, const struct config *config);
+void pool_mode_reload(struct pool_mode *shared, const struct config *config);
 /* Releases all groups to the other controllers, and then ends the event loop. */
-void controller_pool_mode_shut_down(struct pool_mode *shared);
+void pool_mode_shut_down(struct pool_mode *shared);
 
 /* ---- drop_root.c ---- */
 
@@ -129,9 +129,9 @@ void log_privileges(struct daemon *daemon);
 
 struct reload_trial; /* checks a new configuration in a child process */
 
-struct reload_trial *reload_config_checker_new(struct daemon *daemon);
+struct reload_trial *reload_trial_new(struct daemon *daemon);
 /* Stops the process that checks a new configuration, and fails waiting reloads. Accepts NULL. */
-void reload_config_checker_free(struct reload_trial *trial);
+void reload_trial_free(struct reload_trial *trial);
 
 /* Checks the configuration in a child process, applies it if the check passes, and logs the result.
  * `arg` is the daemon; `done` may be NULL, see control.h. */
@@ -141,21 +141,20 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg);
 
 /* Loads and applies the configuration and policies, all or nothing. `checked` has a CHECK_DIGEST
  * line for each checked group; the reload fails if the files have changed since. */
-enum baton_err reload_config_and_policies(
-    struct daemon *daemon, const char *checked, struct baton_error *error);
+enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error);
 /* True if the last reload skipped the group at `index` as unchanged. Called by the control API. */
-bool reload_was_group_skipped(void *daemon, int index);
+bool reload_was_skipped(void *daemon, int index);
 
 /* ---- reload_check.c ---- */
 
 /* Returns the named group, or NULL if the configuration has no such group for this daemon. */
-const struct config_group *reload_find_managed_group(const struct config *config, const char *name);
+const struct config_group *reload_find_group(const struct config *config, const char *name);
 /* Returns BATON_REFUSED if `config` must not replace the configuration in use. */
-enum baton_err reload_check_changes_allowed(
+enum baton_err reload_check_changes(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);
 
 /* Refuses a reload that points a node at another machine, for a group monitored elsewhere. */
-enum baton_err reload_check_node_machines_same(
+enum baton_err reload_check_machines(
     const struct config_group *wanted, const struct config_group *was, struct baton_error *error);
 
 #endif

@@ -36,7 +36,7 @@ static const char usage[] =
     "With <peers>, the guardian stops the service unless batond is back in time.\n"
     "SIGHUP reloads the configuration and its policies. See batond(8), baton(1).\n";
 
-static void set_umask_sigpipe_and_fd_limit(void)
+static void prepare_process(void)
 {
     struct rlimit limit;
 
@@ -54,7 +54,7 @@ static int report_error(const struct baton_error *error)
     return REFUSED;
 }
 
-static void kill_process_group_on_sigterm(int number)
+static void on_sigterm(int number)
 {
     (void)number;
     kill(0, SIGKILL); /* kill the whole process group, including the simulation's workers */
@@ -64,7 +64,7 @@ static void kill_process_group_on_sigterm(int number)
 static void exit_with_parent(pid_t daemon)
 {
     if (getpgrp() == getpid()) {
-        signal(SIGTERM, kill_process_group_on_sigterm);
+        signal(SIGTERM, on_sigterm);
         prctl(PR_SET_PDEATHSIG, SIGTERM);
         if (getppid() != daemon) { /* the daemon died before prctl() */
             raise(SIGTERM);
@@ -72,7 +72,7 @@ static void exit_with_parent(pid_t daemon)
     }
 }
 
-static int run_configuration_check(const struct daemon_setup *setup, pid_t daemon)
+static int run_check(const struct daemon_setup *setup, pid_t daemon)
 {
     struct baton_error error = {0};
 
@@ -150,6 +150,6 @@ int main(int argc, char **argv)
         fputs("Try `batond --help`.\n", stderr);
         return USAGE;
     }
-    set_umask_sigpipe_and_fd_limit();
-    return only_check ? run_configuration_check(&setup, daemon) : run_daemon(&setup);
+    prepare_process();
+    return only_check ? run_check(&setup, daemon) : run_daemon(&setup);
 }

@@ -36,7 +36,7 @@ void notify_systemd(const char *state)
     close(fd);
 }
 
-void notify_systemd_reloading(void)
+void notify_reloading(void)
 {
     struct timespec now;
     char state[80];
@@ -48,7 +48,7 @@ void notify_systemd_reloading(void)
     notify_systemd(state);
 }
 
-int64_t systemd_watchdog_timeout_us(void)
+int64_t notify_watchdog_us(void)
 {
     const char *usec = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
     char *end;

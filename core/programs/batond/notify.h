@@ -10,9 +10,9 @@
 void notify_systemd(const char *state);
 
 /* Sends "RELOADING=1" with the monotonic timestamp that systemd requires. */
-void notify_systemd_reloading(void);
+void notify_reloading(void);
 
 /* Returns systemd's watchdog timeout in microseconds, or 0 if that watchdog is disabled. */
-int64_t systemd_watchdog_timeout_us(void);
+int64_t notify_watchdog_us(void);
 
 #endif

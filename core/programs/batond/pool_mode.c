@@ -15,7 +15,7 @@ struct pool_mode {
     bool shutting_down;
 };
 
-static int find_daemon_group(const struct pool_mode *shared, int group)
+static int find_group(const struct pool_mode *shared, int group)
 {
     return daemon_find_group(shared->daemon, shared->group[group].group);
 }
@@ -23,7 +23,7 @@ static int find_daemon_group(const struct pool_mode *shared, int group)
 /* Determines the initial state of an acquired group. If etcd has a state (`known`), only the record
  * counters are merged in from the local journal: the journal's owner is outdated, and may no longer
  * be configured. */
-static enum baton_err load_acquired_group_state(
+static enum baton_err load_state(
     struct pool_mode *shared, int group, bool known, struct group_memory *memory,
     struct baton_error *error)
 {
@@ -32,24 +32,23 @@ static enum baton_err load_acquired_group_state(
     enum baton_err err;
 
     if (!known) {
-        return daemon_load_group_state(shared->daemon, shared->config[group], memory, error);
+        return daemon_load_state(shared->daemon, shared->config[group], memory, error);
     }
-    err = journal_load_group_state(shared->daemon->journal, site, &own, error);
+    err = journal_load_state(shared->daemon->journal, site, &own, error);
     if (err != BATON_OK && err != BATON_INVALID) {
         return err;
     }
-    pool_keep_highest_record_and_move_id(memory, &own);
+    replicate_merge_counters(memory, &own);
     memory_free(own.start_record);
     return BATON_OK;
 }
 
-static void start_monitoring_acquired_group(
-    void *arg, int group, bool known, struct group_memory *memory)
+static void on_group_acquired(void *arg, int group, bool known, struct group_memory *memory)
 {
     struct pool_mode *shared = arg;
     struct baton_error error;
 
-    if (load_acquired_group_state(shared, group, known, memory, &error) != BATON_OK ||
+    if (load_state(shared, group, known, memory, &error) != BATON_OK ||
         daemon_add_group(shared->daemon, shared->config[group], memory, &error) != BATON_OK) {
         daemon_log(
             shared->daemon, WORLD_ALERT, shared->group[group].group,
@@ -58,10 +57,10 @@ static void start_monitoring_acquired_group(
     }
 }
 
-static void stop_monitoring_lost_group(void *arg, int group, const char *why)
+static void on_group_lost(void *arg, int group, const char *why)
 {
     const struct pool_mode *shared = arg;
-    int index = find_daemon_group(shared, group);
+    int index = find_group(shared, group);
 
     (void)why;
     if (index >= 0) {
@@ -72,14 +71,14 @@ static void stop_monitoring_lost_group(void *arg, int group, const char *why)
 static bool is_group_busy(void *arg, int group)
 {
     const struct pool_mode *shared = arg;
-    int index = find_daemon_group(shared, group);
+    int index = find_group(shared, group);
 
     return index >= 0 && controller_is_busy(shared->daemon->controller[index]);
 }
 
 /* Rebuilds the list of shared groups from `config`. The pool identifies a group by its index, so
  * existing groups keep their positions and new groups are appended. */
-static void rebuild_pool_group_list(struct pool_mode *shared, const struct config *config)
+static void rebuild_groups(struct pool_mode *shared, const struct config *config)
 {
     struct site *before = shared->group;
     int n_before = shared->n_groups;
@@ -98,19 +97,19 @@ static void rebuild_pool_group_list(struct pool_mode *shared, const struct confi
             place++;
         }
         place = place < n_before ? place : shared->n_groups++;
-        config_describe_group_for_policy(config, group, &shared->group[place]);
+        config_describe_group(config, group, &shared->group[place]);
         shared->config[place] = group;
     }
     free(before);
 }
 
-void controller_pool_mode_reload(struct pool_mode *shared, const struct config *config)
+void pool_mode_reload(struct pool_mode *shared, const struct config *config)
 {
-    rebuild_pool_group_list(shared, config);
-    controller_pool_add_groups(shared->daemon->pool, shared->group, shared->n_groups);
+    rebuild_groups(shared, config);
+    pool_add_groups(shared->daemon->pool, shared->group, shared->n_groups);
 }
 
-void controller_pool_mode_new(struct daemon *daemon)
+void pool_mode_new(struct daemon *daemon)
 {
     const struct config *config = daemon->config->config;
     struct pool_mode *shared = daemon->shared = calloc(1, sizeof *shared);
@@ -120,47 +119,47 @@ void controller_pool_mode_new(struct daemon *daemon)
         .ttl_ms = config->pool->ttl_ms,
         .renew_ms = config->pool->renew_ms,
         .stop_ms = CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS,
-        .on_acquired = start_monitoring_acquired_group,
-        .lost = stop_monitoring_lost_group,
+        .on_acquired = on_group_acquired,
+        .lost = on_group_lost,
         .busy = is_group_busy,
         .arg = shared,
     };
 
     shared->daemon = daemon;
-    rebuild_pool_group_list(shared, config);
+    rebuild_groups(shared, config);
     setup.n_groups = shared->n_groups;
     setup.group = shared->group;
-    daemon->pool = controller_pool_new(&setup);
-    daemon->world = controller_pool_io_interface(daemon->pool);
+    daemon->pool = pool_new(&setup);
+    daemon->world = pool_world(daemon->pool);
     daemon_log(
         daemon, WORLD_INFO, NULL,
         "this is %s, one of several controllers that divide %d group(s) among them",
         config->pool->self, shared->n_groups);
 }
 
-void controller_pool_mode_free(struct pool_mode *shared)
+void pool_mode_free(struct pool_mode *shared)
 {
     if (shared == NULL) {
         return;
     }
     shared->daemon->world = shared->daemon->live;
-    controller_pool_free(shared->daemon->pool);
+    pool_free(shared->daemon->pool);
     free(shared->group);
     free((void *)shared->config);
     free(shared);
 }
 
-static void on_controller_pool_shut_down(void *arg)
+static void on_shutdown(void *arg)
 {
     event_base_loopbreak(((struct daemon *)arg)->base);
 }
 
-void controller_pool_mode_shut_down(struct pool_mode *shared)
+void pool_mode_shut_down(struct pool_mode *shared)
 {
     if (shared->shutting_down) { /* second signal: exit without waiting for etcd */
-        on_controller_pool_shut_down(shared->daemon);
+        on_shutdown(shared->daemon);
         return;
     }
     shared->shutting_down = true;
-    controller_pool_shut_down(shared->daemon->pool, on_controller_pool_shut_down, shared->daemon);
+    pool_shut_down(shared->daemon->pool, on_shutdown, shared->daemon);
 }

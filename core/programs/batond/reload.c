@@ -21,7 +21,7 @@ struct group_update {
 };
 
 /* Verifies that the loaded policy is the one that was checked; the files may have been edited. */
-static enum baton_err check_policy_unchanged_since_test(
+static enum baton_err verify_policy(
     const struct config_group *group, const struct daemon_policy *loaded, const char *checked,
     struct baton_error *error)
 {
@@ -29,7 +29,7 @@ static enum baton_err check_policy_unchanged_since_test(
 
     snprintf(
         line, sizeof line, CHECK_DIGEST,
-        (unsigned long long)hash_policy_and_config(loaded->policy, loaded->site));
+        (unsigned long long)policy_trial_hash(loaded->policy, loaded->site));
     if (strstr(checked, line) == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
@@ -41,28 +41,26 @@ static enum baton_err check_policy_unchanged_since_test(
 
 /* Returns the policy's hash without the secrets, so that a new group's secret does not make the
  * other groups count as changed. */
-static uint64_t hash_policy_without_secrets(const struct policy *policy, const struct site *site)
+static uint64_t hash_policy(const struct policy *policy, const struct site *site)
 {
     struct site bare = *site;
 
     bare.n_secrets = 0;
-    return hash_policy_and_config(policy, &bare);
+    return policy_trial_hash(policy, &bare);
 }
 
 static bool has_policy_changed(const struct group_update *update)
 {
-    return hash_policy_without_secrets(update->loaded.policy, update->loaded.site) !=
-           hash_policy_without_secrets(
-               controller_policy(update->slot->controller), update->slot->site);
+    return hash_policy(update->loaded.policy, update->loaded.site) !=
+           hash_policy(controller_policy(update->slot->controller), update->slot->site);
 }
 
 /* Runs all steps of a group's reload that can fail, before any change is applied. */
-static enum baton_err load_and_check_new_group_policy(
+static enum baton_err prepare_group(
     struct daemon *daemon, const struct config *config, const struct config_group *wanted,
     const char *checked, struct group_update *update, struct baton_error *error)
 {
-    const struct config_group *was =
-        reload_find_managed_group(daemon->config->config, wanted->name);
+    const struct config_group *was = reload_find_group(daemon->config->config, wanted->name);
     int index = daemon_find_group(daemon, wanted->name);
     enum baton_err err;
 
@@ -74,7 +72,7 @@ static enum baton_err load_and_check_new_group_policy(
     }
     err = daemon_policy_load(daemon, config, wanted, &update->loaded, error);
     if (err == BATON_OK) {
-        err = check_policy_unchanged_since_test(wanted, &update->loaded, checked, error);
+        err = verify_policy(wanted, &update->loaded, checked, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -85,26 +83,26 @@ static enum baton_err load_and_check_new_group_policy(
     }
     if (daemon->shared == NULL) {
         update->memory = calloc(1, sizeof *update->memory);
-        return daemon_load_group_state(daemon, wanted, update->memory, error);
+        return daemon_load_state(daemon, wanted, update->memory, error);
     }
-    return was != NULL ? reload_check_node_machines_same(wanted, was, error) : BATON_OK;
+    return was != NULL ? reload_check_machines(wanted, was, error) : BATON_OK;
 }
 
 /* Applies the new addresses of a group's nodes. A node that now names another machine is confirmed
- * stopped: reload_check_changes_allowed has verified that the old machine ran no service. */
-static void apply_new_node_addresses(
+ * stopped: reload_check_changes has verified that the old machine ran no service. */
+static void apply_addresses(
     struct controller *controller, const struct config_group *was,
     const struct config_group *wanted, const struct site *site)
 {
     int i;
 
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_store_node_address_hash(controller, i, site);
+        controller_set_endpoint(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
             !controller_group(controller)->node[i].stranger &&
             config_node_endpoint_hash(&was->node[i]) !=
                 config_node_endpoint_hash(&wanted->node[i])) {
-            controller_run_operator_command(
+            controller_run_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
                 "the node's address now names another machine, and the old one was confirmed "
                 "stopped",
@@ -113,7 +111,7 @@ static void apply_new_node_addresses(
     }
 }
 
-static enum baton_err switch_group_to_new_policy(
+static enum baton_err switch_policy(
     struct daemon_config *config, const struct config_group *wanted, struct group_update *update,
     struct baton_error *error)
 {
@@ -123,8 +121,8 @@ static enum baton_err switch_group_to_new_policy(
     if (err != BATON_OK) {
         return err;
     }
-    apply_new_node_addresses(
-        group->controller, reload_find_managed_group(group->config->config, wanted->name), wanted,
+    apply_addresses(
+        group->controller, reload_find_group(group->config->config, wanted->name), wanted,
         update->loaded.site);
     free(group->site);
     group->site = update->loaded.site;
@@ -137,7 +135,7 @@ static enum baton_err switch_group_to_new_policy(
 
 /* True if a reload may skip the group: it is unchanged, it is not blocked by a policy error, and
  * the hooks directory, which its readiness check inspects, is the same. */
-static bool can_reload_skip_group(const struct group_update *update, const struct config *config)
+static bool can_skip_group(const struct group_update *update, const struct config *config)
 {
     return !update->changed &&
            controller_group(update->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
@@ -145,7 +143,7 @@ static bool can_reload_skip_group(const struct group_update *update, const struc
 }
 
 /* Applies the new policies group by group. All reasons for a refusal were checked before. */
-static enum baton_err switch_groups_to_new_policies(
+static enum baton_err switch_policies(
     struct daemon_config *config, struct group_update *update, struct baton_error *error)
 {
     int n_groups = config->config->n_groups, i;
@@ -159,23 +157,23 @@ static enum baton_err switch_groups_to_new_policies(
         if (update[i].slot == NULL) {
             continue;
         }
-        update[i].slot->skipped = some_changed && can_reload_skip_group(&update[i], config->config);
+        update[i].slot->skipped = some_changed && can_skip_group(&update[i], config->config);
         if (!update[i].slot->skipped) {
-            err = switch_group_to_new_policy(config, &config->config->group[i], &update[i], error);
+            err = switch_policy(config, &config->config->group[i], &update[i], error);
         }
     }
     return err;
 }
 
-static void switch_daemon_to_new_config(struct daemon *daemon, struct daemon_config *config)
+static void switch_config(struct daemon *daemon, struct daemon_config *config)
 {
     live_set_config(daemon->live, config->config);
-    control_reload_tokens_and_api(daemon->control, &config->config->api);
+    control_reload(daemon->control, &config->config->api);
     certificate_expiry_free(daemon->expiry);
     daemon->expiry =
         certificate_expiry_new(config->config, config->config->state_directory, daemon->live);
     if (daemon->shared != NULL) {
-        controller_pool_mode_reload(daemon->shared, config->config);
+        pool_mode_reload(daemon->shared, config->config);
     }
     daemon_config_unref(daemon->config);
     daemon->config = daemon_config_ref(config);
@@ -193,13 +191,12 @@ static void add_new_groups(struct daemon *daemon, struct group_update *update)
         if (update[i].memory == NULL) {
             continue;
         }
-        daemon_add_loaded_group(daemon, group, update[i].memory, &update[i].loaded);
+        daemon_attach_group(daemon, group, update[i].memory, &update[i].loaded);
         daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
     }
 }
 
-enum baton_err reload_config_and_policies(
-    struct daemon *daemon, const char *checked, struct baton_error *error)
+enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error)
 {
     struct daemon_config *new_config = NULL;
     enum baton_err err = daemon_config_load(&daemon->setup, &new_config, error);
@@ -212,18 +209,17 @@ enum baton_err reload_config_and_policies(
     }
     config = new_config->config;
     update = calloc((size_t)config->n_groups, sizeof *update);
-    err = reload_check_changes_allowed(daemon, config, error);
+    err = reload_check_changes(daemon, config, error);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
-        if (config_is_group_run_here(config, &config->group[i])) {
-            err = load_and_check_new_group_policy(
-                daemon, config, &config->group[i], checked, &update[i], error);
+        if (config_is_local_group(config, &config->group[i])) {
+            err = prepare_group(daemon, config, &config->group[i], checked, &update[i], error);
         }
     }
     if (err == BATON_OK) {
-        err = switch_groups_to_new_policies(new_config, update, error);
+        err = switch_policies(new_config, update, error);
     }
     if (err == BATON_OK) {
-        switch_daemon_to_new_config(daemon, new_config);
+        switch_config(daemon, new_config);
         add_new_groups(daemon, update);
     }
     for (i = 0; i < config->n_groups; i++) {
@@ -238,7 +234,7 @@ enum baton_err reload_config_and_policies(
     return err;
 }
 
-bool reload_was_group_skipped(void *daemon, int index)
+bool reload_was_skipped(void *daemon, int index)
 {
     return ((const struct daemon *)daemon)->group[index]->skipped;
 }

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-const struct config_group *reload_find_managed_group(const struct config *config, const char *name)
+const struct config_group *reload_find_group(const struct config *config, const char *name)
 {
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (config_is_group_run_here(config, &config->group[i]) &&
+        if (config_is_local_group(config, &config->group[i]) &&
             strcmp(config->group[i].name, name) == 0) {
             return &config->group[i];
         }
@@ -45,7 +45,7 @@ static bool lease_times_equal(const struct lease_times *a, const struct lease_ti
            a->margin_ms == b->margin_ms;
 }
 
-static bool peer_mode_config_equal(const struct config_peers *a, const struct config_peers *b)
+static bool peers_config_equal(const struct config_peers *a, const struct config_peers *b)
 {
     if (a == NULL || b == NULL) {
         return a == b;
@@ -60,7 +60,7 @@ static bool peer_mode_config_equal(const struct config_peers *a, const struct co
            strings_equal(a->health_address, b->health_address) && a->health_port == b->health_port;
 }
 
-static bool controller_pool_config_equal(const struct config_pool *a, const struct config_pool *b)
+static bool pool_config_equal(const struct config_pool *a, const struct config_pool *b)
 {
     if (a == NULL || b == NULL) {
         return a == b;
@@ -77,7 +77,7 @@ static bool is_same_machine(const struct config_node *a, const struct config_nod
 /* Refuses to point a node at another machine unless the service is confirmed stopped on the old
  * one, where it would keep running unmonitored. Not needed in peer mode, where each daemon manages
  * its own machine. */
-static enum baton_err check_replaced_nodes_are_stopped(
+static enum baton_err check_replaced_nodes(
     const struct config_group *wanted, const struct config_group *was, const struct group *group,
     struct baton_error *error)
 {
@@ -86,7 +86,7 @@ static enum baton_err check_replaced_nodes_are_stopped(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (group_is_node_confirmed_stopped(node) || node->stranger ||
+        if (group_node_is_clear(node) || node->stranger ||
             is_same_machine(&was->node[i], &wanted->node[i])) {
             continue; /* an unrecognized machine at the old address does not block the change */
         }
@@ -108,12 +108,12 @@ static enum baton_err check_replaced_nodes_are_stopped(
     return BATON_OK;
 }
 
-static bool has_fencing_token_dir_changed(
+static bool has_token_moved(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
     int node)
 {
-    char *now = config_fencing_token_directory(config, wanted, &wanted->node[node]);
-    char *before = config_fencing_token_directory(config, was, &was->node[node]);
+    char *now = config_token_directory(config, wanted, &wanted->node[node]);
+    char *before = config_token_directory(config, was, &was->node[node]);
     bool moves = config->peers == NULL && strcmp(now, before) != 0;
 
     free(now);
@@ -123,13 +123,13 @@ static bool has_fencing_token_dir_changed(
 
 /* Refuses a reload that changes the directory of a node's fencing token, because a node without its
  * token is treated as another machine. A replaced machine may have another default directory;
- * check_replaced_nodes_are_stopped handles that case. */
-static enum baton_err check_fencing_token_dirs_same(
+ * check_replaced_nodes handles that case. */
+static enum baton_err check_token_directories(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
     struct baton_error *error)
 {
     for (int i = 0; i < wanted->n_nodes; i++) {
-        if (has_fencing_token_dir_changed(config, wanted, was, i) &&
+        if (has_token_moved(config, wanted, was, i) &&
             (is_same_machine(&was->node[i], &wanted->node[i]) ||
              !strings_equal(wanted->token_directory, was->token_directory))) {
             return baton_fail(
@@ -143,7 +143,7 @@ static enum baton_err check_fencing_token_dirs_same(
     return BATON_OK;
 }
 
-enum baton_err reload_check_node_machines_same(
+enum baton_err reload_check_machines(
     const struct config_group *wanted, const struct config_group *was, struct baton_error *error)
 {
     const char *changed = NULL;
@@ -164,11 +164,11 @@ enum baton_err reload_check_node_machines_same(
 }
 
 /* Checks that the group keeps its nodes and their order, and has no operation in progress. */
-static enum baton_err check_group_can_be_reloaded(
+static enum baton_err check_group(
     const struct daemon *daemon, const struct config *config, const struct config_group *was,
     struct baton_error *error)
 {
-    const struct config_group *wanted = reload_find_managed_group(config, was->name);
+    const struct config_group *wanted = reload_find_group(config, was->name);
     int index = daemon_find_group(daemon, was->name), i;
     const struct controller *controller;
     enum baton_err err;
@@ -191,18 +191,17 @@ static enum baton_err check_group_can_be_reloaded(
             "of batond",
             wanted->file, wanted->line, was->name);
     }
-    err = check_fencing_token_dirs_same(config, wanted, was, error);
+    err = check_token_directories(config, wanted, was, error);
     if (err != BATON_OK || index < 0) {
         return err;
     }
     controller = daemon->controller[index];
-    err = check_replaced_nodes_are_stopped(wanted, was, controller_group(controller), error);
-    return err != BATON_OK ? err : group_check_reload_allowed(controller_group(controller), error);
+    err = check_replaced_nodes(wanted, was, controller_group(controller), error);
+    return err != BATON_OK ? err : group_check_reload(controller_group(controller), error);
 }
 
 /* Returns the first changed setting that batond applies only at startup, or NULL. */
-static const char *find_change_needing_restart(
-    const struct daemon *daemon, const struct config *config)
+static const char *find_restart_reason(const struct daemon *daemon, const struct config *config)
 {
     const struct config *old = daemon->config->config;
     const struct {
@@ -214,7 +213,7 @@ static const char *find_change_needing_restart(
         {"<state keep>", old->keep_ms == config->keep_ms},
         {"<control socket>", strings_equal(old->control_socket, config->control_socket)},
         {"<log to>", old->log_to == config->log_to},
-        {"<hooks user>", live_can_run_hooks_as(daemon->live, config->hooks_user)},
+        {"<hooks user>", live_can_run_as(daemon->live, config->hooks_user)},
     };
 
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
@@ -225,11 +224,11 @@ static const char *find_change_needing_restart(
     return NULL;
 }
 
-enum baton_err reload_check_changes_allowed(
+enum baton_err reload_check_changes(
     const struct daemon *daemon, const struct config *config, struct baton_error *error)
 {
     const struct config *old = daemon->config->config;
-    const char *setting = find_change_needing_restart(daemon, config);
+    const char *setting = find_restart_reason(daemon, config);
     enum baton_err err = BATON_OK;
     int i;
 
@@ -238,22 +237,22 @@ enum baton_err reload_check_changes_allowed(
             error, BATON_REFUSED, "%s: %s has changed; this requires a restart of batond",
             config->file, setting);
     }
-    if (!peer_mode_config_equal(old->peers, config->peers)) {
+    if (!peers_config_equal(old->peers, config->peers)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: <peers> has changed (etcd, lease, guardian, failsafe, health or this node's "
             "name); restart batond on one node at a time, each before its lease expires",
             config->file, config->peers != NULL ? config->peers->line : 1);
     }
-    if (!controller_pool_config_equal(old->pool, config->pool)) {
+    if (!pool_config_equal(old->pool, config->pool)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: <controllers> has changed; restart the controllers one at a time", config->file,
             config->pool != NULL ? config->pool->line : 1);
     }
     for (i = 0; i < old->n_groups && err == BATON_OK; i++) {
-        if (config_is_group_run_here(old, &old->group[i])) {
-            err = check_group_can_be_reloaded(daemon, config, &old->group[i], error);
+        if (config_is_local_group(old, &old->group[i])) {
+            err = check_group(daemon, config, &old->group[i], error);
         }
     }
     return err;

@@ -37,11 +37,11 @@ struct reload_trial {
     bool pending;      /* another reload was requested during the check */
 };
 
-static void start_config_check(struct reload_trial *trial);
+static void start_check(struct reload_trial *trial);
 
 /* ---- Finishing a check ---- */
 
-static void answer_waiting_reload_requests(
+static void answer_requests(
     struct trial_waiter **list, const struct baton_error *failed, const char *warnings)
 {
     struct trial_waiter *waiter, *next;
@@ -56,7 +56,7 @@ static void answer_waiting_reload_requests(
 
 /* Logs and reports the result of a reload (`failed` is NULL on success), and starts the next check
  * if one was requested. */
-static void report_reload_result_and_run_next(
+static void finish_reload(
     struct reload_trial *trial, const struct baton_error *failed, const char *warnings)
 {
     struct daemon *daemon = trial->daemon;
@@ -68,12 +68,12 @@ static void report_reload_result_and_run_next(
             daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
     }
     notify_systemd("READY=1");
-    answer_waiting_reload_requests(&trial->waiters, failed, warnings);
+    answer_requests(&trial->waiters, failed, warnings);
     trial->waiters = trial->next_waiters;
     trial->next_waiters = NULL;
     if (trial->pending) {
         trial->pending = false;
-        start_config_check(trial);
+        start_check(trial);
     }
 }
 
@@ -98,7 +98,7 @@ static void append_line(char *text, size_t size, const char *line)
 }
 
 /* Splits the child's stderr into warnings and the error message. */
-static void parse_config_check_stderr(
+static void parse_stderr(
     struct reload_trial *trial, const char *output, char *warnings, size_t size,
     struct baton_error *error)
 {
@@ -118,7 +118,7 @@ static void parse_config_check_stderr(
     }
 }
 
-static void apply_config_if_check_passed(void *arg, const struct child_result *result)
+static void on_check_exited(void *arg, const struct child_result *result)
 {
     struct reload_trial *trial = arg;
     struct baton_error error = {BATON_INVALID, ""};
@@ -126,35 +126,35 @@ static void apply_config_if_check_passed(void *arg, const struct child_result *r
 
     trial->child = NULL;
     evtimer_del(trial->deadline);
-    parse_config_check_stderr(trial, result->err, warnings, sizeof warnings, &error);
+    parse_stderr(trial, result->err, warnings, sizeof warnings, &error);
     if (result->code != 0) {
         if (error.text[0] == '\0' || result->code < 0) {
             char how[200];
 
-            child_format_exit_status(result, how, sizeof how);
+            child_format_exit(result, how, sizeof how);
             baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
-        report_reload_result_and_run_next(trial, &error, "");
-    } else if (reload_config_and_policies(trial->daemon, result->out, &error) != BATON_OK) {
-        report_reload_result_and_run_next(trial, &error, "");
+        finish_reload(trial, &error, "");
+    } else if (reload_apply(trial->daemon, result->out, &error) != BATON_OK) {
+        finish_reload(trial, &error, "");
     } else {
-        report_reload_result_and_run_next(trial, NULL, warnings);
+        finish_reload(trial, NULL, warnings);
     }
 }
 
-static void on_config_check_timeout(evutil_socket_t fd, short what, void *arg)
+static void on_check_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct reload_trial *trial = arg;
     struct baton_error error;
 
     (void)fd;
     (void)what;
-    child_kill_and_detach(trial->child);
+    child_kill(trial->child);
     trial->child = NULL;
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
-    report_reload_result_and_run_next(trial, &error, "");
+    finish_reload(trial, &error, "");
 }
 
 /* ---- Starting a check ---- */
@@ -171,8 +171,7 @@ static bool make_absolute_path(const char *file, char *path, size_t size)
            snprintf(path, size, "%s/%s", here, file) < (int)size;
 }
 
-static enum baton_err spawn_config_check_process(
-    struct reload_trial *trial, struct baton_error *error)
+static enum baton_err spawn_check(struct reload_trial *trial, struct baton_error *error)
 {
     struct timeval timeout = {
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
@@ -187,7 +186,7 @@ static enum baton_err spawn_config_check_process(
         .program = {.argv = argv, .sweep = true},
         .input_file = "/proc/self/exe",
         .output_max = TRIAL_OUTPUT_MAX,
-        .done = apply_config_if_check_passed,
+        .done = on_check_exited,
         .arg = trial,
     };
 
@@ -208,27 +207,25 @@ static enum baton_err spawn_config_check_process(
 }
 
 /* Returns BATON_REFUSED while a move or another operation of any group is in progress. */
-static enum baton_err check_no_move_in_progress(
-    const struct daemon *daemon, struct baton_error *error)
+static enum baton_err require_idle(const struct daemon *daemon, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     int i;
 
     for (i = 0; i < daemon->n_groups && err == BATON_OK; i++) {
-        err = group_check_reload_allowed(controller_group(daemon->controller[i]), error);
+        err = group_check_reload(controller_group(daemon->controller[i]), error);
     }
     return err;
 }
 
-static void start_config_check(struct reload_trial *trial)
+static void start_check(struct reload_trial *trial)
 {
     struct baton_error error = {0};
 
-    notify_systemd_reloading();
+    notify_reloading();
     /* Skip the check if the reload would be refused anyway; a running move also needs the CPU. */
-    if (check_no_move_in_progress(trial->daemon, &error) != BATON_OK ||
-        spawn_config_check_process(trial, &error) != BATON_OK) {
-        report_reload_result_and_run_next(trial, &error, "");
+    if (require_idle(trial->daemon, &error) != BATON_OK || spawn_check(trial, &error) != BATON_OK) {
+        finish_reload(trial, &error, "");
     }
 }
 
@@ -247,23 +244,23 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
     if (trial->child != NULL) {
         trial->pending = true;
     } else {
-        start_config_check(trial);
+        start_check(trial);
     }
 }
 
 /* ---- Creation and destruction ---- */
 
-struct reload_trial *reload_config_checker_new(struct daemon *daemon)
+struct reload_trial *reload_trial_new(struct daemon *daemon)
 {
     struct reload_trial *trial = calloc(1, sizeof *trial);
 
     trial->daemon = daemon;
     trial->children = children_new(daemon->base);
-    trial->deadline = evtimer_new(daemon->base, on_config_check_timeout, trial);
+    trial->deadline = evtimer_new(daemon->base, on_check_timeout, trial);
     return trial;
 }
 
-void reload_config_checker_free(struct reload_trial *trial)
+void reload_trial_free(struct reload_trial *trial)
 {
     struct baton_error error;
 
@@ -271,9 +268,9 @@ void reload_config_checker_free(struct reload_trial *trial)
         return;
     }
     baton_fail(&error, BATON_REFUSED, "batond is exiting");
-    answer_waiting_reload_requests(&trial->waiters, &error, "");
-    answer_waiting_reload_requests(&trial->next_waiters, &error, "");
+    answer_requests(&trial->waiters, &error, "");
+    answer_requests(&trial->next_waiters, &error, "");
     event_free(trial->deadline);
-    children_kill_all_and_free(trial->children, TRIAL_END_MS);
+    children_free(trial->children, TRIAL_END_MS);
     free(trial);
 }

@@ -31,7 +31,7 @@ struct guarded_group *armed_group_find(struct guardian *g, const char *name)
     return NULL;
 }
 
-static bool is_disarmed_or_stopped(const struct guarded_group *guarded)
+static bool is_idle(const struct guarded_group *guarded)
 {
     return guarded->state == GUARDIAN_DISARMED || guarded->state == GUARDIAN_FIRED;
 }
@@ -39,14 +39,14 @@ static bool is_disarmed_or_stopped(const struct guarded_group *guarded)
 bool armed_group_any_armed(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
-        if (!is_disarmed_or_stopped(&g->guarded[i])) {
+        if (!is_idle(&g->guarded[i])) {
             return true;
         }
     }
     return false;
 }
 
-bool armed_group_any_stop_running(const struct guardian *g)
+bool armed_group_any_stopping(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING) {
@@ -59,7 +59,7 @@ bool armed_group_any_stop_running(const struct guardian *g)
 /* ---- Requests ------------------------------------------------------------------------- */
 
 /* Returns an unused entry of the group table, or else that of a disarmed group; NULL if none. */
-static struct guarded_group *find_free_group_table_entry(struct guardian *g)
+static struct guarded_group *find_free_entry(struct guardian *g)
 {
     if (g->n_guarded < GUARDIAN_GROUPS_MAX) {
         char *memory =
@@ -71,16 +71,16 @@ static struct guarded_group *find_free_group_table_entry(struct guardian *g)
         }
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        if (is_disarmed_or_stopped(&g->guarded[i])) {
+        if (is_idle(&g->guarded[i])) {
             return &g->guarded[i];
         }
     }
     return NULL;
 }
 
-struct guarded_group *armed_group_add_disarmed(struct guardian *g, const char *name)
+struct guarded_group *armed_group_add(struct guardian *g, const char *name)
 {
-    struct guarded_group *guarded = find_free_group_table_entry(g);
+    struct guarded_group *guarded = find_free_entry(g);
 
     if (guarded != NULL) {
         *guarded =
@@ -94,8 +94,7 @@ struct guarded_group *armed_group_add_disarmed(struct guardian *g, const char *n
 /* Disarms the previous name of a renamed group, recognized by identical stop commands. The old
  * name's lease is no longer renewed, and its expiry must not stop resources that the group now owns
  * under the new name. */
-static void disarm_old_name_of_renamed_group(
-    struct guardian *g, const struct guarded_group *guarded)
+static void disarm_old_name(struct guardian *g, const struct guarded_group *guarded)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         struct guarded_group *old = &g->guarded[i];
@@ -116,7 +115,7 @@ const char *armed_group_arm(
     if (guarded == NULL && stop_list == NULL) {
         return "baton-guardian was not given the commands that stop this group's service";
     }
-    guarded = guarded != NULL ? guarded : armed_group_add_disarmed(g, request->group);
+    guarded = guarded != NULL ? guarded : armed_group_add(g, request->group);
     if (guarded == NULL) {
         return "baton-guardian can't supervise another group: its limit is reached, or memory ran "
                "out";
@@ -134,7 +133,7 @@ const char *armed_group_arm(
     guarded->epoch = request->epoch;
     guarded->fired_ms = guarded->finished_ms = 0;
     if (request->epoch > 0) {
-        disarm_old_name_of_renamed_group(g, guarded);
+        disarm_old_name(g, guarded);
     }
     return request->until_ms <= now_ms
                ? "too late: the deadline has passed, so the guardian stops the service now"
@@ -162,12 +161,12 @@ const char *armed_group_disarm(struct guardian *g, const struct guardian_request
 #define log_alert(g, guarded, format, ...)                                                         \
     logger_write(g, (guarded)->name, LOG_ALERT, "group %s: " format, (guarded)->name, __VA_ARGS__)
 
-static void remove_floating_addresses(struct guardian *g, struct guarded_group *guarded)
+static void remove_addresses(struct guardian *g, struct guarded_group *guarded)
 {
     struct stop_list_line line;
 
     guarded->address_remains = false;
-    for (const char *at = guarded->stop_list; stop_list_read_header_line(&at, &line);) {
+    for (const char *at = guarded->stop_list; stop_list_read_header(&at, &line);) {
         const char *interface;
         bool removed = false;
         int failed;
@@ -175,8 +174,8 @@ static void remove_floating_addresses(struct guardian *g, struct guarded_group *
         if (strcmp(line.key, "address") != 0) {
             continue;
         }
-        interface = guardian_split_ip_and_interface(line.value);
-        failed = address_remove_from_interface(line.value, interface, &removed);
+        interface = guardian_split_address(line.value);
+        failed = address_remove(line.value, interface, &removed);
         if (failed != 0) {
             guarded->address_remains = true;
             log_alert(
@@ -190,7 +189,7 @@ static void remove_floating_addresses(struct guardian *g, struct guarded_group *
     }
 }
 
-static void finish_service_stop_attempt(
+static void finish_stop(
     struct guardian *g, struct guarded_group *guarded, bool stopped, int64_t now_ms)
 {
     guarded->finished_ms = now_ms;
@@ -213,8 +212,7 @@ static void finish_service_stop_attempt(
 }
 
 /* Logs the outcome of a stop command with the start of its stderr, and closes the stderr file. */
-static void log_stop_command_outcome(
-    struct guardian *g, struct guarded_group *guarded, const char *outcome)
+static void log_outcome(struct guardian *g, struct guarded_group *guarded, const char *outcome)
 {
     char errors[256] = "";
 
@@ -233,34 +231,33 @@ static void log_stop_command_outcome(
         errors);
 }
 
-static void start_stop_command(
+static void start_command(
     struct guardian *g, struct guarded_group *guarded, enum stop_stage stage, int64_t now_ms)
 {
     guarded->stage = stage;
     guarded->errors = memfd_create("stderr", MFD_CLOEXEC);
     guarded->pid = stop_command_spawn(g, guarded, stage_names[stage]);
     if (guarded->pid < 0) {
-        log_stop_command_outcome(g, guarded, strerrordesc_np(errno));
-        finish_service_stop_attempt(g, guarded, false, now_ms);
+        log_outcome(g, guarded, strerrordesc_np(errno));
+        finish_stop(g, guarded, false, now_ms);
     }
 }
 
-static void run_next_stop_command(
+static void advance_stop(
     struct guardian *g, struct guarded_group *guarded, bool succeeded, int64_t now_ms)
 {
     if (!succeeded && guarded->stage == STAGE_STOP) {
-        start_stop_command(g, guarded, STAGE_KILL, now_ms);
+        start_command(g, guarded, STAGE_KILL, now_ms);
     } else if (
         succeeded && guarded->stage != STAGE_SYNC &&
-        stop_list_has_header_key(guarded->stop_list, "share")) {
-        start_stop_command(g, guarded, STAGE_SYNC, now_ms);
+        stop_list_has_key(guarded->stop_list, "share")) {
+        start_command(g, guarded, STAGE_SYNC, now_ms);
     } else {
-        finish_service_stop_attempt(g, guarded, succeeded, now_ms);
+        finish_stop(g, guarded, succeeded, now_ms);
     }
 }
 
-static void begin_service_stop_attempt(
-    struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+static void begin_stop(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
     if (guarded->state == GUARDIAN_ARMED) {
         guarded->fired_ms = now_ms;
@@ -272,15 +269,15 @@ static void begin_service_stop_attempt(
     }
     guarded->state = GUARDIAN_FIRING;
     guarded->began_ms = now_ms;
-    remove_floating_addresses(g, guarded);
-    if (stop_list_get_shell_script(guarded->stop_list)[0] == 0) {
-        finish_service_stop_attempt(g, guarded, true, now_ms);
+    remove_addresses(g, guarded);
+    if (stop_list_script(guarded->stop_list)[0] == 0) {
+        finish_stop(g, guarded, true, now_ms);
     } else {
-        start_stop_command(g, guarded, STAGE_STOP, now_ms);
+        start_command(g, guarded, STAGE_STOP, now_ms);
     }
 }
 
-int64_t armed_group_next_deadline_ms(const struct guarded_group *guarded)
+int64_t armed_group_deadline_ms(const struct guarded_group *guarded)
 {
     switch (guarded->state) {
     case GUARDIAN_ARMED:
@@ -298,27 +295,27 @@ int64_t armed_group_next_deadline_ms(const struct guarded_group *guarded)
     }
 }
 
-void armed_group_enforce_deadline(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+void armed_group_enforce(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
-    if (now_ms < armed_group_next_deadline_ms(guarded)) {
+    if (now_ms < armed_group_deadline_ms(guarded)) {
         return;
     }
     if (guarded->state != GUARDIAN_FIRING) {
-        begin_service_stop_attempt(g, guarded, now_ms);
+        begin_stop(g, guarded, now_ms);
         return;
     }
     /* Don't wait for the process: SIGKILL does not end one that hangs in the kernel. */
     kill(-guarded->pid, SIGKILL);
-    log_stop_command_outcome(g, guarded, "timed out");
-    run_next_stop_command(g, guarded, false, now_ms);
+    log_outcome(g, guarded, "timed out");
+    advance_stop(g, guarded, false, now_ms);
 }
 
-void armed_group_on_child_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms)
+void armed_group_on_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING && g->guarded[i].pid == pid) {
-            log_stop_command_outcome(g, &g->guarded[i], status == 0 ? "done" : "failed");
-            run_next_stop_command(g, &g->guarded[i], status == 0, now_ms);
+            log_outcome(g, &g->guarded[i], status == 0 ? "done" : "failed");
+            advance_stop(g, &g->guarded[i], status == 0, now_ms);
             return;
         }
     }

@@ -75,38 +75,37 @@ int64_t guardian_now_ms(void); /* Returns CLOCK_BOOTTIME in ms. */
 
 struct guarded_group *armed_group_find(struct guardian *g, const char *name);
 /* Adds a disarmed group without stop commands. Returns NULL if the table or memory is full. */
-struct guarded_group *armed_group_add_disarmed(struct guardian *g, const char *name);
+struct guarded_group *armed_group_add(struct guardian *g, const char *name);
 /* Arm or disarm the forced stop of a group's service, for batond. Return NULL or an error. */
 const char *armed_group_arm(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms);
 const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request);
-/* Returns the time at which armed_group_enforce_deadline must be called next. */
-int64_t armed_group_next_deadline_ms(const struct guarded_group *guarded);
-void armed_group_enforce_deadline(
-    struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
+/* Returns the time at which armed_group_enforce must be called next. */
+int64_t armed_group_deadline_ms(const struct guarded_group *guarded);
+void armed_group_enforce(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
 /* Continues stopping the service after a stop command has exited. An unknown PID is ignored. */
-void armed_group_on_child_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms);
+void armed_group_on_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms);
 /* True if any group is armed, stopping or failed to stop; the guardian must not exit then. */
 bool armed_group_any_armed(const struct guardian *g);
 /* True if a stop command is running. Only this process, its parent, can wait for it. */
-bool armed_group_any_stop_running(const struct guardian *g);
+bool armed_group_any_stopping(const struct guardian *g);
 
 /* ---- restart.c: restarts the guardian without leaving an armed group unguarded ---- */
 
 /* Begins a guardian restart: the parent exits, and a forked child guards in the meantime. */
-void fork_interim_guardian_and_exit(struct guardian *g);
+void restart_begin(struct guardian *g);
 /* During a restart, accepts the new guardian's connection and sends it the state. */
-void accept_new_guardian_and_send_state(struct guardian *g);
+void restart_accept(struct guardian *g);
 /* During a restart, reads the new guardian's acknowledgement, and exits if it has taken over. */
-void exit_if_new_guardian_acknowledged(struct guardian *g);
-void close_guardian_restart_socket(struct guardian *g);
+void restart_finish(struct guardian *g);
+void restart_close(struct guardian *g);
 /* Saves the groups to a file, for the next guardian in case this process is killed. */
-void save_guardian_state_file(struct guardian *g);
+void restart_save_state(struct guardian *g);
 /* Loads the saved groups, or the state of an interim guardian, at startup. Blocks while the interim
  * guardian runs a stop command. Returns false if the interim guardian stays in charge; this process
  * must then exit. */
-bool take_over_from_old_guardian(struct guardian *g);
+bool restart_load_state(struct guardian *g);
 
 /* ---- stop_command.c ---- */
 
@@ -123,7 +122,7 @@ pid_t stop_command_spawn(
 const char *watchdog_configure(
     struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
 int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms);
-void watchdog_feed_if_due(struct guardian *g, int64_t now_ms);
+void watchdog_feed(struct guardian *g, int64_t now_ms);
 /* Closes the watchdog device; if no group is armed, disables it first ("magic close"). */
 void watchdog_close(struct guardian *g);
 
@@ -131,9 +130,9 @@ void watchdog_close(struct guardian *g);
 
 /* Starts the logger process, which writes to g->log_path (NULL: stderr) and to syslog. Returns
  * false with errno on failure. */
-bool logger_fork_writer_process(struct guardian *g);
+bool logger_start(struct guardian *g);
 /* Closes the socket to a logger that has exited. The next log line starts a new logger. */
-void logger_close_socket_to_writer_process(struct guardian *g);
+void logger_close(struct guardian *g);
 /* Logs one line with a syslog priority. Never blocks: the line is dropped if the logger lags. */
 void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
@@ -145,7 +144,7 @@ void logger_write(struct guardian *g, const char *group, int priority, const cha
 /* Runs the event loop until an exit was requested and no group is armed. */
 void guardian_run_loop(struct guardian *g);
 /* True if the socket's peer is root or the guardian's own user. Logs a warning otherwise. */
-bool guardian_is_trusted_client(struct guardian *g, int fd);
+bool guardian_trusts_client(struct guardian *g, int fd);
 
 /* Locks the memory and sets real-time priority (main.c). A forked child inherits neither. */
 void guardian_become_realtime(struct guardian *g);

@@ -31,7 +31,7 @@ struct log_packet {
 /* ---- The logger process ---- */
 
 /* Appends a line to the log file, which is reopened each time in case it was rotated. */
-static void append_to_log_file(const char *path, pid_t pid, const char *text)
+static void write_file(const char *path, pid_t pid, const char *text)
 {
     char line[LOG_LINE_MAX + 128], when[DATE_SIZE];
     int fd = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640) : 2, len;
@@ -66,12 +66,12 @@ static void write_syslog(pid_t pid, int priority, const char *text)
     close(fd);
 }
 
-static void run_logger_process_loop(int from, const char *path, pid_t pid)
+static void run_logger(int from, const char *path, pid_t pid)
 {
     struct log_packet packet;
     struct journald_line line = {
         .message = packet.text, .group = packet.group, .event = "guardian"};
-    bool in_journal = journald_is_connected_to_fd(STDERR_FILENO);
+    bool in_journal = journald_is_stream(STDERR_FILENO);
     ssize_t n;
 
     for (;;) {
@@ -84,7 +84,7 @@ static void run_logger_process_loop(int from, const char *path, pid_t pid)
         }
         /* Skip stderr if it goes to the systemd journal, which would get the line twice. */
         if (path != NULL || getenv("JOURNAL_STREAM") == NULL) {
-            append_to_log_file(path, pid, packet.text);
+            write_file(path, pid, packet.text);
         }
         line.priority = packet.priority;
         if (!in_journal || !journald_send(&line)) {
@@ -93,7 +93,7 @@ static void run_logger_process_loop(int from, const char *path, pid_t pid)
     }
 }
 
-bool logger_fork_writer_process(struct guardian *g)
+bool logger_start(struct guardian *g)
 {
     pid_t guardian = getpid();
     int pair[2];
@@ -116,14 +116,14 @@ bool logger_fork_writer_process(struct guardian *g)
         sigprocmask(SIG_SETMASK, &all, NULL);
         dup2(pair[1], 3);
         close_range(4, ~0U, 0);
-        run_logger_process_loop(3, g->log_path, guardian);
+        run_logger(3, g->log_path, guardian);
     }
     close(pair[1]);
     g->log = pair[0];
     return true;
 }
 
-void logger_close_socket_to_writer_process(struct guardian *g)
+void logger_close(struct guardian *g)
 {
     close(g->log);
     g->log = -1;
@@ -150,7 +150,7 @@ void logger_write(struct guardian *g, const char *group, int priority, const cha
         }
     }
     if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= LOGGER_RESTART_MS) {
-        logger_fork_writer_process(g);
+        logger_start(g);
     }
     send(g->log, &packet, offsetof(struct log_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

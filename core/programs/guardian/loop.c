@@ -38,7 +38,7 @@ int64_t guardian_now_ms(void)
 
 /* ---- The connection to the daemon ---- */
 
-static void close_daemon_connection(struct guardian *g)
+static void close_connection(struct guardian *g)
 {
     if (g->daemon >= 0) {
         close(g->daemon);
@@ -56,7 +56,7 @@ static void format_stop_result(const struct guarded_group *guarded, char *text, 
         guarded->name, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
-static void send_response_to_daemon(
+static void send_response(
     struct guardian *g, int fd, const struct guardian_head *head, enum guardian_result result,
     const char *group, const char *text)
 {
@@ -85,11 +85,11 @@ static void send_response_to_daemon(
         format_stop_result(guarded, message.text, sizeof message.text);
     }
     if (send(fd, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && fd == g->daemon) {
-        close_daemon_connection(g); /* the daemon is not reading its responses; it may reconnect */
+        close_connection(g); /* the daemon is not reading its responses; it may reconnect */
     }
 }
 
-static void execute_daemon_request(
+static void execute_request(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms)
 {
@@ -110,12 +110,12 @@ static void execute_daemon_request(
         break;
     }
     done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->watchdog.fd >= 0);
-    send_response_to_daemon(
+    send_response(
         g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
 }
 
 /* Reads and executes one request of the daemon. Returns false if no more can be read now. */
-static bool read_and_execute_request(struct guardian *g)
+static bool serve_request(struct guardian *g)
 {
     static struct guardian_message message;
     const struct guardian_request *request = &message.request;
@@ -124,7 +124,7 @@ static bool read_and_execute_request(struct guardian *g)
 
     if (n <= 0) {
         if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
-            close_daemon_connection(g); /* EOF or an error; armed groups stay armed */
+            close_connection(g); /* EOF or an error; armed groups stay armed */
         }
         return false;
     }
@@ -134,23 +134,23 @@ static bool read_and_execute_request(struct guardian *g)
         bool has_head = n >= (ssize_t)sizeof request->head && request->head.magic == GUARDIAN_MAGIC;
 
         guardian_log(g, LOG_WARNING, "the daemon sent %s; closing its connection", problem);
-        send_response_to_daemon(
+        send_response(
             g, g->daemon, has_head ? &request->head : NULL, GUARDIAN_BAD_REQUEST, NULL, problem);
-        close_daemon_connection(g);
+        close_connection(g);
         return false;
     }
-    execute_daemon_request(
+    execute_request(
         g, request, (size_t)n > sizeof *request ? message.stop_list : NULL, guardian_now_ms());
     return g->daemon >= 0;
 }
 
-static void read_and_execute_requests(struct guardian *g)
+static void serve_requests(struct guardian *g)
 {
-    for (int i = 0; i < LOOP_MESSAGES_MAX && g->daemon >= 0 && read_and_execute_request(g); i++) {
+    for (int i = 0; i < LOOP_MESSAGES_MAX && g->daemon >= 0 && serve_request(g); i++) {
     }
 }
 
-bool guardian_is_trusted_client(struct guardian *g, int fd)
+bool guardian_trusts_client(struct guardian *g, int fd)
 {
     struct ucred credentials = {.uid = (uid_t)-1};
     socklen_t len = sizeof credentials;
@@ -165,7 +165,7 @@ bool guardian_is_trusted_client(struct guardian *g, int fd)
     return false;
 }
 
-static void accept_daemon_connection(struct guardian *g)
+static void accept_connection(struct guardian *g)
 {
     struct sockaddr_un from;
     socklen_t from_len = sizeof from;
@@ -175,10 +175,10 @@ static void accept_daemon_connection(struct guardian *g)
     if (fd < 0) {
         return;
     }
-    if (!guardian_is_trusted_client(g, fd)) {
+    if (!guardian_trusts_client(g, fd)) {
         close(fd);
     } else if (g->daemon >= 0) {
-        send_response_to_daemon(
+        send_response(
             g, fd, NULL, GUARDIAN_BUSY, NULL,
             "another batond is already connected to baton-guardian");
         close(fd);
@@ -197,9 +197,9 @@ static void reap_children(struct guardian *g)
 
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         if (pid == g->logger) {
-            logger_close_socket_to_writer_process(g);
+            logger_close(g);
         }
-        armed_group_on_child_exit(g, pid, status, guardian_now_ms());
+        armed_group_on_exit(g, pid, status, guardian_now_ms());
     }
 }
 
@@ -226,13 +226,13 @@ static void handle_signals(struct guardian *g)
 
 /* ---- The loop --------------------------------------------------------------------------- */
 
-static void set_timer_to_next_deadline(const struct guardian *g)
+static void set_timer(const struct guardian *g)
 {
     int64_t due_ms = watchdog_next_feed_ms(g, guardian_now_ms());
     struct itimerspec when = {0};
 
     for (int i = 0; i < g->n_guarded; i++) {
-        int64_t each_ms = armed_group_next_deadline_ms(&g->guarded[i]);
+        int64_t each_ms = armed_group_deadline_ms(&g->guarded[i]);
 
         due_ms = each_ms < due_ms ? each_ms : due_ms;
     }
@@ -244,7 +244,7 @@ static void set_timer_to_next_deadline(const struct guardian *g)
     timerfd_settime(g->timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-static void enforce_deadlines_and_feed_watchdog(struct guardian *g)
+static void handle_deadlines(struct guardian *g)
 {
     uint64_t expirations;
 
@@ -252,9 +252,9 @@ static void enforce_deadlines_and_feed_watchdog(struct guardian *g)
         expirations = 0; /* the timer has not expired; check the deadlines anyway */
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        armed_group_enforce_deadline(g, &g->guarded[i], guardian_now_ms());
+        armed_group_enforce(g, &g->guarded[i], guardian_now_ms());
     }
-    watchdog_feed_if_due(g, guardian_now_ms());
+    watchdog_feed(g, guardian_now_ms());
 }
 
 void guardian_run_loop(struct guardian *g)
@@ -268,39 +268,39 @@ void guardian_run_loop(struct guardian *g)
             [WAIT_DAEMON] = {.fd = running ? g->daemon : -1, .events = POLLIN},
             [WAIT_LISTENER] = {.fd = running ? g->listener : -1, .events = POLLIN},
             [WAIT_RESTART] =
-                {.fd = running && !armed_group_any_stop_running(g) ? g->restart_listener : -1,
+                {.fd = running && !armed_group_any_stopping(g) ? g->restart_listener : -1,
                  .events = POLLIN},
             [WAIT_SUCCESSOR] = {.fd = g->successor, .events = POLLIN},
         };
 
-        set_timer_to_next_deadline(g);
+        set_timer(g);
         if (poll(wait, WAITS, -1) < 0 && errno != EINTR) {
             guardian_log(g, LOG_ALERT, "poll: %s", strerrordesc_np(errno));
         }
         if (wait[WAIT_SUCCESSOR].revents != 0) {
-            exit_if_new_guardian_acknowledged(g);
+            restart_finish(g);
         }
         if (wait[WAIT_SIGNALS].revents != 0) {
             handle_signals(g);
         }
         if (wait[WAIT_DAEMON].revents != 0 || wait[WAIT_LISTENER].revents != 0) {
-            read_and_execute_requests(g);
+            serve_requests(g);
         }
         /* Accept after reading: the daemon may have just closed its old connection. */
         if (wait[WAIT_LISTENER].revents != 0) {
-            accept_daemon_connection(g);
+            accept_connection(g);
         }
         if (wait[WAIT_RESTART].revents != 0) {
-            accept_new_guardian_and_send_state(g);
+            restart_accept(g);
         }
-        enforce_deadlines_and_feed_watchdog(g);
+        handle_deadlines(g);
         if (g->successor < 0) {
-            save_guardian_state_file(g);
+            restart_save_state(g);
         }
-        if (g->restarting && armed_group_any_armed(g) && !armed_group_any_stop_running(g)) {
+        if (g->restarting && armed_group_any_armed(g) && !armed_group_any_stopping(g)) {
             g->restarting = false;
-            fork_interim_guardian_and_exit(g);
+            restart_begin(g);
         }
     }
-    close_daemon_connection(g);
+    close_connection(g);
 }

@@ -72,7 +72,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 
 /* Takes the lock file that allows only one guardian per socket. Unlike flock(), an fcntl() lock is
  * not inherited by a child that briefly outlives the guardian. */
-static int acquire_single_instance_lock(struct guardian *g)
+static int lock_instance(struct guardian *g)
 {
     struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     char path[GUARDIAN_PATH_MAX + 8];
@@ -119,7 +119,7 @@ static int listen_on_socket(struct guardian *g)
 }
 
 /* Routes SIGTERM, SIGUSR2 and SIGCHLD to a signalfd, and ignores other terminating signals. */
-static bool route_signals_to_signalfd(struct guardian *g)
+static bool open_signalfd(struct guardian *g)
 {
     static const int ignored[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGPIPE, SIGUSR1,
                                   SIGTSTP, SIGTTIN, SIGTTOU, SIGALRM};
@@ -201,7 +201,7 @@ void guardian_become_realtime(struct guardian *g)
     }
 }
 
-static void set_oom_seccomp_and_realtime(struct guardian *g)
+static void harden_process(struct guardian *g)
 {
     char why[160];
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -222,7 +222,7 @@ static void set_oom_seccomp_and_realtime(struct guardian *g)
     guardian_become_realtime(g);
 }
 
-static void warn_if_in_daemon_cgroup(struct guardian *g)
+static void check_cgroup(struct guardian *g)
 {
     char text[1024];
     int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
@@ -246,7 +246,7 @@ __attribute__((weak)) void guardian_on_started(void)
 {
 }
 
-static void redirect_stdio_to_null(struct guardian *g)
+static void discard_stdio(struct guardian *g)
 {
     for (int fd = 0; fd <= 2; fd++) {
         dup2(g->null, fd);
@@ -255,7 +255,7 @@ static void redirect_stdio_to_null(struct guardian *g)
 
 static int init_guardian(struct guardian *g, const struct options *options)
 {
-    int rc = use_activated_socket(g) ? STATUS_OK : acquire_single_instance_lock(g);
+    int rc = use_activated_socket(g) ? STATUS_OK : lock_instance(g);
 
     if (rc != STATUS_OK) {
         return rc;
@@ -267,14 +267,14 @@ static int init_guardian(struct guardian *g, const struct options *options)
             g->instance = (uint64_t)guardian_now_ms() << 20 | (uint64_t)getpid();
         }
     }
-    if (g->null < 3 || g->timer < 0 || !route_signals_to_signalfd(g)) {
+    if (g->null < 3 || g->timer < 0 || !open_signalfd(g)) {
         return report_errno("can't create", "file descriptors");
     }
     rc = g->activated ? STATUS_OK : listen_on_socket(g);
     if (rc == STATUS_OK && options->detach) {
-        redirect_stdio_to_null(g); /* the caller reads the guardian's output until EOF */
+        discard_stdio(g); /* the caller reads the guardian's output until EOF */
     }
-    if (rc == STATUS_OK && !logger_fork_writer_process(g)) {
+    if (rc == STATUS_OK && !logger_start(g)) {
         rc = report_errno("can't start", "the logger process");
     }
     return rc;
@@ -306,9 +306,9 @@ int main(int argc, char **argv)
     }
     rc = rc == STATUS_OK ? init_guardian(g, &options) : rc;
     if (rc == STATUS_OK) {
-        set_oom_seccomp_and_realtime(g);
-        warn_if_in_daemon_cgroup(g);
-        rc = take_over_from_old_guardian(g) ? STATUS_OK : STATUS_ALREADY_RUNNING;
+        harden_process(g);
+        check_cgroup(g);
+        rc = restart_load_state(g) ? STATUS_OK : STATUS_ALREADY_RUNNING;
     }
     if (ready_fd >= 0) {
         unsigned char byte = (unsigned char)rc;
@@ -326,6 +326,6 @@ int main(int argc, char **argv)
     if (!g->activated && g->restart_listener < 0) {
         unlink(options.socket);
     }
-    close_guardian_restart_socket(g);
+    restart_close(g);
     return STATUS_OK;
 }

@@ -51,7 +51,7 @@ union fd_buffer {
 
 /* Builds the address of the restart socket. With socket activation it is in the runtime directory,
  * because the directory of the main socket may not be writable. */
-static bool build_restart_socket_address(const struct guardian *g, struct sockaddr_un *address)
+static bool build_address(const struct guardian *g, struct sockaddr_un *address)
 {
     const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
 
@@ -63,11 +63,11 @@ static bool build_restart_socket_address(const struct guardian *g, struct sockad
                directory != NULL ? directory : g->socket_path) < sizeof address->sun_path;
 }
 
-static void unlink_restart_socket(const struct guardian *g)
+static void unlink_socket(const struct guardian *g)
 {
     struct sockaddr_un address;
 
-    if (build_restart_socket_address(g, &address)) {
+    if (build_address(g, &address)) {
         unlink(address.sun_path);
     }
 }
@@ -82,20 +82,20 @@ static void close_fd(int *fd)
 
 /* ---- The old process ---- */
 
-static bool listen_for_new_guardian(struct guardian *g)
+static bool open_listener(struct guardian *g)
 {
     struct sockaddr_un address;
 
-    unlink_restart_socket(g);
+    unlink_socket(g);
     g->restart_listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    return g->restart_listener >= 0 && build_restart_socket_address(g, &address) &&
+    return g->restart_listener >= 0 && build_address(g, &address) &&
            bind(g->restart_listener, (struct sockaddr *)&address, sizeof address) == 0 &&
            listen(g->restart_listener, 4) == 0;
 }
 
-void fork_interim_guardian_and_exit(struct guardian *g)
+void restart_begin(struct guardian *g)
 {
-    pid_t pid = listen_for_new_guardian(g) ? fork() : -1;
+    pid_t pid = open_listener(g) ? fork() : -1;
 
     if (pid > 0) {
         _exit(EXIT_SUCCESS);
@@ -109,9 +109,8 @@ void fork_interim_guardian_and_exit(struct guardian *g)
         close_fd(&g->restart_listener);
         return;
     }
-    logger_close_socket_to_writer_process(
-        g); /* The old logger process was the parent's child, so start a new one. */
-    logger_fork_writer_process(g);
+    logger_close(g); /* The old logger process was the parent's child, so start a new one. */
+    logger_start(g);
     guardian_become_realtime(g);
     guardian_log(
         g, LOG_NOTICE,
@@ -120,7 +119,7 @@ void fork_interim_guardian_and_exit(struct guardian *g)
 
 /* ---- The interim guardian ---- */
 
-static bool write_guarded_groups_to_fd(const struct guardian *g, int fd)
+static bool write_groups(const struct guardian *g, int fd)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *from = &g->guarded[i];
@@ -145,7 +144,7 @@ static bool write_guarded_groups_to_fd(const struct guardian *g, int fd)
     return ftruncate(fd, lseek(fd, 0, SEEK_CUR)) == 0;
 }
 
-static bool send_state_to_new_guardian(const struct guardian *g, int groups)
+static bool send_state(const struct guardian *g, int groups)
 {
     struct saved_guardian saved = {
         .head = {.magic = GUARDIAN_MAGIC, .version = GUARDIAN_VERSION},
@@ -173,19 +172,18 @@ static bool send_state_to_new_guardian(const struct guardian *g, int groups)
     return sendmsg(g->successor, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof saved;
 }
 
-void accept_new_guardian_and_send_state(struct guardian *g)
+void restart_accept(struct guardian *g)
 {
     int groups;
 
     /* cppcheck-suppress nullPointer ; accept4 allows NULL for the address */
     g->successor = accept4(g->restart_listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (g->successor < 0 || !guardian_is_trusted_client(g, g->successor)) {
+    if (g->successor < 0 || !guardian_trusts_client(g, g->successor)) {
         close_fd(&g->successor);
         return;
     }
     groups = memfd_create("baton-guardian", MFD_CLOEXEC);
-    if (groups < 0 || !write_guarded_groups_to_fd(g, groups) ||
-        !send_state_to_new_guardian(g, groups)) {
+    if (groups < 0 || !write_groups(g, groups) || !send_state(g, groups)) {
         guardian_log(
             g, LOG_ALERT, "can't send the state to the new guardian: %s", strerrordesc_np(errno));
         close_fd(&g->successor);
@@ -193,7 +191,7 @@ void accept_new_guardian_and_send_state(struct guardian *g)
     close_fd(&groups);
 }
 
-void exit_if_new_guardian_acknowledged(struct guardian *g)
+void restart_finish(struct guardian *g)
 {
     char byte;
 
@@ -203,17 +201,17 @@ void exit_if_new_guardian_acknowledged(struct guardian *g)
     close_fd(&g->successor);
 }
 
-void close_guardian_restart_socket(struct guardian *g)
+void restart_close(struct guardian *g)
 {
     if (g->restart_listener >= 0) {
-        unlink_restart_socket(g);
+        unlink_socket(g);
         close_fd(&g->restart_listener);
     }
 }
 
 /* ---- The successor ---- */
 
-static bool read_guarded_groups_from_fd(struct guardian *g, int fd, int count)
+static bool read_groups(struct guardian *g, int fd, int count)
 {
     lseek(fd, 0, SEEK_SET);
     for (int i = 0; i < count; i++) {
@@ -224,7 +222,7 @@ static bool read_guarded_groups_from_fd(struct guardian *g, int fd, int count)
             return false;
         }
         saved.name[sizeof saved.name - 1] = 0;
-        to = armed_group_add_disarmed(g, saved.name);
+        to = armed_group_add(g, saved.name);
         if (to == NULL || read(fd, to->stop_list, STOP_LIST_MAX) != STOP_LIST_MAX) {
             return false;
         }
@@ -241,7 +239,7 @@ static bool read_guarded_groups_from_fd(struct guardian *g, int fd, int count)
     return true;
 }
 
-static bool receive_old_guardian_state(struct guardian *g, int from)
+static bool receive_state(struct guardian *g, int from)
 {
     struct saved_guardian saved;
     union fd_buffer control = {.bytes = {0}};
@@ -261,7 +259,7 @@ static bool receive_old_guardian_state(struct guardian *g, int from)
         return false;
     }
     memcpy(fds, control.bytes + CMSG_LEN(0), sizeof fds);
-    ok = read_guarded_groups_from_fd(g, fds[0], saved.n_groups);
+    ok = read_groups(g, fds[0], saved.n_groups);
     close(fds[0]);
     g->instance = saved.instance;
     g->connection = saved.connection;
@@ -276,21 +274,21 @@ static bool receive_old_guardian_state(struct guardian *g, int from)
 }
 
 /* Connects to the interim guardian, which runs during a restart. Returns -1 if there is none. */
-static int connect_to_old_guardian(struct guardian *g)
+static int connect_to_interim(struct guardian *g)
 {
     struct sockaddr_un address;
     int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 
-    if (fd >= 0 && (!build_restart_socket_address(g, &address) ||
+    if (fd >= 0 && (!build_address(g, &address) ||
                     connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
-                    !guardian_is_trusted_client(g, fd))) {
+                    !guardian_trusts_client(g, fd))) {
         close_fd(&fd);
     }
     return fd;
 }
 
 /* Opens the file of saved groups. Returns -1 on error, or if there is no runtime directory. */
-static int open_guardian_state_file(const struct guardian *g)
+static int open_state_file(const struct guardian *g)
 {
     const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
     char path[PATH_MAX];
@@ -303,11 +301,11 @@ static int open_guardian_state_file(const struct guardian *g)
 }
 
 /* Empties the state file if the write fails: an old deadline would stop a service without cause. */
-void save_guardian_state_file(struct guardian *g)
+void restart_save_state(struct guardian *g)
 {
-    int fd = open_guardian_state_file(g);
+    int fd = open_state_file(g);
 
-    if (fd >= 0 && !write_guarded_groups_to_fd(g, fd)) {
+    if (fd >= 0 && !write_groups(g, fd)) {
         const char *why = strerrordesc_np(errno);
 
         guardian_log(
@@ -318,12 +316,12 @@ void save_guardian_state_file(struct guardian *g)
 }
 
 /* Loads the groups that a killed guardian has saved. An interrupted stop is run again. */
-static void load_guardian_state_file(struct guardian *g)
+static void load_state_file(struct guardian *g)
 {
-    int fd = open_guardian_state_file(g);
+    int fd = open_state_file(g);
 
     if (fd >= 0) {
-        read_guarded_groups_from_fd(g, fd, GUARDIAN_GROUPS_MAX); /* reads until EOF */
+        read_groups(g, fd, GUARDIAN_GROUPS_MAX); /* reads until EOF */
         close(fd);
     }
     for (int i = 0; i < g->n_guarded; i++) {
@@ -338,26 +336,26 @@ static void load_guardian_state_file(struct guardian *g)
     }
 }
 
-bool take_over_from_old_guardian(struct guardian *g)
+bool restart_load_state(struct guardian *g)
 {
-    int fd = connect_to_old_guardian(g);
+    int fd = connect_to_interim(g);
     bool ok;
 
     if (fd < 0) {
-        load_guardian_state_file(g);
+        load_state_file(g);
         return true;
     }
-    ok = receive_old_guardian_state(g, fd);
+    ok = receive_state(g, fd);
     if (ok) {
         /* If send() fails, the interim guardian has died; the received state is still used. */
         send(fd, "", 1, MSG_NOSIGNAL);
-        unlink_restart_socket(g);
+        unlink_socket(g);
         guardian_log(g, LOG_NOTICE, "restarted, and took over from the previous process");
     }
     close(fd);
     if (!ok) {
         /* The interim guardian may have exited meanwhile, because no group is armed any more. */
-        fd = connect_to_old_guardian(g);
+        fd = connect_to_interim(g);
         ok = fd < 0;
         close_fd(&fd);
     }

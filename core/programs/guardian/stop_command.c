@@ -24,7 +24,7 @@ static void reset_oom_score(void)
 
 /* Executes the stop script. The script is passed in the environment, because `pkill -f` in a stop
  * command would match it on the command line. */
-static void exec_service_stop_script(const struct guarded_group *guarded, const char *stage)
+static void exec_script(const struct guarded_group *guarded, const char *stage)
 {
     char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];
     char script[sizeof "BATON_SCRIPT=" + STOP_LIST_MAX];
@@ -34,14 +34,13 @@ static void exec_service_stop_script(const struct guarded_group *guarded, const 
 
     snprintf(group, sizeof group, "BATON_GROUP=%s", guarded->name);
     snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, guarded->epoch);
-    snprintf(
-        script, sizeof script, "BATON_SCRIPT=%s", stop_list_get_shell_script(guarded->stop_list));
+    snprintf(script, sizeof script, "BATON_SCRIPT=%s", stop_list_script(guarded->stop_list));
     execle(
         "/bin/sh", "sh", "-c", "eval \"unset BATON_SCRIPT; $BATON_SCRIPT\"", "sh", stage,
         (char *)NULL, env);
 }
 
-static void reset_signals_and_fds_before_exec(int null, int errors)
+static void prepare_child(int null, int errors)
 {
     sigset_t none;
 
@@ -64,9 +63,8 @@ pid_t stop_command_spawn(struct guardian *g, const struct guarded_group *guarded
     pid_t pid = fork();
 
     if (pid == 0) {
-        reset_signals_and_fds_before_exec(
-            g->null, guarded->errors >= 0 ? guarded->errors : g->null);
-        exec_service_stop_script(guarded, stage);
+        prepare_child(g->null, guarded->errors >= 0 ? guarded->errors : g->null);
+        exec_script(guarded, stage);
         _exit(127);
     }
     if (pid > 0) {

@@ -28,7 +28,7 @@
 #define WATCHDOG_EARLY_MS 20 /* margin between the last watchdog keepalive and its deadline */
 
 /* Returns the latest time at which the watchdog may still be fed. */
-static int64_t watchdog_last_allowed_feed_ms(const struct guardian *g)
+static int64_t feed_deadline_ms(const struct guardian *g)
 {
     int64_t last_ms = GUARDIAN_NEVER_MS;
 
@@ -50,7 +50,7 @@ static int64_t watchdog_last_allowed_feed_ms(const struct guardian *g)
 
 int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms)
 {
-    int64_t last_ms = watchdog_last_allowed_feed_ms(g);
+    int64_t last_ms = feed_deadline_ms(g);
     int64_t next_ms = g->watchdog.fed_ms + g->watchdog.timeout_ms / 3;
 
     if (g->watchdog.fd < 0 || now_ms > last_ms) {
@@ -62,7 +62,7 @@ int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms)
     return next_ms <= last_ms ? next_ms : GUARDIAN_NEVER_MS;
 }
 
-void watchdog_feed_if_due(struct guardian *g, int64_t now_ms)
+void watchdog_feed(struct guardian *g, int64_t now_ms)
 {
     if (now_ms < watchdog_next_feed_ms(g, now_ms)) {
         return;
@@ -173,7 +173,7 @@ const char *watchdog_configure(
             g, LOG_NOTICE,
             "the watchdog %s is enabled; it resets the machine if not fed for %" PRId64 " ms", path,
             g->watchdog.timeout_ms);
-        watchdog_feed_if_due(g, now_ms);
+        watchdog_feed(g, now_ms);
     }
     return failed;
 }

@@ -27,12 +27,11 @@ int main(void)
     if (geteuid() == 0) {
         return report_error("refusing to run as root: hooks must run without privileges");
     }
-    privileges_forbid_dumps_and_ambient();
+    privileges_harden();
     if (!syscall_filter_load(why, sizeof why)) {
         report_error(why);
     }
-    if (runner_serve_spawn_requests(
-            activated_fd >= 0 ? activated_fd : STDIN_FILENO, activated_fd >= 0, &error) !=
+    if (runner_serve(activated_fd >= 0 ? activated_fd : STDIN_FILENO, activated_fd >= 0, &error) !=
         BATON_OK) {
         return report_error(error.text);
     }

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-void child_set_up_exit_with_parent(pid_t parent)
+void child_exit_with_parent(pid_t parent)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
@@ -52,7 +52,7 @@ static enum baton_err run_in_child(
     }
     pid = fork();
     if (pid == 0) {
-        child_set_up_exit_with_parent(parent);
+        child_exit_with_parent(parent);
         job(arg);
         _exit(0);
     }
@@ -77,7 +77,7 @@ struct list_job {
     struct baton_error error;
 };
 
-static void build_fault_list_in_child(void *arg)
+static void build_fault_list(void *arg)
 {
     struct list_job *list_job = arg;
     const struct explore_setup *setup = list_job->setup;
@@ -88,20 +88,19 @@ static void build_fault_list_in_child(void *arg)
     if (list_job->err == BATON_OK) {
         bool more = true;
 
-        player_restore_initial_state(player, SEQUENCE_ONE);
+        player_reset(player, SEQUENCE_ONE);
         /* simulate until one of the pooled controllers has acquired the group */
-        while (more && run_find_first_live_controller(player->run) == NULL) {
-            run_simulate_next_event(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
+        while (more && run_first_controller(player->run) == NULL) {
+            run_next_event(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
         }
-        list_job->bound_ms = setup->bound_ms > 0
-                                 ? setup->bound_ms
-                                 : explore_allowed_recovery_ms(
-                                       policy_get_parsed_definition(controller_policy(
-                                           run_find_first_live_controller(player->run))),
-                                       setup->run.peers);
+        list_job->bound_ms =
+            setup->bound_ms > 0
+                ? setup->bound_ms
+                : explore_allowed_recovery_ms(
+                      policy_definition(controller_policy(run_first_controller(player->run))),
+                      setup->run.peers);
         player->bound_ms = list_job->bound_ms;
-        list_job->err =
-            fault_list_generate_for_policy(&list_job->fault_list, player, &list_job->error);
+        list_job->err = fault_list_generate(&list_job->fault_list, player, &list_job->error);
     }
 }
 
@@ -109,12 +108,12 @@ enum baton_err child_build_fault_list(
     const struct explore_setup *setup, struct limit *limit, struct fault_list **fault_list,
     int64_t *bound_ms, struct baton_error *error)
 {
-    struct list_job *list_job = pages_mmap_anonymous(sizeof *list_job, true);
+    struct list_job *list_job = pages_new(sizeof *list_job, true);
     enum baton_err err;
 
     list_job->setup = setup;
     list_job->limit = limit;
-    err = run_in_child(build_fault_list_in_child, list_job, setup, limit, error);
+    err = run_in_child(build_fault_list, list_job, setup, limit, error);
     if (err == BATON_OK && list_job->err != BATON_OK) {
         err = baton_fail(error, list_job->err, "%s", list_job->error.text);
     }
@@ -145,7 +144,7 @@ struct report_job { /* shared with the child process that writes the failing sce
     char text[SCENARIO_TEXT_MAX];
 };
 
-static void shrink_and_describe_failure(void *arg)
+static void report_failure(void *arg)
 {
     struct report_job *report_job = arg;
     const struct work *work = report_job->work;
@@ -159,31 +158,30 @@ static void shrink_and_describe_failure(void *arg)
     }
     player->limit = work->limit;
     work->limit->at_ms += work->limit->at_ms > 0 ? REPORT_MORE_MS : 0;
-    failure->cut = !shrink_fault_sequence(player, &found->sequence, &found->verdict);
-    text = format_failure_as_lua_scenario(player, &found->sequence, &found->verdict, found->seed);
+    failure->cut = !shrink_sequence(player, &found->sequence, &found->verdict);
+    text = scenario_writer_format(player, &found->sequence, &found->verdict, found->seed);
     summary_describe_failure(
-        run_get_simulator(player->run), &found->sequence, &found->verdict, failure->summary,
+        run_get_sim(player->run), &found->sequence, &found->verdict, failure->summary,
         sizeof failure->summary);
     failure->kind = found->verdict.kind;
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
     failure->faults = found->sequence.n;
     /* a truncated scenario won't replay */
     snprintf(report_job->text, sizeof report_job->text, "%s", text);
-    failure->replays =
-        scenario_reproduces_failure(player, text, &found->verdict, &report_job->error);
+    failure->replays = scenario_writer_verify(player, text, &found->verdict, &report_job->error);
     failure->untried = !failure->replays && report_job->error.code == BATON_TIMEOUT;
 }
 
-enum baton_err child_fork_to_shrink_and_report_failure(
+enum baton_err child_report_failure(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error)
 {
-    struct report_job *report_job = pages_mmap_anonymous(sizeof *report_job, true);
+    struct report_job *report_job = pages_new(sizeof *report_job, true);
     enum baton_err err;
 
     report_job->work = work;
     report_job->found = found;
-    err = run_in_child(shrink_and_describe_failure, report_job, work->setup, work->limit, error);
+    err = run_in_child(report_failure, report_job, work->setup, work->limit, error);
     if (err == BATON_OK) {
         *failure = report_job->failure;
         failure->seed = found->seed;

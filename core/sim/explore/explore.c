@@ -44,13 +44,13 @@ const char *explore_failure_name(enum explore_failure_kind kind)
 
 int64_t explore_allowed_recovery_ms(const struct policy_table *table, const struct sim_peers *peers)
 {
-    return OUTAGE_MAX_MS + policy_max_move_duration_ms(table) +
+    return OUTAGE_MAX_MS + policy_max_move_ms(table) +
            (peers != NULL ? 2 * peers->times.ttl_ms : 0);
 }
 
 /* ---- Prefixes ------------------------------------------------------------------------------- */
 
-static void fault_prefix_list_free(struct list *list)
+static void free_prefixes(struct list *list)
 {
     int64_t i;
 
@@ -62,7 +62,7 @@ static void fault_prefix_list_free(struct list *list)
 }
 
 /* Queues the fault sequences that a work unit has tried, to be extended by one more fault. */
-static void queue_sequences_for_extension(
+static void queue_prefixes(
     struct search *search, const struct prefix *from, struct unit_result *result)
 {
     int i;
@@ -116,7 +116,7 @@ static bool report_progress(void *arg, int64_t runs, int64_t units)
 
 /* Merges the results of a batch of work units in order. Returns false if the search must end. A
  * unit that hit the time limit does not end the merge: a later one may have found a failure. */
-static bool merge_work_unit_results(
+static bool merge_results(
     struct search *search, int64_t first, int64_t n, struct unit_result *results,
     struct unit_result *found)
 {
@@ -135,7 +135,7 @@ static bool merge_work_unit_results(
             visited_add(search->seen, result->key[k].key, result->key[k].takes_ms);
         }
         if (search->work.prefix != NULL) {
-            queue_sequences_for_extension(search, &search->work.prefix[first + i], result);
+            queue_prefixes(search, &search->work.prefix[first + i], result);
         }
         if (result->failed || result->broken) {
             *found = *result;
@@ -152,7 +152,7 @@ static bool merge_work_unit_results(
 }
 
 /* Runs the work units of one search depth, or the random ones. Sets `found` if a run fails. */
-static enum baton_err run_search_level_in_workers(
+static enum baton_err run_level(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     struct work *work = &search->work;
@@ -170,10 +170,10 @@ static enum baton_err run_search_level_in_workers(
     while (err == BATON_OK && more && first < work->n_units) {
         int64_t n = work->n_units - first < BATCH ? work->n_units - first : BATCH;
 
-        err = worker_pool_run_work_units(
-            worker_pool, first, first + n, results, report_progress, search, error);
+        err =
+            worker_pool_run(worker_pool, first, first + n, results, report_progress, search, error);
         if (err == BATON_OK || err == BATON_REFUSED) {
-            more = merge_work_unit_results(search, first, n, results, found);
+            more = merge_results(search, first, n, results, found);
         }
         for (i = 0; i < n; i++) {
             work_unit_result_fini(&results[i]);
@@ -200,7 +200,7 @@ static bool is_search_done(const struct search *search, const struct unit_result
            !search->result->complete;
 }
 
-static enum baton_err run_breadth_first_search(
+static enum baton_err search_breadth_first(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     const struct explore_setup *setup = search->setup;
@@ -215,7 +215,7 @@ static enum baton_err run_breadth_first_search(
                            : setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS
                                                           : SEQUENCE_STARTS - 1;
     search->work.bare = search->work.keep_points = true;
-    err = run_search_level_in_workers(search, found, error);
+    err = run_level(search, found, error);
     search->work.bare = false;
     for (level = 1; level <= setup->faults && err == BATON_OK && !is_search_done(search, found);
          level++) {
@@ -225,8 +225,8 @@ static enum baton_err run_breadth_first_search(
         search->work.prefix = prefixes->prefix;
         search->work.n_units = prefixes->n;
         search->work.keep_points = level < setup->faults;
-        err = run_search_level_in_workers(search, found, error);
-        fault_prefix_list_free(prefixes);
+        err = run_level(search, found, error);
+        free_prefixes(prefixes);
     }
     search->work.prefix = NULL;
     return err;
@@ -252,7 +252,7 @@ static void init_search(struct search *search, const struct explore_setup *setup
 }
 
 /* Stores in the result how long the search took, and whether it was complete or interrupted. */
-static void store_search_duration_and_status(const struct search *search)
+static void finish_search(const struct search *search)
 {
     struct explore_result *result = search->result;
 
@@ -261,7 +261,7 @@ static void store_search_duration_and_status(const struct search *search)
     result->complete = result->complete && !result->interrupted;
     snprintf(
         result->livelock, sizeof result->livelock, "%s",
-        result->failed ? "" : time_limit_get_livelock_description(search->limit));
+        result->failed ? "" : time_limit_get_reason(search->limit));
 }
 
 enum baton_err explore(
@@ -281,27 +281,27 @@ enum baton_err explore(
     if (err != BATON_OK) {
         goto out;
     }
-    result->omits_unkillable = !explore_tries_unkillable_process(setup);
+    result->omits_unkillable = !explore_tries_unkillable(setup);
     result->bound_ms = search.work.bound_ms;
     search.work.fault_list = search.fault_list;
-    err = run_breadth_first_search(&search, found, error);
+    err = search_breadth_first(&search, found, error);
     if (err == BATON_OK && !is_search_done(&search, found) && setup->seeds > 0) {
         result->done.level = 0;
         result->done.random = true;
         search.work.n_units = (setup->seeds + UNIT_SEEDS - 1) / UNIT_SEEDS;
-        err = run_search_level_in_workers(&search, found, error);
+        err = run_level(&search, found, error);
     }
     if (err == BATON_OK && found->broken) {
         err = baton_fail(
             error, BATON_BUG, "a simulation run could not be executed: %s", found->verdict.text);
     } else if (err == BATON_OK && found->failed) {
         result->failed = true;
-        err = child_fork_to_shrink_and_report_failure(&search.work, found, &result->failure, error);
+        err = child_report_failure(&search.work, found, &result->failure, error);
     }
 out:
-    store_search_duration_and_status(&search);
+    finish_search(&search);
     for (i = 0; i <= EXPLORE_FAULTS_MAX; i++) {
-        fault_prefix_list_free(&search.cost[i]);
+        free_prefixes(&search.cost[i]);
     }
     child_free_fault_list(search.fault_list);
     visited_free(search.seen);

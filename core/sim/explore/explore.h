@@ -6,7 +6,7 @@
  *
  * A run starts with one node serving; a start with none or two counts as a fault. Faults are
  * injected at *injection points*: directly after each decision point
- * (run_count_fault_injection_points), and when the run has settled. A run has *settled* when no
+ * (run_count_decisions), and when the run has settled. A run has *settled* when no
  * move is in progress, no probe is changing its status, and each probe with an interval of up to
  * EXPLORE_PATIENCE_MS has run again. Anything slower (a failback after ten minutes, a probe once a
  * minute) is not waited for. Once the run has settled, or EXPLORE_FAULT_MAX_MS after the last
@@ -114,7 +114,7 @@ void explore_result_fini(struct explore_result *result);
 
 /* Returns true if the faults include a process that survives a kill. They don't for peers without a
  * watchdog, where no policy could end that process when the lease expires. */
-bool explore_tries_unkillable_process(const struct explore_setup *setup);
+bool explore_tries_unkillable(const struct explore_setup *setup);
 
 const char *explore_failure_name(enum explore_failure_kind kind);
 

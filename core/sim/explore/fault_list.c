@@ -39,8 +39,7 @@ static const struct fault_spec lifecycle_specs[] = {
 
 /* ---- Adding actions ------------------------------------------------------------------------ */
 
-static int find_fault_list_index(
-    const struct fault_list *fault_list, const struct scenario_action *action)
+static int find_action(const struct fault_list *fault_list, const struct scenario_action *action)
 {
     int i;
 
@@ -52,10 +51,10 @@ static int find_fault_list_index(
     return -1;
 }
 
-static void fault_list_add(
+static void add_action(
     struct fault_list *fault_list, const struct scenario_action *action, bool is_undo)
 {
-    if (fault_list->n < FAULT_LIST_MAX && find_fault_list_index(fault_list, action) < 0) {
+    if (fault_list->n < FAULT_LIST_MAX && find_action(fault_list, action) < 0) {
         struct fault_item *item = &fault_list->item[fault_list->n++];
 
         memset(item, 0, sizeof *item);
@@ -65,7 +64,7 @@ static void fault_list_add(
     }
 }
 
-struct scenario_action *init_empty_scenario_action(
+struct scenario_action *fault_list_init_action(
     struct scenario_action *action, enum scenario_action_kind kind)
 {
     memset(action, 0, sizeof *action);
@@ -79,7 +78,7 @@ static void init_fault_action(struct scenario_action *action, const struct fault
 {
     const struct sim_fault_definition *row = sim_fault_definition(spec->kind);
 
-    init_empty_scenario_action(action, SCENARIO_FAULT);
+    fault_list_init_action(action, SCENARIO_FAULT);
     action->fault.kind = spec->kind;
     if (row->in_ms) {
         action->fault.ms = (int64_t)(spec->size * 1000);
@@ -97,11 +96,11 @@ static void add_fault(
     init_fault_action(&action, spec);
     action.fault.place = place;
     snprintf(action.fault.what, sizeof action.fault.what, "%s", what);
-    fault_list_add(fault_list, &action, false);
+    add_action(fault_list, &action, false);
 }
 
 /* True for a floating address that gets no faults: only the first two and the last one do. */
-static bool is_floating_ip_exempt_from_faults(const struct sim *sim, const char *resource)
+static bool is_exempt_address(const struct sim *sim, const char *resource)
 {
     for (int i = 2; i < sim->n_addresses - 1; i++) {
         if (strcmp(resource, "address") != 0 && strcmp(resource, sim->address[i].resource) == 0) {
@@ -129,15 +128,14 @@ static void add_node_faults(
 
             if (sim_is_service_resource(resource) && shape != SIM_SHAPE_RESOURCE) {
                 add_fault(fault_list, spec, SIM_NODE + i, resource[7] == ':' ? resource + 8 : "");
-            } else if (
-                shape == SIM_SHAPE_RESOURCE && !is_floating_ip_exempt_from_faults(sim, resource)) {
+            } else if (shape == SIM_SHAPE_RESOURCE && !is_exempt_address(sim, resource)) {
                 add_fault(fault_list, spec, SIM_NODE + i, resource);
             }
         }
     }
 }
 
-void fault_list_add_link_fault(
+void fault_list_add_link(
     struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
     bool one_way)
 {
@@ -147,7 +145,7 @@ void fault_list_add_link_fault(
     action.fault.place = place;
     action.fault.other = other;
     action.fault.one_way = one_way;
-    fault_list_add(fault_list, &action, false);
+    add_action(fault_list, &action, false);
 }
 
 /* Adds a fault for each network link that the controller uses, and for those to the file share. */
@@ -159,24 +157,24 @@ static void add_link_faults(
     int i;
 
     if (site->self != NULL) {
-        fault_list_add_peer_link_faults(fault_list, sim, site, spec);
+        fault_list_peers_add_links(fault_list, sim, site, spec);
         return;
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, false);
+        fault_list_add_link(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, false);
         if (is_cut) {
-            fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, true);
-            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_CONTROLLER, true);
+            fault_list_add_link(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, true);
+            fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_CONTROLLER, true);
         }
         if (site->share != NULL && is_cut) {
-            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
+            fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
         }
     }
     if (sim->has_replica && is_cut) {
-        fault_list_add_link_fault(fault_list, spec, SIM_NODE, SIM_NODE + 1, false);
+        fault_list_add_link(fault_list, spec, SIM_NODE, SIM_NODE + 1, false);
     }
     if (site->gateway != NULL || site->n_ping_hosts > 0) {
-        fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_GATEWAY, false);
+        fault_list_add_link(fault_list, spec, SIM_CONTROLLER, SIM_GATEWAY, false);
     }
 }
 
@@ -197,7 +195,7 @@ static void add_command_fault(
 static void add_faults_of_kind(
     struct fault_list *fault_list, const struct player *player, const struct fault_spec *spec)
 {
-    const struct sim *sim = run_get_simulator(player->run);
+    const struct sim *sim = run_get_sim(player->run);
     const struct site *site = player->setup->run.site;
     int i;
 
@@ -256,10 +254,10 @@ static void add_daemon_kills(struct fault_list *fault_list, int at)
     size_t i;
 
     for (i = 0; i < sizeof kills / sizeof kills[0]; i++) {
-        init_empty_scenario_action(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
+        fault_list_init_action(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
         action.keep_records = kills[i].kept;
         action.at = at;
-        fault_list_add(fault_list, &action, false);
+        add_action(fault_list, &action, false);
     }
 }
 
@@ -271,12 +269,12 @@ static void add_config_edits(struct fault_list *fault_list, const struct run_set
     struct scenario_action action;
 
     for (int edit = SCENARIO_EDIT_COMMANDS; edit <= last; edit++) {
-        init_empty_scenario_action(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
-        fault_list_add(fault_list, &action, false);
+        fault_list_init_action(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
+        add_action(fault_list, &action, false);
         action.kind = SCENARIO_KILL;
         action.restart_ms = 5000;
         for (action.at = daemons > 0 ? 0 : GROUP_NOBODY; action.at < daemons; action.at++) {
-            fault_list_add(fault_list, &action, false);
+            add_action(fault_list, &action, false);
         }
     }
 }
@@ -287,13 +285,13 @@ static void add_second_group_actions(struct fault_list *fault_list, const struct
     struct scenario_action action;
 
     for (int node = 0; node < run->site->n_nodes; node++) {
-        init_empty_scenario_action(&action, SCENARIO_JOIN)->second = true;
+        fault_list_init_action(&action, SCENARIO_JOIN)->second = true;
         action.fault.place = SIM_NODE + node;
-        fault_list_add(fault_list, &action, false);
+        add_action(fault_list, &action, false);
         action.kind = SCENARIO_FAULT;
         action.fault.kind = SIM_CUT;
         action.fault.other = run->peers != NULL ? SIM_STORE : SIM_CONTROLLER;
-        fault_list_add(fault_list, &action, false);
+        add_action(fault_list, &action, false);
     }
 }
 
@@ -302,11 +300,11 @@ static void add_operator_command(
 {
     struct scenario_action action;
 
-    init_empty_scenario_action(&action, SCENARIO_COMMAND)->command = command;
+    fault_list_init_action(&action, SCENARIO_COMMAND)->command = command;
     action.at = at;
     action.node = node;
     snprintf(action.reason, sizeof action.reason, "explored");
-    fault_list_add(fault_list, &action, false);
+    add_action(fault_list, &action, false);
 }
 
 static void add_operator_commands(struct fault_list *fault_list, int at, int n_nodes)
@@ -330,16 +328,16 @@ static void add_undo_actions(struct fault_list *fault_list)
     int i, n = fault_list->n;
 
     for (i = 0; i < n; i++) {
-        if (fault_list_get_undo_action(&fault_list->item[i].action, &action)) {
-            fault_list_add(fault_list, &action, true);
-            fault_list->item[i].undo = find_fault_list_index(fault_list, &action);
+        if (fault_list_get_undo(&fault_list->item[i].action, &action)) {
+            add_action(fault_list, &action, true);
+            fault_list->item[i].undo = find_action(fault_list, &action);
         }
     }
 }
 
 /* ---- Discovering the policy's effects ------------------------------------------------------ */
 
-static void simulate_single_action(
+static void simulate_action(
     struct player *player, enum sequence_start start, const struct scenario_action *action)
 {
     struct sequence *sequence = calloc(1, sizeof *sequence);
@@ -349,26 +347,26 @@ static void simulate_single_action(
         sequence->start = start;
         sequence->repaired_ms = -1;
         if (action != NULL) {
-            fault_sequence_add(sequence, 30000, action, false);
+            sequence_add(sequence, 30000, action, false);
         }
-        player_run_fault_sequence(player, sequence, &verdict);
+        player_run_sequence(player, sequence, &verdict);
     }
     free(sequence);
     player->sequence = NULL;
 }
 
-static int compare_policy_command_names(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
 /* Collects the names of the policy's state-changing commands, by simulating each operator command,
  * each crash, and each manual start and stop once. */
-static void collect_policy_command_names(struct fault_list *fault_list, struct player *player)
+static void collect_command_names(struct fault_list *fault_list, struct player *player)
 {
     int i;
 
-    simulate_single_action(player, SEQUENCE_NONE, NULL);
+    simulate_action(player, SEQUENCE_NONE, NULL);
     for (i = 0; i < fault_list->n; i++) {
         const struct scenario_action *action = &fault_list->item[i].action;
 
@@ -376,16 +374,14 @@ static void collect_policy_command_names(struct fault_list *fault_list, struct p
             (action->kind == SCENARIO_FAULT &&
              (action->fault.kind == SIM_CRASH || action->fault.kind == SIM_CRASH_SERVICE ||
               action->fault.kind == SIM_BRING_DOWN || action->fault.kind == SIM_BRING_UP))) {
-            simulate_single_action(player, SEQUENCE_ONE, action);
+            simulate_action(player, SEQUENCE_ONE, action);
         }
     }
-    qsort(
-        player->effect, (size_t)player->n_effects, sizeof player->effect[0],
-        compare_policy_command_names);
+    qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_names);
 }
 
 /* Adds the faults that exist only if two controllers share the group. */
-static void add_controller_pool_faults(struct fault_list *fault_list, const struct player *player)
+static void add_pool_faults(struct fault_list *fault_list, const struct player *player)
 {
     static const struct fault_spec of_store[] = {
         {SIM_LOSE_STORE, 0}, {SIM_RESTORE_STORE_LATE, 0}, {SIM_ROLL_BACK_STORE, 0}};
@@ -397,14 +393,14 @@ static void add_controller_pool_faults(struct fault_list *fault_list, const stru
     }
     for (int place = SIM_CONTROLLER; place <= SIM_CONTROLLER2; place++) {
         for (size_t i = 0; i < sizeof of_link / sizeof of_link[0]; i++) {
-            fault_list_add_link_fault(fault_list, &of_link[i], place, SIM_STORE, false);
+            fault_list_add_link(fault_list, &of_link[i], place, SIM_STORE, false);
         }
-        fault_list_add_link_fault(fault_list, &of_link[0], SIM_STORE, place, true);
+        fault_list_add_link(fault_list, &of_link[0], SIM_STORE, place, true);
     }
     add_fault(fault_list, &(struct fault_spec){SIM_HANG, 0}, SIM_CONTROLLER2, "");
 }
 
-bool explore_tries_unkillable_process(const struct explore_setup *setup)
+bool explore_tries_unkillable(const struct explore_setup *setup)
 {
     return setup->run.peers == NULL || setup->run.peers->times.watchdog_ms > 0;
 }
@@ -413,8 +409,8 @@ bool explore_tries_unkillable_process(const struct explore_setup *setup)
 static void rebuild_fault_list(struct fault_list *fault_list, const struct player *player)
 {
     bool peers = player->setup->run.peers != NULL;
-    int n_nodes = run_get_simulator(player->run)->n_nodes, n = (int)N_FAULT_SPECS, i;
-    const struct fault_spec *spec = peers ? fault_list_get_peer_mode_faults(&n) : specs;
+    int n_nodes = run_get_sim(player->run)->n_nodes, n = (int)N_FAULT_SPECS, i;
+    const struct fault_spec *spec = peers ? fault_list_peers_specs(&n) : specs;
 
     fault_list->n = 0;
     for (i = 0; i < n; i++) {
@@ -422,18 +418,18 @@ static void rebuild_fault_list(struct fault_list *fault_list, const struct playe
     }
     for (size_t j = 0; j < sizeof lifecycle_specs / sizeof lifecycle_specs[0]; j++) {
         if (lifecycle_specs[j].kind != SIM_SURVIVE_KILL ||
-            explore_tries_unkillable_process(player->setup)) {
+            explore_tries_unkillable(player->setup)) {
             add_faults_of_kind(fault_list, player, &lifecycle_specs[j]);
         }
     }
-    if (!peers && get_daemon_group(player->run, 0) != NULL &&
-        get_daemon_group(player->run, 0)->rules.self_fence > 0) {
+    if (!peers && instance_group(player->run, 0) != NULL &&
+        instance_group(player->run, 0)->rules.self_fence > 0) {
         add_faults_of_kind(fault_list, player, &(struct fault_spec){SIM_HANG_WATCHER, 0});
     }
     add_config_edits(fault_list, &player->setup->run);
     add_second_group_actions(fault_list, &player->setup->run);
     if (player->setup->run.pool != NULL) {
-        add_controller_pool_faults(fault_list, player);
+        add_pool_faults(fault_list, player);
         add_daemon_kills(fault_list, 0);
         add_daemon_kills(fault_list, 1);
     } else {
@@ -447,8 +443,7 @@ static void rebuild_fault_list(struct fault_list *fault_list, const struct playe
 }
 
 /* Returns true for a fault that runs a service outside systemd while no check tests its port. */
-static bool is_undetectable_non_systemd_start(
-    const struct sim *sim, const struct scenario_action *action)
+static bool is_undetectable_start(const struct sim *sim, const struct scenario_action *action)
 {
     if (action->kind != SCENARIO_FAULT || action->fault.kind != SIM_RUN_OUTSIDE_UNIT) {
         return false;
@@ -472,17 +467,15 @@ static void drop_impossible_faults(struct fault_list *fault_list, struct player 
     struct checkpoint checkpoint = {0};
     int i, n = 0;
 
-    simulate_single_action(player, SEQUENCE_ONE, NULL);
-    checkpoint_save(player, &checkpoint);
+    simulate_action(player, SEQUENCE_ONE, NULL);
+    player_save_checkpoint(player, &checkpoint);
     for (i = 0; i < fault_list->n; i++) {
-        checkpoint_restore(player, &checkpoint);
-        if (is_undetectable_non_systemd_start(
-                run_get_simulator(player->run), &fault_list->item[i].action)) {
+        player_restore_checkpoint(player, &checkpoint);
+        if (is_undetectable_start(run_get_sim(player->run), &fault_list->item[i].action)) {
             continue;
         }
         if (fault_list->item[i].action.kind != SCENARIO_FAULT ||
-            run_execute_any_scenario_action(player->run, &fault_list->item[i].action, &error) ==
-                BATON_OK) {
+            run_execute_action(player->run, &fault_list->item[i].action, &error) == BATON_OK) {
             memmove(&fault_list->item[n++], &fault_list->item[i], sizeof fault_list->item[0]);
         }
     }
@@ -490,16 +483,16 @@ static void drop_impossible_faults(struct fault_list *fault_list, struct player 
     free(checkpoint.bytes);
 }
 
-enum baton_err fault_list_generate_for_policy(
+enum baton_err fault_list_generate(
     struct fault_list *fault_list, struct player *player, struct baton_error *error)
 {
     char effect[EFFECTS_MAX][SIM_NAME_MAX] = {{0}};
 
     player->effect = effect;
     player->n_effects = 0;
-    simulate_single_action(player, SEQUENCE_ONE, NULL); /* creates the simulated resources */
+    simulate_action(player, SEQUENCE_ONE, NULL); /* creates the simulated resources */
     rebuild_fault_list(fault_list, player);
-    collect_policy_command_names(fault_list, player);
+    collect_command_names(fault_list, player);
     rebuild_fault_list(fault_list, player);
     player->effect = NULL;
     drop_impossible_faults(fault_list, player);
@@ -514,7 +507,7 @@ enum baton_err fault_list_generate_for_policy(
 
 /* ---- Properties of an action ----------------------------------------------------------------- */
 
-bool fault_list_get_undo_action(const struct scenario_action *action, struct scenario_action *undo)
+bool fault_list_get_undo(const struct scenario_action *action, struct scenario_action *undo)
 {
     const struct sim_fault_definition *row;
 
@@ -567,7 +560,7 @@ bool fault_list_is_same_action(const struct scenario_action *a, const struct sce
     }
 }
 
-void fault_list_randomise_magnitude(struct scenario_action *action, double draw)
+void fault_list_randomise(struct scenario_action *action, double draw)
 {
     if (action->kind == SCENARIO_KILL) {
         action->restart_ms = (int64_t)(draw * draw * 40000);
@@ -600,19 +593,19 @@ void fault_list_randomise_magnitude(struct scenario_action *action, double draw)
 }
 
 /* Returns true if a node's fencing token is in the journal, so a replaced machine is detected. */
-static bool is_fencing_token_in_journal(const struct run *run, int node)
+static bool is_token_journalled(const struct run *run, int node)
 {
-    const struct group *group = get_daemon_group(run, 0);
+    const struct group *group = instance_group(run, 0);
 
     return group != NULL && group->node[node].has_token && group->recorded_seq == group->seq;
 }
 
-bool fault_list_is_action_allowed(
+bool fault_list_allows(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action)
 {
-    const struct sim *sim = run_get_simulator(run);
+    const struct sim *sim = run_get_sim(run);
 
-    if (action->edit != SCENARIO_EDIT_NONE && !do_all_journals_list_resources(run)) {
+    if (action->edit != SCENARIO_EDIT_NONE && !edit_is_detectable(run)) {
         return false;
     }
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_STOPPED) {
@@ -621,7 +614,7 @@ bool fault_list_is_action_allowed(
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE &&
         setup->run.peers == NULL) {
-        return is_fencing_token_in_journal(run, action->fault.place - SIM_NODE);
+        return is_token_journalled(run, action->fault.place - SIM_NODE);
     }
-    return setup->run.peers == NULL || fault_list_is_allowed_in_peer_mode(run, action);
+    return setup->run.peers == NULL || fault_list_peers_allows(run, action);
 }

@@ -46,7 +46,7 @@ static const struct fault_spec specs[] = {
     {SIM_POSTPONE, 12},
 };
 
-const struct fault_spec *fault_list_get_peer_mode_faults(int *n)
+const struct fault_spec *fault_list_peers_specs(int *n)
 {
     *n = (int)(sizeof specs / sizeof specs[0]);
     return specs;
@@ -54,7 +54,7 @@ const struct fault_spec *fault_list_get_peer_mode_faults(int *n)
 
 /* Adds a fault for the links to etcd, and for the links between the peers, which they need to agree
  * on the active node when etcd does not answer. */
-void fault_list_add_peer_link_faults(
+void fault_list_peers_add_links(
     struct fault_list *fault_list, const struct sim *sim, const struct site *site,
     const struct fault_spec *spec)
 {
@@ -62,49 +62,49 @@ void fault_list_add_peer_link_faults(
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_STORE, false);
+        fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_STORE, false);
         if (!is_cut) {
             continue;
         }
-        fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_STORE, true);
-        fault_list_add_link_fault(fault_list, spec, SIM_STORE, SIM_NODE + i, true);
+        fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_STORE, true);
+        fault_list_add_link(fault_list, spec, SIM_STORE, SIM_NODE + i, true);
         for (j = 0; j < sim->n_nodes; j++) {
             if (i < j) {
-                fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_NODE + j, false);
+                fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_NODE + j, false);
             }
             if (i != j) {
-                fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_NODE + j, true);
+                fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_NODE + j, true);
             }
         }
         if (site->share != NULL) {
-            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
+            fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
         }
         if (site->gateway != NULL || site->n_ping_hosts > 0) {
-            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_GATEWAY, false);
+            fault_list_add_link(fault_list, spec, SIM_NODE + i, SIM_GATEWAY, false);
         }
     }
 }
 
 /* Returns true if a node's daemon is responsive and its lease has not expired. */
-static bool is_peer_responsive_with_lease(const struct run *run, int node)
+static bool is_peer_live(const struct run *run, int node)
 {
-    struct sim *sim = run_get_simulator(run);
-    const struct group *group = get_daemon_group(run, node);
+    struct sim *sim = run_get_sim(run);
+    const struct group *group = instance_group(run, node);
     const struct group_peers *peers = group != NULL ? group->peers : NULL;
 
     return peers != NULL && !sim_is_daemon_hung(sim, SIM_NODE + node) &&
-           world_now_ms(sim_daemon_io_interface(sim, SIM_NODE + node)) < peers->stop_at_ms;
+           world_now_ms(sim_daemon_world(sim, SIM_NODE + node)) < peers->stop_at_ms;
 }
 
 /* Returns true if all running peers know the current epoch, as they would at an etcd restore. */
-static bool do_all_peers_know_last_epoch(const struct run *run)
+static bool is_epoch_propagated(const struct run *run)
 {
     int64_t epoch;
     int i;
 
-    run_get_node_owning_group(run, &epoch);
+    run_get_owner(run, &epoch);
     for (i = 0; i < run_count_daemons(run); i++) {
-        const struct controller *controller = run_get_daemon_controller(run, i);
+        const struct controller *controller = run_get_controller(run, i);
 
         if (controller != NULL && controller_group(controller)->epoch != epoch) {
             return false;
@@ -114,17 +114,17 @@ static bool do_all_peers_know_last_epoch(const struct run *run)
 }
 
 /* Returns true if a node serves before any lease was granted, so no guardian could stop it. */
-static bool is_serving_before_first_lease(const struct run *run, int node)
+static bool serves_unguarded(const struct run *run, int node)
 {
     int64_t epoch;
 
-    run_get_node_owning_group(run, &epoch);
-    return epoch == 0 && sim_is_node_serving(run_get_simulator(run), node);
+    run_get_owner(run, &epoch);
+    return epoch == 0 && sim_is_node_serving(run_get_sim(run), node);
 }
 
-bool fault_list_is_allowed_in_peer_mode(const struct run *run, const struct scenario_action *action)
+bool fault_list_peers_allows(const struct run *run, const struct scenario_action *action)
 {
-    const struct sim *sim = run_get_simulator(run);
+    const struct sim *sim = run_get_sim(run);
     enum sim_fault_kind kind = action->fault.kind;
     bool fault = action->kind == SCENARIO_FAULT;
     int node = action->kind == SCENARIO_KILL ? action->at
@@ -132,16 +132,16 @@ bool fault_list_is_allowed_in_peer_mode(const struct run *run, const struct scen
                                              : GROUP_NOBODY;
 
     if (fault && kind == SIM_ROLL_BACK_STORE) {
-        return do_all_peers_know_last_epoch(run);
+        return is_epoch_propagated(run);
     }
     if (node < 0) {
         return true;
     }
     if (fault && kind == SIM_KILL_GUARDIAN) {
-        return is_peer_responsive_with_lease(run, node);
+        return is_peer_live(run, node);
     }
     if (!fault || kind == SIM_HANG || kind == SIM_HANG_DAEMON) {
-        return !sim_guardian_is_dead(sim, node) && !is_serving_before_first_lease(run, node);
+        return !sim_guardian_is_dead(sim, node) && !serves_unguarded(run, node);
     }
     return true;
 }

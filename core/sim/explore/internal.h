@@ -12,7 +12,7 @@
 
 /* Maps zeroed memory, which costs nothing until touched. `shared` shares it with child
  * processes. */
-void *pages_mmap_anonymous(size_t size, bool shared);
+void *pages_new(size_t size, bool shared);
 void pages_free(void *pages, size_t size); /* accepts NULL */
 
 /* ---- time_limit.c: the deadline and interruption of a search -------------------------------- */
@@ -32,12 +32,11 @@ bool time_limit_is_reached(const struct limit *limit); /* accepts NULL, which me
 /* Returns true if the current simulation must be aborted. After the search's deadline, it may
  * still use a little CPU time, counted from `began_ms`, so that the first ones finish on a busy
  * machine. */
-bool time_limit_must_abort_run(const struct limit *limit, int64_t began_ms);
-int64_t get_process_cpu_time_ms(void);
+bool time_limit_must_abort(const struct limit *limit, int64_t began_ms);
+int64_t time_limit_cpu_ms(void);
 /* Stores why an aborted simulation would never have ended. Only the first call has an effect. */
-void time_limit_set_abort_reason(struct limit *limit, const char *text);
-const char *time_limit_get_livelock_description(
-    const struct limit *limit); /* "" if none was stored */
+void time_limit_set_reason(struct limit *limit, const char *text);
+const char *time_limit_get_reason(const struct limit *limit); /* "" if none was stored */
 
 /* ---- fault_list.c: the actions to try ------------------------------------------------------- */
 
@@ -60,9 +59,9 @@ struct fault_spec {
     enum sim_fault_kind kind;
     double size; /* fault magnitude in seconds, ppm or loss ratio; 0 if the fault has none */
 };
-struct scenario_action *init_empty_scenario_action(
+struct scenario_action *fault_list_init_action(
     struct scenario_action *action, enum scenario_action_kind kind);
-void fault_list_add_link_fault(
+void fault_list_add_link(
     struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
     bool one_way);
 
@@ -70,24 +69,23 @@ void fault_list_add_link_fault(
 /* Returns false for a fault that disables both a peer and its guardian, after which only a watchdog
  * could stop the service in time. Also returns false for a rollback of etcd before all peers know
  * the current epoch. */
-bool fault_list_is_allowed_in_peer_mode(
-    const struct run *run, const struct scenario_action *action);
-const struct fault_spec *fault_list_get_peer_mode_faults(int *n);
-void fault_list_add_peer_link_faults(
+bool fault_list_peers_allows(const struct run *run, const struct scenario_action *action);
+const struct fault_spec *fault_list_peers_specs(int *n);
+void fault_list_peers_add_links(
     struct fault_list *fault_list, const struct sim *sim, const struct site *site,
     const struct fault_spec *spec);
 
 struct player;
 /* Fills the list with all faults to try on the group's nodes and on its policy's commands. */
-enum baton_err fault_list_generate_for_policy(
+enum baton_err fault_list_generate(
     struct fault_list *fault_list, struct player *player, struct baton_error *error);
 /* Writes the action that undoes `action` to `undo`. Returns false if there is none. */
-bool fault_list_get_undo_action(const struct scenario_action *action, struct scenario_action *undo);
+bool fault_list_get_undo(const struct scenario_action *action, struct scenario_action *undo);
 bool fault_list_is_same_action(const struct scenario_action *a, const struct scenario_action *b);
 /* Gives a fault a random magnitude. `draw` is uniformly distributed between 0 and 1. */
-void fault_list_randomise_magnitude(struct scenario_action *action, double draw);
+void fault_list_randomise(struct scenario_action *action, double draw);
 /* Returns false if injecting a fault now is unrealistic, or if no policy could survive it. */
-bool fault_list_is_action_allowed(
+bool fault_list_allows(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action);
 
 /* ---- sequence.c: the actions of one run --------------------------------------------------- */
@@ -126,11 +124,11 @@ struct prefix {
 };
 
 /* Inserts an action into a fault sequence, after those of the same time. Ignored if it is full. */
-void fault_sequence_add(
+void sequence_add(
     struct sequence *sequence, int64_t at_ms, const struct scenario_action *action, bool repair);
-void fault_sequence_remove(struct sequence *sequence, int index);
+void sequence_remove(struct sequence *sequence, int index);
 /* Generates a random fault sequence from `seed`. */
-void fault_sequence_generate_random(
+void sequence_generate(
     const struct fault_list *fault_list, uint64_t seed, struct sequence *sequence);
 
 /* ---- visited.c: states that have been explored --------------------------------------------- */
@@ -187,7 +185,7 @@ struct verdict {
     char text[GROUP_TEXT_MAX * 2];
 };
 
-static inline bool verdict_is_failure_or_abort(const struct verdict *verdict)
+static inline bool verdict_ends_run(const struct verdict *verdict)
 {
     return verdict->end == PLAY_FAILED || verdict->end == PLAY_ERROR ||
            verdict->end == PLAY_ABORTED;
@@ -238,23 +236,22 @@ enum baton_err player_init(
     struct baton_error *error);
 void player_fini(struct player *player);
 /* Restores the checkpoint at time 0 for the initial state `start`. */
-void player_restore_initial_state(struct player *player, enum sequence_start start);
-void checkpoint_save(struct player *player, struct checkpoint *checkpoint);
-void checkpoint_restore(struct player *player, const struct checkpoint *checkpoint);
+void player_reset(struct player *player, enum sequence_start start);
+void player_save_checkpoint(struct player *player, struct checkpoint *checkpoint);
+void player_restore_checkpoint(struct player *player, const struct checkpoint *checkpoint);
 
 /* Runs all events up to `until_ms`, and checks the invariants after each. */
-void player_simulate_until(struct player *player, int64_t until_ms, struct verdict *verdict);
+void player_run_until(struct player *player, int64_t until_ms, struct verdict *verdict);
 void player_inject_action(
     struct player *player, const struct scenario_action *action, bool repair,
     struct verdict *verdict);
 /* Marks the simulation's state as visited. Returns true if it already was, so the run can end. */
-bool player_test_and_mark_visited(struct player *player);
+bool player_visit_state(struct player *player);
 /* Simulates from the last fault to the end. `keep_points` records times for further faults. */
-void player_simulate_to_end(struct player *player, bool keep_points, struct verdict *verdict);
+void player_run_to_end(struct player *player, bool keep_points, struct verdict *verdict);
 /* Simulates a whole fault sequence from time 0. If the sequence has no repair time, the faults are
  * repaired once the simulation has settled. */
-void player_run_fault_sequence(
-    struct player *player, struct sequence *sequence, struct verdict *verdict);
+void player_run_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* ---- repair.c ----------------------------------------------------------------------------- */
 
@@ -262,9 +259,9 @@ void player_run_fault_sequence(
 void player_repair_faults(struct player *player, struct verdict *verdict);
 
 /* The group of one simulated daemon; NULL while that daemon is down. */
-static inline const struct group *get_daemon_group(const struct run *run, int instance)
+static inline const struct group *instance_group(const struct run *run, int instance)
 {
-    struct controller *controller = run_get_daemon_controller(run, instance);
+    struct controller *controller = run_get_controller(run, instance);
 
     return controller == NULL ? NULL : controller_group(controller);
 }
@@ -275,30 +272,30 @@ static inline const struct group *get_daemon_group(const struct run *run, int in
  * none, or if an operator has to decide first. */
 int liveness_find_startable_node(const struct player *player);
 /* Returns true if a start that takes `ms` is well within each resource's configured timeout. */
-bool is_start_time_within_timeouts(const struct player *player, int64_t ms);
+bool liveness_start_fits_timeouts(const struct player *player, int64_t ms);
 /* Returns true if no operation or job is in progress, and all probes have settled. */
-bool has_simulation_settled(const struct player *player);
+bool player_has_settled(const struct player *player);
 
 /* ---- invariants.c ---- */
 
 /* Returns true if an invariant is broken now, and describes it in `verdict`. */
 bool invariants_check(struct player *player, struct verdict *verdict);
 /* Fails the simulation because no node served, although the node `place` could have. */
-void fail_run_for_avoidable_outage(struct player *player, struct verdict *verdict, int place);
+void invariants_report_outage(struct player *player, struct verdict *verdict, int place);
 /* If the time limit aborted a simulation with endless failovers, stores their description. */
-void invariants_store_livelock_reason(const struct player *player);
+void invariants_record_livelock(const struct player *player);
 /* True if a simulation can end after its repairs: a node serves, or the group is blocked. */
-bool invariants_may_simulation_end(struct player *player, struct verdict *verdict);
+bool invariants_may_end(struct player *player, struct verdict *verdict);
 /* Returns how often a fault may move the service: twice (away and back), or four times for a lossy
  * link, which fails repeatedly. */
-int max_service_moves_for_fault(const struct scenario_action *action);
+int invariants_allowed_moves(const struct scenario_action *action);
 /* Returns a bit mask of the nodes that an action may affect: none, one or all. */
-unsigned invariants_nodes_hit_by_fault(
+unsigned invariants_affected_nodes(
     const struct player *player, const struct scenario_action *action);
 /* Returns true if, after this action, a node that Baton believes stopped may run the service. */
-bool fault_may_start_service_unnoticed(const struct scenario_action *action);
+bool invariants_may_start_unnoticed(const struct scenario_action *action);
 /* Records that a failover to `node` was rolled back. The message `notice` ends with the reason. */
-void invariants_record_failed_failover(struct player *player, int node, const char *notice);
+void invariants_record_rollback(struct player *player, int node, const char *notice);
 /* Checks that a daemon's request stops or fences only the node that its failover step targets. */
 void invariants_check_stop_target(
     struct player *player, int place, const struct world_request *request);
@@ -307,16 +304,15 @@ void invariants_check_stop_target(
 
 /* Minimises a failing fault sequence while it still fails in the same way. Returns false if the
  * time limit was reached first. */
-bool shrink_fault_sequence(
-    struct player *player, struct sequence *sequence, struct verdict *verdict);
+bool shrink_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* Returns a fault sequence as the text of a Lua scenario, which the caller frees with free(). */
-char *format_failure_as_lua_scenario(
+char *scenario_writer_format(
     struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed);
 /* Returns true if the scenario `text` reproduces the failure in `verdict`. If the time limit is
  * reached first, returns false with BATON_TIMEOUT in `error`. */
-bool scenario_reproduces_failure(
+bool scenario_writer_verify(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error);
 
@@ -394,7 +390,7 @@ enum baton_err worker_pool_new(
 /* Runs the work units from `first` to `last` - 1; `results` has a zeroed element for each. `tick`
  * gets the progress several times a second; if it returns false, the result is BATON_REFUSED. */
 typedef bool worker_pool_tick_fn(void *arg, int64_t runs, int64_t units);
-enum baton_err worker_pool_run_work_units(
+enum baton_err worker_pool_run(
     struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
     worker_pool_tick_fn *tick, void *arg, struct baton_error *error);
 void worker_pool_free(struct worker_pool *worker_pool); /* also kills the workers */
@@ -403,7 +399,7 @@ int64_t worker_pool_now_ms(void);
 /* ---- child.c -------------------------------------------------------------------------------- */
 
 /* Makes a child process exit when its parent does. Every child calls this first. */
-void child_set_up_exit_with_parent(pid_t parent);
+void child_exit_with_parent(pid_t parent);
 
 /* Builds the list of faults to try and computes the allowed recovery time, in a child process. */
 enum baton_err child_build_fault_list(
@@ -413,7 +409,7 @@ void child_free_fault_list(struct fault_list *fault_list);
 
 /* Shrinks a failing fault sequence, writes it as a scenario and verifies that this fails too, in a
  * child process. May exceed the time limit slightly. */
-enum baton_err child_fork_to_shrink_and_report_failure(
+enum baton_err child_report_failure(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error);
 

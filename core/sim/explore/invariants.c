@@ -6,11 +6,11 @@
 #define UNSAFE_WAIT_MS 1000 /* delay before an unsafe start fails; a split brain may follow */
 #define ENDLESS_MOVES  100  /* more service moves than a simulation's faults can explain */
 
-static void mark_simulation_failed(
+static void fail_run(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-static void mark_simulation_failed(
+static void fail_run(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
     const char *format, ...)
 {
@@ -33,7 +33,7 @@ static double ms_to_seconds(int64_t ms)
 
 static bool detect_split_brain(struct player *player, struct verdict *verdict)
 {
-    struct sim *sim = run_get_simulator(player->run);
+    struct sim *sim = run_get_sim(player->run);
     char names[GROUP_TEXT_MAX] = "";
     size_t used = 0;
     int i;
@@ -41,7 +41,7 @@ static bool detect_split_brain(struct player *player, struct verdict *verdict)
     if (sim->count.running < 2) {
         return false;
     }
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
     if (sim->count.split_brain_blamed_ms == 0) {
         return false;
     }
@@ -53,7 +53,7 @@ static bool detect_split_brain(struct player *player, struct verdict *verdict)
                 sim->node[i].name);
         }
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_SPLIT_BRAIN, "two nodes serve: %s, at %.3f s", names,
         ms_to_seconds(run_now_ms(player->run)));
     return true;
@@ -61,12 +61,12 @@ static bool detect_split_brain(struct player *player, struct verdict *verdict)
 
 static bool detect_unsafe_start(struct player *player, struct verdict *verdict)
 {
-    const struct sim *sim = run_get_simulator(player->run);
+    const struct sim *sim = run_get_sim(player->run);
 
     if (sim->unsafe.at_ms < 0 || run_now_ms(player->run) < sim->unsafe.at_ms + UNSAFE_WAIT_MS) {
         return false;
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_UNSAFE_START, "%.400s, at %.3f s", sim->unsafe.text,
         ms_to_seconds(sim->unsafe.at_ms));
     return true;
@@ -78,24 +78,24 @@ static bool detect_epoch_decrease(struct player *player, struct verdict *verdict
     struct history *history = &player->history;
     int64_t epoch, before = history->epoch;
 
-    run_get_node_owning_group(player->run, &epoch);
+    run_get_owner(player->run, &epoch);
     history->epoch = epoch;
     if (player->setup->run.peers == NULL || epoch >= before ||
         run_now_ms(player->run) == history->fault_ms) {
         return false;
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_FROZEN, "the epoch decreased from %lld to %lld at %.3f s",
         (long long)before, (long long)epoch, ms_to_seconds(run_now_ms(player->run)));
     return true;
 }
 
-int max_service_moves_for_fault(const struct scenario_action *action)
+int invariants_allowed_moves(const struct scenario_action *action)
 {
     return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
-bool fault_may_start_service_unnoticed(const struct scenario_action *action)
+bool invariants_may_start_unnoticed(const struct scenario_action *action)
 {
     enum sim_fault_kind kind = action->fault.kind;
 
@@ -107,14 +107,14 @@ bool fault_may_start_service_unnoticed(const struct scenario_action *action)
             kind == SIM_LOSE_FENCING_TOKEN);
 }
 
-unsigned invariants_nodes_hit_by_fault(
+unsigned invariants_affected_nodes(
     const struct player *player, const struct scenario_action *action)
 {
     const struct sim_fault *fault = &action->fault;
 
     if (action->kind == SCENARIO_COMMAND ||
         (action->kind == SCENARIO_FAULT && fault->kind == SIM_SLOW_START &&
-         is_start_time_within_timeouts(player, fault->ms))) {
+         liveness_start_fits_timeouts(player, fault->ms))) {
         return 0;
     }
     if (action->kind != SCENARIO_FAULT && action->at != GROUP_NOBODY &&
@@ -135,7 +135,7 @@ unsigned invariants_nodes_hit_by_fault(
 }
 
 /* Keeps only the first line of the failover's error message, without a stack trace. */
-void invariants_record_failed_failover(struct player *player, int node, const char *notice)
+void invariants_record_rollback(struct player *player, int node, const char *notice)
 {
     const char *why = strstr(notice, ": "); /* "failover to server01 failed: …" */
 
@@ -145,16 +145,16 @@ void invariants_record_failed_failover(struct player *player, int node, const ch
 }
 
 /* Fails the simulation if a failover to a fault-free node failed: every later one would too. */
-static bool detect_failed_service_move(struct player *player, struct verdict *verdict)
+static bool detect_failed_move(struct player *player, struct verdict *verdict)
 {
-    struct sim *sim = run_get_simulator(player->run);
+    struct sim *sim = run_get_sim(player->run);
     int node = player->failed;
 
     player->failed = GROUP_NOBODY;
     if (node == GROUP_NOBODY || player->history.affected & 1u << node || !sim->node[node].on) {
         return false;
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_FAILED_MOVE,
         "a move to %s failed at %.3f s, though no fault affected that node: %s",
         sim->node[node].name, ms_to_seconds(run_now_ms(player->run)), player->failed_why);
@@ -162,21 +162,21 @@ static bool detect_failed_service_move(struct player *player, struct verdict *ve
 }
 
 /* Fails the run if a daemon's group is blocked by a bug in the policy or in Baton. */
-static bool detect_group_blocked_by_bug(struct player *player, struct verdict *verdict)
+static bool detect_bug(struct player *player, struct verdict *verdict)
 {
     double now = ms_to_seconds(run_now_ms(player->run));
 
     for (int i = 0; i < run_count_daemons(player->run); i++) {
-        const struct group *group = get_daemon_group(player->run, i);
+        const struct group *group = instance_group(player->run, i);
 
         if (group != NULL && group->blocked == GROUP_BLOCKED_FROZEN) {
-            mark_simulation_failed(
+            fail_run(
                 player, verdict, EXPLORE_FROZEN, "an invariant is broken at %.3f s: %s", now,
                 group->blocked_why);
             return true;
         }
         if (group != NULL && group->blocked == GROUP_BLOCKED_POLICY) {
-            mark_simulation_failed(
+            fail_run(
                 player, verdict, EXPLORE_BROKEN, "the policy broke a rule at %.3f s: %s", now,
                 group->blocked_why);
             return true;
@@ -188,7 +188,7 @@ static bool detect_group_blocked_by_bug(struct player *player, struct verdict *v
 /* Returns true if a group may legitimately wait for an operator after all repairs. An unconfirmed
  * stop no longer excuses an outage, because the node can be checked again. A pause may remain
  * because the daemon was down when it should have been resumed. */
-static bool may_group_wait_for_operator(const struct player *player, const struct group *group)
+static bool may_await_operator(const struct player *player, const struct group *group)
 {
     switch (group->blocked) {
     case GROUP_BLOCKED_UNCONFIRMED:
@@ -205,29 +205,29 @@ static bool may_group_wait_for_operator(const struct player *player, const struc
 }
 
 /* Returns true if any daemon rightly waits for an operator; any peer may be the active node. */
-static bool is_any_operator_wait_justified(const struct player *player)
+static bool is_wait_justified(const struct player *player)
 {
     int i;
 
     for (i = 0; i < run_count_daemons(player->run); i++) {
-        const struct group *group = get_daemon_group(player->run, i);
+        const struct group *group = instance_group(player->run, i);
 
-        if (group != NULL && may_group_wait_for_operator(player, group)) {
+        if (group != NULL && may_await_operator(player, group)) {
             return true;
         }
     }
     return false;
 }
 
-void fail_run_for_avoidable_outage(struct player *player, struct verdict *verdict, int place)
+void invariants_report_outage(struct player *player, struct verdict *verdict, int place)
 {
     int64_t since = player->history.unserved_ms;
 
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though %s could have served all the time",
         ms_to_seconds(run_now_ms(player->run) - since), ms_to_seconds(since),
-        run_get_simulator(player->run)->node[place].name);
+        run_get_sim(player->run)->node[place].name);
 }
 
 static bool detect_long_outage(struct player *player, struct verdict *verdict)
@@ -235,7 +235,7 @@ static bool detect_long_outage(struct player *player, struct verdict *verdict)
     const struct history *history = &player->history;
     int64_t now = run_now_ms(player->run);
     int64_t since = history->unserved_ms;
-    const struct sim *sim = run_get_simulator(player->run);
+    const struct sim *sim = run_get_sim(player->run);
 
     if (history->repaired_ms < 0 || since < 0) {
         return false;
@@ -243,11 +243,10 @@ static bool detect_long_outage(struct player *player, struct verdict *verdict)
     since = since > history->repaired_ms ? since : history->repaired_ms;
     /* The time that a node needs for a slow systemd job does not count as recovery time. */
     since = since > sim->job_ended_ms ? since : sim->job_ended_ms;
-    if (now - since <= player->bound_ms || sim_has_pending_job_or_shutdown(sim) ||
-        is_any_operator_wait_justified(player)) {
+    if (now - since <= player->bound_ms || sim_has_pending_job(sim) || is_wait_justified(player)) {
         return false;
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_NOT_SERVED,
         "nobody serves for %.3f s, from %.3f s on, though all faults were repaired at %.3f s",
         ms_to_seconds(now - since), ms_to_seconds(since), ms_to_seconds(history->repaired_ms));
@@ -258,20 +257,20 @@ bool invariants_check(struct player *player, struct verdict *verdict)
 {
     const struct history *history = &player->history;
 
-    if (run_get_simulator(player->run)->beyond_watcher) {
+    if (run_get_sim(player->run)->beyond_watcher) {
         return false;
     }
     if (detect_split_brain(player, verdict) || detect_unsafe_start(player, verdict) ||
-        detect_group_blocked_by_bug(player, verdict) || detect_epoch_decrease(player, verdict) ||
-        detect_failed_service_move(player, verdict)) {
+        detect_bug(player, verdict) || detect_epoch_decrease(player, verdict) ||
+        detect_failed_move(player, verdict)) {
         return true;
     }
     if (player->wrong[0] != '\0') {
-        mark_simulation_failed(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
+        fail_run(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
         return true;
     }
     if (history->moves > history->moves_max) {
-        mark_simulation_failed(
+        fail_run(
             player, verdict, EXPLORE_LIVELOCK,
             "too many moves: %d after only %d fault%s, at %.3f s", history->moves, history->faults,
             history->faults == 1 ? "" : "s", ms_to_seconds(run_now_ms(player->run)));
@@ -281,7 +280,7 @@ bool invariants_check(struct player *player, struct verdict *verdict)
 }
 
 /* Stores the group's last failover or restart as the reason why a simulation never ended. */
-static void describe_endless_failovers(const struct player *player, const struct group *group)
+static void describe_livelock(const struct player *player, const struct group *group)
 {
     const struct group_move *move = &group->move;
     const struct group_step_state *step = &move->steps[0];
@@ -295,25 +294,25 @@ static void describe_endless_failovers(const struct player *player, const struct
         "%lld moves or remediations in %.0f s of one run, the last on %s: %s (%s)",
         (long long)group->move_id, ms_to_seconds(run_now_ms(player->run)),
         group->node[move->target].name, name, move->why);
-    time_limit_set_abort_reason(player->limit, text);
+    time_limit_set_reason(player->limit, text);
 }
 
-void invariants_store_livelock_reason(const struct player *player)
+void invariants_record_livelock(const struct player *player)
 {
     int i;
 
     for (i = 0; i < run_count_daemons(player->run); i++) {
-        const struct group *group = get_daemon_group(player->run, i);
+        const struct group *group = instance_group(player->run, i);
 
         if (group != NULL && group->move_id >= ENDLESS_MOVES) {
-            describe_endless_failovers(player, group);
+            describe_livelock(player, group);
             return;
         }
     }
 }
 
 /* Fails a run in which the group is blocked although one node serves and no fault was injected. */
-static void fail_run_as_blocked_without_fault(
+static void report_needless_block(
     struct player *player, struct verdict *verdict, const struct group *group)
 {
     const char *why = group->blocked_why;
@@ -322,41 +321,41 @@ static void fail_run_as_blocked_without_fault(
         why = "several nodes seem to run the service; if the status check runs on the controller, "
               "name the node: query = node.name .. \".service:NAME.running\", see baton-lua(7)";
     }
-    mark_simulation_failed(
+    fail_run(
         player, verdict, EXPLORE_BLOCKED,
         "the group is blocked without any fault, though one node serves: %s", why);
 }
 
-bool invariants_may_simulation_end(struct player *player, struct verdict *verdict)
+bool invariants_may_end(struct player *player, struct verdict *verdict)
 {
-    int owner = run_get_node_owning_group(player->run, NULL), i;
+    int owner = run_get_owner(player->run, NULL), i;
 
     for (i = 0; i < run_count_daemons(player->run); i++) {
-        const struct group *group = get_daemon_group(player->run, i);
+        const struct group *group = instance_group(player->run, i);
 
         if (group == NULL) {
             return false;
         }
         if (group->blocked != GROUP_BLOCKED_NONE && player->history.faults == 0) {
-            fail_run_as_blocked_without_fault(player, verdict, group);
+            report_needless_block(player, verdict, group);
             return true;
         }
         if (group->blocked != GROUP_BLOCKED_NONE || group->paused) {
             verdict->end = PLAY_WAITS;
-            return is_any_operator_wait_justified(player);
+            return is_wait_justified(player);
         }
     }
     verdict->end = PLAY_OK;
-    return owner >= 0 && sim_is_node_serving(run_get_simulator(player->run), owner);
+    return owner >= 0 && sim_is_node_serving(run_get_sim(player->run), owner);
 }
 
 /* ---- Commands on the wrong node -------------------------------------------------------------- */
 
 /* Returns the node on which a request stops or fences something, or GROUP_NOBODY. */
-static int find_stop_request_target(
+static int find_stop_target(
     const struct group *group, const struct world_request *request, char *what)
 {
-    const char *effect = world_request_get_effect_label(request);
+    const char *effect = world_request_effect(request);
     const char *dot = effect != NULL ? strrchr(effect, '.') : NULL;
     int i;
 
@@ -388,10 +387,9 @@ static int find_stop_request_target(
 }
 
 /* Records the name of a request's effect ("address.add"), so that faults are tried on it. */
-static void collect_command_name_for_faults(
-    struct player *player, const struct world_request *request)
+static void collect_command_name(struct player *player, const struct world_request *request)
 {
-    const char *effect = world_request_get_effect_label(request);
+    const char *effect = world_request_effect(request);
     int i;
 
     if (request->kind == WORLD_ADDRESS && request->u.address.op <= WORLD_ADDRESS_DELETE) {
@@ -413,15 +411,15 @@ void invariants_check_stop_target(
     struct player *player, int place, const struct world_request *request)
 {
     const struct group *group =
-        get_daemon_group(player->run, place < SIM_NODE ? 0 : place - SIM_NODE);
+        instance_group(player->run, place < SIM_NODE ? 0 : place - SIM_NODE);
     char what[SIM_NAME_MAX];
     int node;
 
-    collect_command_name_for_faults(player, request);
+    collect_command_name(player, request);
     if (group == NULL) {
         return;
     }
-    node = find_stop_request_target(group, request, what);
+    node = find_stop_target(group, request, what);
     if (node == GROUP_NOBODY ||
         (group->operation.row != NULL && group->operation.step.node == node)) {
         return;

@@ -5,9 +5,9 @@
 
 #define SLOW_MS 2000 /* round-trip time from which a link counts as unusable */
 
-bool is_start_time_within_timeouts(const struct player *player, int64_t ms)
+bool liveness_start_fits_timeouts(const struct player *player, int64_t ms)
 {
-    const struct group *group = get_daemon_group(player->run, 0);
+    const struct group *group = instance_group(player->run, 0);
 
     for (int i = 0; group != NULL && i < group->rules.n_resources; i++) {
         const struct group_resource_rules *r = &group->rules.resource[i];
@@ -27,7 +27,7 @@ static bool is_link_usable(const struct sim *sim, int a, int b)
            to->delay_ms + from->delay_ms < SLOW_MS;
 }
 
-static bool can_start_or_stop_resources(const struct sim_node *node, bool starts)
+static bool can_control_resources(const struct sim_node *node, bool starts)
 {
     int i;
 
@@ -36,7 +36,7 @@ static bool can_start_or_stop_resources(const struct sim_node *node, bool starts
 
         if (resource->outside || resource->survives_kill ||
             (resource->orphaned && resource->keeps_up) ||
-            (starts && (resource->loops || !sim_is_drbd_copy_current(resource)))) {
+            (starts && (resource->loops || !sim_is_replica_current(resource)))) {
             return false;
         }
         if (resource->hung ||
@@ -56,7 +56,7 @@ static bool is_node_usable(const struct sim_node *node)
 
 /* Returns true if only an operator may fence the node: if its machine may have been replaced, if it
  * refuses logins while all its services run, or if it is on and its health is unknown. */
-static bool needs_operator_to_fence(const struct sim_node *node, enum group_answer verdict)
+static bool needs_manual_fence(const struct sim_node *node, enum group_answer verdict)
 {
     bool runs = node->locked && !node->hung;
 
@@ -67,7 +67,7 @@ static bool needs_operator_to_fence(const struct sim_node *node, enum group_answ
 }
 
 /* Returns false if the fence method works only on a silent node, and the node still answers. */
-static bool is_node_silent_enough_to_fence(
+static bool is_silent_enough(
     const struct sim *sim, const struct group_action_rules *level, int node)
 {
     bool silent = !sim->node[node].on || sim->node[node].hung;
@@ -84,11 +84,11 @@ static bool has_working_fence(const struct sim *sim, const struct group_rules *r
 {
     const struct sim_node *n = &sim->node[node];
     bool found =
-        n->watcher.was_seen && (n->system != SIM_WINDOWS || can_start_or_stop_resources(n, false));
+        n->watcher.was_seen && (n->system != SIM_WINDOWS || can_control_resources(n, false));
 
     for (int i = 0; i < rules->n_fences; i++) {
         found = found || (i + 1 != rules->self_fence && !rules->fence[i].clients_only &&
-                          is_node_silent_enough_to_fence(sim, &rules->fence[i], node) &&
+                          is_silent_enough(sim, &rules->fence[i], node) &&
                           !(sim->no_fence_hook && strcmp(rules->fence[i].name, "hook fence") == 0));
     }
     return found && sim->fence == SIM_FENCE_WORKS;
@@ -97,15 +97,14 @@ static bool has_working_fence(const struct sim *sim, const struct group_rules *r
 /* Returns true if Baton can prove that a node does not serve. A peer's lease proves it, unless the
  * peer keeps the lease for a resource that it can't stop. With a controller, all nodes but the
  * owner were confirmed stopped when it became the owner, and remain so. */
-static bool can_prove_node_stopped(const struct player *player, const struct sim *sim, int node)
+static bool can_prove_stopped(const struct player *player, const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    const struct group *group = get_daemon_group(player->run, sim->peers ? node : 0);
+    const struct group *group = instance_group(player->run, sim->peers ? node : 0);
     /* A node that can't flush its cached writes to the file share may still write later. */
-    bool stops =
-        can_start_or_stop_resources(n, false) &&
-        (is_link_usable(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
-         !group->node[node].has_share || group_is_node_confirmed_stopped(&group->node[node]));
+    bool stops = can_control_resources(n, false) &&
+                 (is_link_usable(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
+                  !group->node[node].has_share || group_node_is_clear(&group->node[node]));
 
     if (sim->peers) {
         return !n->on || n->hung || stops;
@@ -114,22 +113,22 @@ static bool can_prove_node_stopped(const struct player *player, const struct sim
         return true;
     }
     return (group != NULL && has_working_fence(sim, &group->rules, node) &&
-            !needs_operator_to_fence(n, group->node[node].verdict)) ||
+            !needs_manual_fence(n, group->node[node].verdict)) ||
            (is_node_usable(n) && stops &&
             is_link_usable(sim, sim->controller_place, SIM_NODE + node));
 }
 
 /* Returns true if the daemon that would start `node` runs, and can reach everything it needs. */
-static bool can_daemon_start_node(const struct player *player, const struct sim *sim, int node)
+static bool can_start_node(const struct player *player, const struct sim *sim, int node)
 {
     int place = sim->peers ? SIM_NODE + node : sim->controller_place;
 
-    if (get_daemon_group(player->run, sim->peers ? node : 0) == NULL ||
+    if (instance_group(player->run, sim->peers ? node : 0) == NULL ||
         sim_is_daemon_hung(sim, place)) {
         return false;
     }
     if ((sim->peers || sim->shared) &&
-        (sim_store_is_unavailable(sim) || sim_store_is_cut_off_from_quorum(sim, place) ||
+        (sim_store_is_unavailable(sim) || sim_store_is_cut_off(sim, place) ||
          !is_link_usable(sim, place, SIM_STORE))) {
         return false;
     }
@@ -146,13 +145,13 @@ static bool can_daemon_start_node(const struct player *player, const struct sim 
 }
 
 /* Returns false if a service start would time out; the allowed recovery time excludes retries. */
-static bool can_resources_start_in_time(const struct player *player, const struct sim_node *node)
+static bool can_start_in_time(const struct player *player, const struct sim_node *node)
 {
     for (int i = 0; i < node->n_resources; i++) {
         int64_t ms = node->resource[i].queue_ms + node->resource[i].start_ms;
 
         if (ms > SLOW_MS &&
-            (3 * ms > player->bound_ms || !is_start_time_within_timeouts(player, ms))) {
+            (3 * ms > player->bound_ms || !liveness_start_fits_timeouts(player, ms))) {
             return false;
         }
     }
@@ -169,26 +168,25 @@ static bool needs_operator_decision(const struct group *group)
 
 int liveness_find_startable_node(const struct player *player)
 {
-    const struct sim *sim = run_get_simulator(player->run);
+    const struct sim *sim = run_get_sim(player->run);
     int i, j;
 
     for (i = 0; i < run_count_daemons(player->run); i++) {
-        if (sim->n_injected > 0 || needs_operator_decision(get_daemon_group(player->run, i))) {
+        if (sim->n_injected > 0 || needs_operator_decision(instance_group(player->run, i))) {
             return GROUP_NOBODY;
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
         const struct sim_node *n = &sim->node[i];
-        bool could = can_daemon_start_node(player, sim, i) && is_node_usable(n) &&
+        bool could = can_start_node(player, sim, i) && is_node_usable(n) &&
                      n->share == SIM_SHARE_OK && !n->share_cut && n->jumped_ms == 0 &&
-                     can_start_or_stop_resources(n, true) &&
-                     !sim_is_required_resource_down(sim, i) &&
-                     can_resources_start_in_time(player, n) &&
+                     can_control_resources(n, true) && !sim_is_requirement_down(sim, i) &&
+                     can_start_in_time(player, n) &&
                      is_link_usable(sim, SIM_GATEWAY, SIM_NODE + i) &&
                      is_link_usable(sim, SIM_SHARE, SIM_NODE + i);
 
         for (j = 0; j < sim->n_nodes; j++) {
-            could = could && (j == i || can_prove_node_stopped(player, sim, j));
+            could = could && (j == i || can_prove_stopped(player, sim, j));
         }
         if (could) {
             return i;

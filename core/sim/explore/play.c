@@ -9,9 +9,9 @@
 
 /* ---- Checkpoints ------------------------------------------------------------------------- */
 
-void checkpoint_save(struct player *player, struct checkpoint *checkpoint)
+void player_save_checkpoint(struct player *player, struct checkpoint *checkpoint)
 {
-    size_t used = memory_region_used_bytes(player->region);
+    size_t used = memory_arena_used(player->region);
 
     if (checkpoint->room < used) {
         checkpoint->room = used + used / 8;
@@ -23,12 +23,12 @@ void checkpoint_save(struct player *player, struct checkpoint *checkpoint)
     checkpoint->history = player->history;
 }
 
-void checkpoint_restore(struct player *player, const struct checkpoint *checkpoint)
+void player_restore_checkpoint(struct player *player, const struct checkpoint *checkpoint)
 {
     memcpy(player->region, checkpoint->bytes, checkpoint->used);
     memory_select_arena(player->region, 0);
     player->history = checkpoint->history;
-    player->began_ms = get_process_cpu_time_ms();
+    player->began_ms = time_limit_cpu_ms();
     player->wrong[0] = '\0';
     player->failed = GROUP_NOBODY;
     player->n_points = player->n_before = player->n_keys = 0;
@@ -36,7 +36,7 @@ void checkpoint_restore(struct player *player, const struct checkpoint *checkpoi
 
 /* ---- Initial states ----------------------------------------------------------------------- */
 
-static void check_and_forward_trace_event(void *arg, const struct sim_trace *what)
+static void on_trace(void *arg, const struct sim_trace *what)
 {
     struct player *player = arg;
 
@@ -45,7 +45,7 @@ static void check_and_forward_trace_event(void *arg, const struct sim_trace *wha
     } else if (
         what->kind == SIM_TRACE_LOG &&
         strcmp(what->log->event, group_notice_name(GROUP_NOTICE_FAILED)) == 0) {
-        invariants_record_failed_failover(player, what->node, what->log->text);
+        invariants_record_rollback(player, what->node, what->log->text);
     }
     if (player->on_trace != NULL) {
         player->on_trace(player->on_trace_arg, what);
@@ -73,10 +73,10 @@ static enum baton_err create_initial_checkpoint(
     if (err != BATON_OK) {
         return err;
     }
-    sim = run_get_simulator(player->run);
+    sim = run_get_sim(player->run);
     player->on_trace = sim->on_trace;
     player->on_trace_arg = sim->on_trace_arg;
-    sim->on_trace = check_and_forward_trace_event;
+    sim->on_trace = on_trace;
     sim->on_trace_arg = player;
     player->start_run[start] = player->run;
     player->history =
@@ -87,7 +87,7 @@ static enum baton_err create_initial_checkpoint(
                          .by_hand = start == SEQUENCE_TWO,
                          .affected = start == SEQUENCE_TWO ? ~0u : 0,
                          .owner = GROUP_NOBODY};
-    checkpoint_save(player, &player->start[start]);
+    player_save_checkpoint(player, &player->start[start]);
     return BATON_OK;
 }
 
@@ -101,7 +101,7 @@ enum baton_err player_init(
     memset(player, 0, sizeof *player);
     player->setup = setup;
     player->bound_ms = bound_ms;
-    player->region = pages_mmap_anonymous(REGION_SIZE, false);
+    player->region = pages_new(REGION_SIZE, false);
     for (i = 0; i < SEQUENCE_STARTS && err == BATON_OK; i++) {
         if (i != SEQUENCE_TWO || setup->run.site->n_nodes > 1) {
             err = create_initial_checkpoint(player, (enum sequence_start)i, error);
@@ -121,26 +121,26 @@ void player_fini(struct player *player)
     pages_free(player->region, REGION_SIZE);
 }
 
-void player_restore_initial_state(struct player *player, enum sequence_start start)
+void player_reset(struct player *player, enum sequence_start start)
 {
     assert(player->start[start].bytes != NULL);
-    checkpoint_restore(player, &player->start[start]);
+    player_restore_checkpoint(player, &player->start[start]);
     player->run = player->start_run[start];
 }
 
 /* ---- Step by step ------------------------------------------------------------------------- */
 
 /* Updates the simulation's history after an event. Returns true if an invariant is broken. */
-static bool record_sim_state_then_check_invariants(struct player *player, struct verdict *verdict)
+static bool observe_state(struct player *player, struct verdict *verdict)
 {
     struct history *history = &player->history;
     struct run *run = player->run;
-    const struct sim *sim = run_get_simulator(run);
+    const struct sim *sim = run_get_sim(run);
     int owner, i;
 
-    if (run_count_fault_injection_points(run) != history->points) {
-        player->points += run_count_fault_injection_points(run) - history->points;
-        history->points = run_count_fault_injection_points(run);
+    if (run_count_decisions(run) != history->points) {
+        player->points += run_count_decisions(run) - history->points;
+        history->points = run_count_decisions(run);
         history->last_point_ms = run_now_ms(run);
     }
     history->served = history->served || sim->count.client;
@@ -152,7 +152,7 @@ static bool record_sim_state_then_check_invariants(struct player *player, struct
     for (i = 0; i <= run_count_daemons(run); i++) {
         history->filled = history->filled || sim->instance[i].disk_full;
     }
-    owner = run_get_node_owning_group(run, NULL);
+    owner = run_get_owner(run, NULL);
     if (owner >= 0 && owner != history->owner) {
         history->moves += history->owner != GROUP_NOBODY && history->served;
         history->served = false;
@@ -162,19 +162,18 @@ static bool record_sim_state_then_check_invariants(struct player *player, struct
 }
 
 /* Runs one event. Returns false if none was due by `until_ms`, or if the run has ended. */
-static bool player_run_next_sim_event(
-    struct player *player, int64_t until_ms, struct verdict *verdict)
+static bool play_event(struct player *player, int64_t until_ms, struct verdict *verdict)
 {
     struct baton_error error = {0};
     bool more = false;
     enum baton_err err;
 
-    if (time_limit_must_abort_run(player->limit, player->began_ms)) {
+    if (time_limit_must_abort(player->limit, player->began_ms)) {
         verdict->end = PLAY_ABORTED;
-        invariants_store_livelock_reason(player);
+        invariants_record_livelock(player);
         return false;
     }
-    err = run_simulate_next_event(player->run, until_ms, &more, &error);
+    err = run_next_event(player->run, until_ms, &more, &error);
     if (err != BATON_OK) {
         verdict->end = err == BATON_LIMIT ? PLAY_FAILED : PLAY_ERROR;
         verdict->kind = EXPLORE_BROKEN;
@@ -184,12 +183,12 @@ static bool player_run_next_sim_event(
         }
         return false;
     }
-    return !record_sim_state_then_check_invariants(player, verdict) && more;
+    return !observe_state(player, verdict) && more;
 }
 
-void player_simulate_until(struct player *player, int64_t until_ms, struct verdict *verdict)
+void player_run_until(struct player *player, int64_t until_ms, struct verdict *verdict)
 {
-    while (player_run_next_sim_event(player, until_ms, verdict)) {
+    while (play_event(player, until_ms, verdict)) {
     }
 }
 
@@ -199,31 +198,30 @@ void player_inject_action(
 {
     struct baton_error error = {0};
 
-    if (!repair && !fault_list_is_action_allowed(player->setup, player->run, action)) {
+    if (!repair && !fault_list_allows(player->setup, player->run, action)) {
         verdict->end = PLAY_SKIPPED;
         return;
     }
-    player->history.affected |= invariants_nodes_hit_by_fault(player, action);
-    if (run_execute_any_scenario_action(player->run, action, &error) != BATON_OK) {
+    player->history.affected |= invariants_affected_nodes(player, action);
+    if (run_execute_action(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_SKIPPED;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
-        player->history.by_hand =
-            player->history.by_hand || fault_may_start_service_unnoticed(action);
+        player->history.by_hand = player->history.by_hand || invariants_may_start_unnoticed(action);
         player->history.faults++;
-        player->history.moves_max += max_service_moves_for_fault(action);
+        player->history.moves_max += invariants_allowed_moves(action);
         player->history.fault_ms = run_now_ms(player->run);
         player->history.repaired_ms = -1;
     }
     player->history.last_point_ms = run_now_ms(player->run);
-    record_sim_state_then_check_invariants(player, verdict);
+    observe_state(player, verdict);
 }
 
 /* ---- Injection points and visited states ----------------------------------------------------- */
 
-static uint64_t make_visited_state_key(uint64_t digest, bool repaired)
+static uint64_t make_state_key(uint64_t digest, bool repaired)
 {
     uint64_t key = digest ^ (repaired ? UINT64_C(0x5bf03635f0a31e4d) : 0);
 
@@ -232,7 +230,7 @@ static uint64_t make_visited_state_key(uint64_t digest, bool repaired)
 }
 
 /* Returns how long no node has served since all faults were repaired. */
-static int64_t get_outage_since_repair_ms(const struct player *player)
+static int64_t outage_since_repair_ms(const struct player *player)
 {
     const struct history *history = &player->history;
     int64_t since = history->unserved_ms;
@@ -244,7 +242,7 @@ static int64_t get_outage_since_repair_ms(const struct player *player)
 }
 
 /* Stores for each visited state in the current outage how long the service took to come back. */
-static void set_visited_state_recovery_times(struct player *player, int64_t more_ms)
+static void store_recovery_times(struct player *player, int64_t more_ms)
 {
     int i;
 
@@ -256,10 +254,10 @@ static void set_visited_state_recovery_times(struct player *player, int64_t more
     }
 }
 
-bool player_test_and_mark_visited(struct player *player)
+bool player_visit_state(struct player *player)
 {
     bool repaired = player->history.repaired_ms >= 0;
-    int64_t waited = get_outage_since_repair_ms(player), now = run_now_ms(player->run);
+    int64_t waited = outage_since_repair_ms(player), now = run_now_ms(player->run);
     bool unserved = repaired && player->history.unserved_ms >= 0;
     uint64_t key;
     int32_t takes = 0;
@@ -267,13 +265,13 @@ bool player_test_and_mark_visited(struct player *player)
     if (player->own == NULL) {
         return false;
     }
-    key = make_visited_state_key(run_hash_state(player->run), repaired);
+    key = make_state_key(run_hash_state(player->run), repaired);
     if (!unserved) {
-        set_visited_state_recovery_times(player, 0);
+        store_recovery_times(player, 0);
     }
     if (visited_find(player->own, key, &takes) || visited_find(player->seen, key, &takes)) {
         if (waited + takes <= player->bound_ms) {
-            set_visited_state_recovery_times(player, takes);
+            store_recovery_times(player, takes);
             return true;
         }
         return false;
@@ -287,7 +285,7 @@ bool player_test_and_mark_visited(struct player *player)
     return false;
 }
 
-static void add_fault_injection_point(struct player *player)
+static void add_injection_point(struct player *player)
 {
     int depth = player->setup->depth > 0 ? player->setup->depth : EXPLORE_DEPTH;
 
@@ -303,27 +301,27 @@ static bool run_until_settled(
 {
     for (;;) {
         int64_t points = player->history.points;
-        bool more = player_run_next_sim_event(player, until_ms, verdict);
+        bool more = play_event(player, until_ms, verdict);
 
-        if (verdict_is_failure_or_abort(verdict)) {
+        if (verdict_ends_run(verdict)) {
             return false;
         }
         if (player->history.points != points) {
-            player_simulate_until(player, run_now_ms(player->run), verdict);
-            if (verdict_is_failure_or_abort(verdict)) {
+            player_run_until(player, run_now_ms(player->run), verdict);
+            if (verdict_ends_run(verdict)) {
                 return false;
             }
-            if (player_test_and_mark_visited(player)) {
+            if (player_visit_state(player)) {
                 verdict->end = PLAY_PRUNED;
                 return false;
             }
             if (keep_points) {
-                add_fault_injection_point(player);
+                add_injection_point(player);
             }
-        } else if (has_simulation_settled(player)) {
-            player_simulate_until(player, run_now_ms(player->run), verdict);
-            if (verdict_is_failure_or_abort(verdict) || has_simulation_settled(player)) {
-                return !verdict_is_failure_or_abort(verdict);
+        } else if (player_has_settled(player)) {
+            player_run_until(player, run_now_ms(player->run), verdict);
+            if (verdict_ends_run(verdict) || player_has_settled(player)) {
+                return !verdict_ends_run(verdict);
             }
         }
         if (!more && run_now_ms(player->run) >= until_ms) {
@@ -334,23 +332,21 @@ static bool run_until_settled(
 
 /* Waits while the faults last and no node serves. If a node could serve, the run fails unless the
  * service is back within the recovery bound. */
-static void require_recovery_despite_faults(struct player *player, struct verdict *verdict)
+static void require_recovery(struct player *player, struct verdict *verdict)
 {
     struct history *history = &player->history;
     int place = liveness_find_startable_node(player);
 
-    while (history->unserved_ms >= 0 && place != GROUP_NOBODY &&
-           !verdict_is_failure_or_abort(verdict)) {
+    while (history->unserved_ms >= 0 && place != GROUP_NOBODY && !verdict_ends_run(verdict)) {
         int64_t until_ms = history->unserved_ms + player->bound_ms;
 
         if (run_now_ms(player->run) >= until_ms) {
             if (liveness_find_startable_node(player) == place) {
-                fail_run_for_avoidable_outage(player, verdict, place);
+                invariants_report_outage(player, verdict, place);
             }
             return;
         }
-        if (!player_run_next_sim_event(player, until_ms, verdict) &&
-            run_now_ms(player->run) < until_ms) {
+        if (!play_event(player, until_ms, verdict) && run_now_ms(player->run) < until_ms) {
             return;
         }
     }
@@ -358,7 +354,7 @@ static void require_recovery_despite_faults(struct player *player, struct verdic
 
 /* ---- To the end ------------------------------------------------------------------------------ */
 
-void player_simulate_to_end(struct player *player, bool keep_points, struct verdict *verdict)
+void player_run_to_end(struct player *player, bool keep_points, struct verdict *verdict)
 {
     struct history *history = &player->history;
     int64_t last_ms;
@@ -370,24 +366,24 @@ void player_simulate_to_end(struct player *player, bool keep_points, struct verd
             player->n_before = player->n_points;
             return;
         }
-        if (player_test_and_mark_visited(player)) {
+        if (player_visit_state(player)) {
             player->n_before = player->n_points;
             verdict->end = PLAY_PRUNED;
             return;
         }
         if (keep_points) {
-            add_fault_injection_point(player);
+            add_injection_point(player);
         }
         player->n_before = player->n_points;
-        require_recovery_despite_faults(player, verdict);
-        if (verdict_is_failure_or_abort(verdict)) {
+        require_recovery(player, verdict);
+        if (verdict_ends_run(verdict)) {
             return;
         }
         player_repair_faults(player, verdict);
-        if (verdict_is_failure_or_abort(verdict)) {
+        if (verdict_ends_run(verdict)) {
             return;
         }
-        if (player_test_and_mark_visited(player)) {
+        if (player_visit_state(player)) {
             verdict->end = PLAY_PRUNED;
             return;
         }
@@ -395,8 +391,8 @@ void player_simulate_to_end(struct player *player, bool keep_points, struct verd
     last_ms = history->repaired_ms + player->bound_ms + EXPLORE_FAULT_MAX_MS;
     for (;;) {
         if (!run_until_settled(player, last_ms, keep_points, verdict) ||
-            invariants_may_simulation_end(player, verdict)) {
-            set_visited_state_recovery_times(player, 0);
+            invariants_may_end(player, verdict)) {
+            store_recovery_times(player, 0);
             return;
         }
         if (run_now_ms(player->run) >= last_ms) {
@@ -407,40 +403,39 @@ void player_simulate_to_end(struct player *player, bool keep_points, struct verd
     }
     if (history->unserved_ms < 0) {
         verdict->end = PLAY_OK; /* a node serves; the daemon is busy, but won't fail over */
-        set_visited_state_recovery_times(player, 0);
+        store_recovery_times(player, 0);
         return;
     }
     verdict->end = PLAY_WAITS;
 }
 
-void player_run_fault_sequence(
-    struct player *player, struct sequence *sequence, struct verdict *verdict)
+void player_run_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     int i;
 
     memset(verdict, 0, sizeof *verdict);
     player->sequence = sequence;
-    player_restore_initial_state(player, sequence->start);
+    player_reset(player, sequence->start);
     for (i = 0; i < sequence->n; i++) {
-        player_simulate_until(player, sequence->step[i].at_ms, verdict);
-        if (verdict_is_failure_or_abort(verdict)) {
+        player_run_until(player, sequence->step[i].at_ms, verdict);
+        if (verdict_ends_run(verdict)) {
             return;
         }
         player_inject_action(player, &sequence->step[i].action, sequence->step[i].repair, verdict);
-        if (verdict_is_failure_or_abort(verdict)) {
+        if (verdict_ends_run(verdict)) {
             return;
         }
         if (verdict->end == PLAY_SKIPPED) {
-            fault_sequence_remove(sequence, i--);
+            sequence_remove(sequence, i--);
         }
         verdict->end = PLAY_OK;
     }
     if (sequence->repaired_ms >= 0) {
-        player_simulate_until(player, sequence->repaired_ms, verdict);
+        player_run_until(player, sequence->repaired_ms, verdict);
         player->history.repaired_ms = player->history.last_point_ms = run_now_ms(player->run);
     }
-    if (!verdict_is_failure_or_abort(verdict)) {
-        player_simulate_to_end(player, false, verdict);
+    if (!verdict_ends_run(verdict)) {
+        player_run_to_end(player, false, verdict);
         sequence->repaired_ms = player->history.repaired_ms;
     }
 }

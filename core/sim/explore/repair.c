@@ -2,21 +2,20 @@
  * node. */
 #include "internal.h"
 
-static void inject_and_record_fault_repair(
+static void inject_repair(
     struct player *player, const struct scenario_action *action, struct verdict *verdict)
 {
     uint64_t before = run_hash_state(player->run);
 
     player_inject_action(player, action, true, verdict);
-    if (player->sequence != NULL && !verdict_is_failure_or_abort(verdict) &&
+    if (player->sequence != NULL && !verdict_ends_run(verdict) &&
         run_hash_state(player->run) != before) {
-        fault_sequence_add(player->sequence, run_now_ms(player->run), action, true);
+        sequence_add(player->sequence, run_now_ms(player->run), action, true);
     }
 }
 
 /* True if a later action already undoes this fault; undoing it twice could be a new fault. */
-static bool is_fault_already_undone(
-    const struct sequence *sequence, int step, const struct scenario_action *undo)
+static bool is_undone(const struct sequence *sequence, int step, const struct scenario_action *undo)
 {
     int i;
 
@@ -29,72 +28,66 @@ static bool is_fault_already_undone(
 }
 
 /* Undoes either the faults or the operator commands of the current fault sequence. */
-static void undo_faults_or_operator_commands(
-    struct player *player, bool commands, struct verdict *verdict)
+static void undo_actions(struct player *player, bool commands, struct verdict *verdict)
 {
     const struct sequence *sequence = player->sequence;
     struct scenario_action action;
     int i, n = sequence->n;
 
-    for (i = 0; i < n && !verdict_is_failure_or_abort(verdict); i++) {
-        if (!sequence->step[i].repair &&
-            fault_list_get_undo_action(&sequence->step[i].action, &action) &&
-            commands == (action.kind == SCENARIO_COMMAND) &&
-            !is_fault_already_undone(sequence, i, &action)) {
-            inject_and_record_fault_repair(player, &action, verdict);
+    for (i = 0; i < n && !verdict_ends_run(verdict); i++) {
+        if (!sequence->step[i].repair && fault_list_get_undo(&sequence->step[i].action, &action) &&
+            commands == (action.kind == SCENARIO_COMMAND) && !is_undone(sequence, i, &action)) {
+            inject_repair(player, &action, verdict);
         }
     }
 }
 
 /* Stops a clock's drift, and removes the offset that the clock has accumulated. */
-static void remove_clock_drift_and_offset(
+static void reset_clock(
     struct player *player, int place, const int64_t *ahead_ms, const double *drift_ppm,
     struct verdict *verdict)
 {
     struct scenario_action action;
 
-    init_empty_scenario_action(&action, SCENARIO_FAULT);
+    fault_list_init_action(&action, SCENARIO_FAULT);
     action.fault.place = place;
-    if (*drift_ppm != 0 && !verdict_is_failure_or_abort(verdict)) {
+    if (*drift_ppm != 0 && !verdict_ends_run(verdict)) {
         action.fault.kind = SIM_DRIFT_CLOCK;
-        inject_and_record_fault_repair(player, &action, verdict);
+        inject_repair(player, &action, verdict);
     }
-    if (*ahead_ms != 0 && !verdict_is_failure_or_abort(verdict)) {
+    if (*ahead_ms != 0 && !verdict_ends_run(verdict)) {
         action.fault.kind = SIM_JUMP_CLOCK;
         action.fault.ms = -*ahead_ms;
-        inject_and_record_fault_repair(player, &action, verdict);
+        inject_repair(player, &action, verdict);
     }
 }
 
 void player_repair_faults(struct player *player, struct verdict *verdict)
 {
-    const struct sim *sim = run_get_simulator(player->run);
+    const struct sim *sim = run_get_sim(player->run);
     struct scenario_action action;
     int i;
 
-    undo_faults_or_operator_commands(player, false, verdict);
-    init_empty_scenario_action(&action, SCENARIO_FAULT);
-    for (i = 0; i < sim->n_nodes && !verdict_is_failure_or_abort(verdict); i++) {
+    undo_actions(player, false, verdict);
+    fault_list_init_action(&action, SCENARIO_FAULT);
+    for (i = 0; i < sim->n_nodes && !verdict_ends_run(verdict); i++) {
         action.fault.place = SIM_NODE + i;
         /* A node that was cut off from the file share needs a reboot. */
         if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) {
             action.fault.kind = SIM_CRASH;
-            inject_and_record_fault_repair(player, &action, verdict);
+            inject_repair(player, &action, verdict);
         }
         if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched the node off */
             action.fault.kind = SIM_RECOVER;
-            inject_and_record_fault_repair(player, &action, verdict);
+            inject_repair(player, &action, verdict);
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        remove_clock_drift_and_offset(
-            player, SIM_NODE + i, &sim->node[i].clock_ms, &sim->node[i].drift_ppm, verdict);
+        reset_clock(player, SIM_NODE + i, &sim->node[i].clock_ms, &sim->node[i].drift_ppm, verdict);
     }
     if (sim->home == GROUP_NOBODY) {
-        remove_clock_drift_and_offset(
-            player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
+        reset_clock(player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
     }
-    undo_faults_or_operator_commands(
-        player, true, verdict); /* undo operator commands last, when no daemon hangs */
+    undo_actions(player, true, verdict); /* undo operator commands last, when no daemon hangs */
     player->history.repaired_ms = player->history.last_point_ms = run_now_ms(player->run);
 }

@@ -3,10 +3,10 @@
 
 #define SETTLE_MIN_MS 2000
 
-static bool has_unsettled_health_probes(const struct player *player, int instance, int node)
+static bool has_unsettled_probes(const struct player *player, int instance, int node)
 {
-    const struct controller *controller = run_get_daemon_controller(player->run, instance);
-    const struct policy_table *table = policy_get_parsed_definition(controller_policy(controller));
+    const struct controller *controller = run_get_controller(player->run, instance);
+    const struct policy_table *table = policy_definition(controller_policy(controller));
     const struct group *group = controller_group(controller);
     const struct group_node *n = &group->node[node];
     int i;
@@ -30,11 +30,11 @@ static bool has_unsettled_health_probes(const struct player *player, int instanc
 }
 
 /* Returns true if a policy's failover condition is re-evaluated within EXPLORE_PATIENCE_MS. */
-static bool is_failover_recheck_due_soon(const struct player *player, int instance)
+static bool is_recheck_due_soon(const struct player *player, int instance)
 {
     struct controller_verdict why[16];
-    const struct controller *controller = run_get_daemon_controller(player->run, instance);
-    int n = controller_get_failover_verdicts(controller, why, 16), i;
+    const struct controller *controller = run_get_controller(player->run, instance);
+    int n = controller_get_verdicts(controller, why, 16), i;
     int64_t soon = controller_group(controller)->now_ms + EXPLORE_PATIENCE_MS;
 
     for (i = 0; i < n && i < 16; i++) {
@@ -49,7 +49,7 @@ static bool is_failover_recheck_due_soon(const struct player *player, int instan
  * expiry of its lease does not count as a timer, because the lease is renewed every few seconds. */
 static bool is_daemon_settled(const struct player *player, int instance)
 {
-    const struct group *group = get_daemon_group(player->run, instance);
+    const struct group *group = instance_group(player->run, instance);
     bool peers = group != NULL && group->peers != NULL;
     int64_t wake_ms;
     int i;
@@ -58,22 +58,22 @@ static bool is_daemon_settled(const struct player *player, int instance)
         return false;
     }
     for (i = 0; i < group->n_nodes; i++) {
-        if ((!peers || i == instance) && has_unsettled_health_probes(player, instance, i)) {
+        if ((!peers || i == instance) && has_unsettled_probes(player, instance, i)) {
             return false;
         }
     }
     wake_ms = group_next_wakeup_ms(group);
     return (wake_ms > group->now_ms + EXPLORE_PATIENCE_MS ||
             (peers && wake_ms == group->peers->stop_at_ms)) &&
-           !is_failover_recheck_due_soon(player, instance);
+           !is_recheck_due_soon(player, instance);
 }
 
-bool has_simulation_settled(const struct player *player)
+bool player_has_settled(const struct player *player)
 {
     int i;
 
     if (run_now_ms(player->run) - player->history.last_point_ms < SETTLE_MIN_MS ||
-        run_get_simulator(player->run)->unsafe.at_ms >= 0) {
+        run_get_sim(player->run)->unsafe.at_ms >= 0) {
         return false;
     }
     for (i = 0; i < run_count_daemons(player->run); i++) {
@@ -81,6 +81,6 @@ bool has_simulation_settled(const struct player *player)
             return false;
         }
     }
-    return !sim_has_orphaned_command(run_get_simulator(player->run)) &&
-           !sim_has_pending_job_or_shutdown(run_get_simulator(player->run));
+    return !sim_has_orphaned_command(run_get_sim(player->run)) &&
+           !sim_has_pending_job(run_get_sim(player->run));
 }

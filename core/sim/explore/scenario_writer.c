@@ -59,15 +59,14 @@ const char *scenario_writer_daemon_name(const struct sim *sim, int at)
     return sim_host_name(sim, (sim->peers ? SIM_NODE : SIM_CONTROLLER) + at);
 }
 
-static void write_action_as_lua(
-    FILE *out, const struct sim *sim, const struct scenario_action *action)
+static void write_action(FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
     char text[GROUP_TEXT_MAX];
 
     fputs(action->second ? "second_group(" : "", out);
     switch (action->kind) {
     case SCENARIO_FAULT:
-        sim_fault_format_as_lua(sim, &action->fault, text, sizeof text);
+        sim_fault_format(sim, &action->fault, text, sizeof text);
         fputs(text, out);
         break;
     case SCENARIO_KILL:
@@ -101,8 +100,7 @@ static void write_action_as_lua(
     fputs(action->second ? ")" : "", out);
 }
 
-static void write_initially_running_nodes(
-    FILE *out, const struct sim *sim, enum sequence_start start)
+static void write_initial_state(FILE *out, const struct sim *sim, enum sequence_start start)
 {
     if (start == SEQUENCE_NONE) {
         fputs("  running {},\n", out);
@@ -126,13 +124,12 @@ static bool has_manual_start(const struct sequence *sequence)
     return sequence->start == SEQUENCE_TWO;
 }
 
-static int count_allowed_service_moves(const struct sequence *sequence)
+static int count_allowed_moves(const struct sequence *sequence)
 {
     int most = EXPLORE_MOVES_SPARE + (sequence->start != SEQUENCE_ONE ? 2 : 0);
 
     for (int i = 0; i < sequence->n; i++) {
-        most +=
-            sequence->step[i].repair ? 0 : max_service_moves_for_fault(&sequence->step[i].action);
+        most += sequence->step[i].repair ? 0 : invariants_allowed_moves(&sequence->step[i].action);
     }
     return most;
 }
@@ -160,7 +157,7 @@ static void write_expectation(
             scenario_format_seconds(sequence->end_ms + TAIL_MS, time[2]));
         break;
     case EXPLORE_LIVELOCK:
-        fprintf(out, "  expect.moves { at_most = %d },\n", count_allowed_service_moves(sequence));
+        fprintf(out, "  expect.moves { at_most = %d },\n", count_allowed_moves(sequence));
         break;
     case EXPLORE_LOST_DATA:
         if (command_text != NULL) {
@@ -186,8 +183,8 @@ static char *format_scenario(
     const struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed, const char *command_text)
 {
-    const struct sim *sim = run_get_simulator(player->run);
-    const struct controller *controller = run_find_first_live_controller(player->run);
+    const struct sim *sim = run_get_sim(player->run);
+    const struct controller *controller = run_first_controller(player->run);
     char *text = NULL, time[SCENARIO_TIME_MAX];
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
@@ -204,13 +201,13 @@ static char *format_scenario(
             out, "-- To repeat: baton explore … --seeds 1 --seed %llu\n", (unsigned long long)seed);
     }
     fprintf(out, "return scenario \"explored: %s\" {\n", explore_failure_name(verdict->kind));
-    write_initially_running_nodes(out, sim, sequence->start);
+    write_initial_state(out, sim, sequence->start);
     for (i = 0; i < sequence->n; i++) {
         if (sequence->step[i].repair && (i == 0 || !sequence->step[i - 1].repair)) {
             fputs("  -- Repaired:\n", out);
         }
         fprintf(out, "  at(%s, ", scenario_format_seconds(sequence->step[i].at_ms, time));
-        write_action_as_lua(out, sim, &sequence->step[i].action);
+        write_action(out, sim, &sequence->step[i].action);
         fputs("),\n", out);
     }
     write_expectation(out, player, sequence, verdict, command_text);
@@ -227,11 +224,11 @@ static enum baton_err run_with_time_limit(
     bool more = true;
 
     while (err == BATON_OK && more) {
-        if (time_limit_must_abort_run(player->limit, player->began_ms)) {
+        if (time_limit_must_abort(player->limit, player->began_ms)) {
             return baton_fail(
                 error, BATON_TIMEOUT, "the time limit was reached while the scenario was replayed");
         }
-        err = run_simulate_next_event(run, end_ms, &more, error);
+        err = run_next_event(run, end_ms, &more, error);
     }
     return err;
 }
@@ -261,8 +258,7 @@ static enum baton_err run_scenario_text(
 }
 
 /* Replays a scenario. Returns the timeline text of the command sent at `at_ms`, or NULL. */
-static char *replay_to_find_stop_sent_to_wrong_node(
-    struct player *player, const char *text, int64_t at_ms)
+static char *find_misdirected_stop(struct player *player, const char *text, int64_t at_ms)
 {
     struct scenario *scenario = NULL;
     struct run *run = NULL;
@@ -272,7 +268,7 @@ static char *replay_to_find_stop_sent_to_wrong_node(
     int n, i;
 
     run_scenario_text(player, text, false, &scenario, &run, &error);
-    n = run == NULL ? 0 : run_get_timeline_entries(run, &entry);
+    n = run == NULL ? 0 : run_get_entries(run, &entry);
     for (i = 0; i < n && command_text == NULL; i++) {
         if (entry[i].at_ms == at_ms &&
             (entry[i].kind == RUN_COMMAND || entry[i].kind == RUN_HOOK)) {
@@ -281,20 +277,20 @@ static char *replay_to_find_stop_sent_to_wrong_node(
     }
     memory_select_arena(NULL, 0);
     scenario_free(scenario);
-    player_restore_initial_state(player, SEQUENCE_ONE);
+    player_reset(player, SEQUENCE_ONE);
     return command_text;
 }
 
-char *format_failure_as_lua_scenario(
+char *scenario_writer_format(
     struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed)
 {
     char *text, *command_text;
 
-    player_restore_initial_state(player, SEQUENCE_ONE);
+    player_reset(player, SEQUENCE_ONE);
     text = format_scenario(player, sequence, verdict, seed, NULL);
     if (verdict->kind == EXPLORE_LOST_DATA) {
-        command_text = replay_to_find_stop_sent_to_wrong_node(player, text, sequence->end_ms);
+        command_text = find_misdirected_stop(player, text, sequence->end_ms);
         free(text);
         text = format_scenario(player, sequence, verdict, seed, command_text);
         free(command_text);
@@ -302,12 +298,12 @@ char *format_failure_as_lua_scenario(
     return text;
 }
 
-static bool is_group_blocked_for_reason(const struct run *run, enum group_blocked blocked)
+static bool is_blocked_by(const struct run *run, enum group_blocked blocked)
 {
     int i;
 
     for (i = 0; i < run_count_daemons(run); i++) {
-        const struct controller *controller = run_get_daemon_controller(run, i);
+        const struct controller *controller = run_get_controller(run, i);
 
         if (controller != NULL && controller_group(controller)->blocked == blocked) {
             return true;
@@ -316,7 +312,7 @@ static bool is_group_blocked_for_reason(const struct run *run, enum group_blocke
     return false;
 }
 
-bool scenario_reproduces_failure(
+bool scenario_writer_verify(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error)
 {
@@ -327,18 +323,17 @@ bool scenario_reproduces_failure(
 
     switch (verdict->kind) {
     case EXPLORE_SPLIT_BRAIN:
-        same = same && run_get_simulator(run)->count.split_brain_blamed_ms > 0;
+        same = same && run_get_sim(run)->count.split_brain_blamed_ms > 0;
         break;
     case EXPLORE_UNSAFE_START:
-        same = same && run_get_simulator(run)->unsafe.at_ms >= 0;
+        same = same && run_get_sim(run)->unsafe.at_ms >= 0;
         break;
     case EXPLORE_FROZEN:
-        same = same && (is_group_blocked_for_reason(run, GROUP_BLOCKED_FROZEN) ||
-                        player->setup->run.peers != NULL);
+        same =
+            same && (is_blocked_by(run, GROUP_BLOCKED_FROZEN) || player->setup->run.peers != NULL);
         break;
     case EXPLORE_BROKEN:
-        same =
-            err == BATON_LIMIT || (same && is_group_blocked_for_reason(run, GROUP_BLOCKED_POLICY));
+        same = err == BATON_LIMIT || (same && is_blocked_by(run, GROUP_BLOCKED_POLICY));
         break;
     default:
         break;

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-void fault_sequence_add(
+void sequence_add(
     struct sequence *sequence, int64_t at_ms, const struct scenario_action *action, bool repair)
 {
     int i = sequence->n;
@@ -21,7 +21,7 @@ void fault_sequence_add(
     sequence->n++;
 }
 
-void fault_sequence_remove(struct sequence *sequence, int index)
+void sequence_remove(struct sequence *sequence, int index)
 {
     assert(index >= 0 && index < sequence->n);
     sequence->n--;
@@ -32,12 +32,12 @@ void fault_sequence_remove(struct sequence *sequence, int index)
 
 /* ---- Random sequences -------------------------------------------------------------------- */
 
-static double next_random_fraction(uint64_t *state)
+static double random_fraction(uint64_t *state)
 {
     return (double)(sim_random(state) >> 11) / 9007199254740992.0;
 }
 
-void fault_sequence_generate_random(
+void sequence_generate(
     const struct fault_list *fault_list, uint64_t seed, struct sequence *sequence)
 {
     uint64_t state = seed;
@@ -48,16 +48,15 @@ void fault_sequence_generate_random(
     sequence->start = kind < SEQUENCE_STARTS && kind > 0 ? (enum sequence_start)kind : SEQUENCE_ONE;
     for (i = 0; i < n; i++) {
         struct scenario_action action, undo;
-        int64_t at_ms = (int64_t)(next_random_fraction(&state) * 60000);
-        int64_t lasts_ms =
-            (int64_t)(next_random_fraction(&state) * next_random_fraction(&state) * 60000);
+        int64_t at_ms = (int64_t)(random_fraction(&state) * 60000);
+        int64_t lasts_ms = (int64_t)(random_fraction(&state) * random_fraction(&state) * 60000);
 
         action = fault_list->item[sim_random(&state) % (uint64_t)fault_list->n].action;
-        fault_list_randomise_magnitude(&action, next_random_fraction(&state));
-        fault_sequence_add(sequence, at_ms, &action, false);
+        fault_list_randomise(&action, random_fraction(&state));
+        sequence_add(sequence, at_ms, &action, false);
         /* A random half of the faults is undone early, before the final repair of all faults. */
-        if (sim_random(&state) % 2 == 0 && fault_list_get_undo_action(&action, &undo)) {
-            fault_sequence_add(sequence, at_ms + lasts_ms, &undo, true);
+        if (sim_random(&state) % 2 == 0 && fault_list_get_undo(&action, &undo)) {
+            sequence_add(sequence, at_ms + lasts_ms, &undo, true);
         }
     }
 }

@@ -17,7 +17,7 @@ struct shrinking {
 
 /* Removes the final fault repairs, so that the next simulation generates them again. Otherwise
  * shrinking could drop a repair, and any fault sequence would then fail to recover. */
-static void remove_final_fault_repairs(struct sequence *sequence)
+static void remove_final_repairs(struct sequence *sequence)
 {
     while (sequence->repaired_ms >= 0 && sequence->n > 0 &&
            sequence->step[sequence->n - 1].repair &&
@@ -28,7 +28,7 @@ static void remove_final_fault_repairs(struct sequence *sequence)
 }
 
 /* Simulates the fault sequence s->trial. If it fails in the same way, keeps it and returns true. */
-static bool try_smaller_fault_sequence(struct shrinking *s)
+static bool try_sequence(struct shrinking *s)
 {
     struct verdict verdict;
 
@@ -38,9 +38,9 @@ static bool try_smaller_fault_sequence(struct shrinking *s)
     }
     s->played = s->trial;
     if (s->verdict->kind == EXPLORE_NOT_SERVED || s->verdict->kind == EXPLORE_LIVELOCK) {
-        remove_final_fault_repairs(&s->played);
+        remove_final_repairs(&s->played);
     }
-    player_run_fault_sequence(s->player, &s->played, &verdict);
+    player_run_sequence(s->player, &s->played, &verdict);
     s->cut = verdict.end == PLAY_ABORTED;
     if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind) {
         return false;
@@ -51,7 +51,7 @@ static bool try_smaller_fault_sequence(struct shrinking *s)
 }
 
 /* Removes from the fault sequence the actions that come after the failure. */
-static void remove_faults_after_failure(struct sequence *sequence)
+static void remove_late_faults(struct sequence *sequence)
 {
     while (sequence->n > 0 && sequence->step[sequence->n - 1].at_ms > sequence->end_ms) {
         sequence->n--;
@@ -61,7 +61,7 @@ static void remove_faults_after_failure(struct sequence *sequence)
     }
 }
 
-static bool try_removing_each_fault(struct shrinking *s)
+static bool try_removing_faults(struct shrinking *s)
 {
     bool any = false;
     int i;
@@ -71,19 +71,19 @@ static bool try_removing_each_fault(struct shrinking *s)
             continue;
         }
         s->trial = *s->sequence;
-        fault_sequence_remove(&s->trial, i);
-        any = try_smaller_fault_sequence(s) || any;
+        sequence_remove(&s->trial, i);
+        any = try_sequence(s) || any;
     }
     if (s->sequence->start != SEQUENCE_ONE) {
         s->trial = *s->sequence;
         s->trial.start = SEQUENCE_ONE;
-        any = try_smaller_fault_sequence(s) || any;
+        any = try_sequence(s) || any;
     }
     return any;
 }
 
 /* Tries the fault sequence with action `index` moved to `at_ms`, without changing their order. */
-static bool try_moving_fault_to_time(struct shrinking *s, int index, int64_t at_ms)
+static bool try_moving_fault(struct shrinking *s, int index, int64_t at_ms)
 {
     struct sequence *trial = &s->trial;
     int64_t least = index > 0 ? s->sequence->step[index - 1].at_ms : 0;
@@ -97,7 +97,7 @@ static bool try_moving_fault_to_time(struct shrinking *s, int index, int64_t at_
     if (trial->repaired_ms >= 0 && trial->repaired_ms < at_ms) {
         trial->repaired_ms = at_ms;
     }
-    return try_smaller_fault_sequence(s);
+    return try_sequence(s);
 }
 
 static void round_fault_times(struct shrinking *s)
@@ -110,8 +110,8 @@ static void round_fault_times(struct shrinking *s)
         for (g = 0; g < sizeof grains / sizeof grains[0]; g++) {
             int64_t at = s->sequence->step[i].at_ms, grain = grains[g];
 
-            if (at % grain == 0 || try_moving_fault_to_time(s, i, at / grain * grain) ||
-                try_moving_fault_to_time(s, i, (at / grain + 1) * grain)) {
+            if (at % grain == 0 || try_moving_fault(s, i, at / grain * grain) ||
+                try_moving_fault(s, i, (at / grain + 1) * grain)) {
                 break;
             }
         }
@@ -119,7 +119,7 @@ static void round_fault_times(struct shrinking *s)
 }
 
 /* Tries to shift the whole fault sequence to an earlier time. */
-static void try_shifting_faults_earlier(struct shrinking *s)
+static void try_shifting_faults(struct shrinking *s)
 {
     int64_t by = s->sequence->n > 0 ? s->sequence->step[0].at_ms / 1000 * 1000 : 0;
     int i;
@@ -133,14 +133,13 @@ static void try_shifting_faults_earlier(struct shrinking *s)
             s->trial.step[i].at_ms -= by;
         }
         s->trial.repaired_ms -= s->trial.repaired_ms >= 0 ? by : 0;
-        if (try_smaller_fault_sequence(s)) {
+        if (try_sequence(s)) {
             return;
         }
     }
 }
 
-bool shrink_fault_sequence(
-    struct player *player, struct sequence *sequence, struct verdict *verdict)
+bool shrink_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     struct shrinking *s = calloc(1, sizeof *s);
     bool cut;
@@ -149,15 +148,15 @@ bool shrink_fault_sequence(
     s->player = player;
     s->sequence = sequence;
     s->verdict = verdict;
-    remove_faults_after_failure(sequence);
+    remove_late_faults(sequence);
     s->trial = *sequence;
-    if (try_smaller_fault_sequence(s)) { /* rerun the original sequence, now with its repairs */
-        while (try_removing_each_fault(s) && s->tries < TRIES_MAX) {
-            remove_faults_after_failure(sequence);
+    if (try_sequence(s)) { /* rerun the original sequence, now with its repairs */
+        while (try_removing_faults(s) && s->tries < TRIES_MAX) {
+            remove_late_faults(sequence);
         }
-        try_shifting_faults_earlier(s);
+        try_shifting_faults(s);
         round_fault_times(s);
-        remove_faults_after_failure(sequence);
+        remove_late_faults(sequence);
     }
     cut = s->cut;
     free(s);

@@ -14,7 +14,7 @@ enum {
 
 struct limit *time_limit_new(const struct explore_setup *setup)
 {
-    struct limit *limit = pages_mmap_anonymous(sizeof *limit, true);
+    struct limit *limit = pages_new(sizeof *limit, true);
 
     if (setup->time_ms > 0) {
         limit->at_ms = worker_pool_now_ms() + setup->time_ms;
@@ -41,7 +41,7 @@ bool time_limit_is_reached(const struct limit *limit)
                              (limit->at_ms > 0 && worker_pool_now_ms() >= limit->at_ms));
 }
 
-int64_t get_process_cpu_time_ms(void)
+int64_t time_limit_cpu_ms(void)
 {
     struct timespec used;
 
@@ -49,14 +49,14 @@ int64_t get_process_cpu_time_ms(void)
     return (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000;
 }
 
-bool time_limit_must_abort_run(const struct limit *limit, int64_t began_ms)
+bool time_limit_must_abort(const struct limit *limit, int64_t began_ms)
 {
     return time_limit_is_reached(limit) &&
            (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
-            get_process_cpu_time_ms() - began_ms >= RUN_MORE_MS);
+            time_limit_cpu_ms() - began_ms >= RUN_MORE_MS);
 }
 
-void time_limit_set_abort_reason(struct limit *limit, const char *text)
+void time_limit_set_reason(struct limit *limit, const char *text)
 {
     int unset = REASON_UNSET;
 
@@ -66,7 +66,7 @@ void time_limit_set_abort_reason(struct limit *limit, const char *text)
     }
 }
 
-const char *time_limit_get_livelock_description(const struct limit *limit)
+const char *time_limit_get_reason(const struct limit *limit)
 {
     return atomic_load(&limit->reason_state) == REASON_SET ? limit->text : "";
 }

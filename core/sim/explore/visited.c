@@ -16,14 +16,14 @@ struct visited_set {
     struct visited_entry entry[]; /* hash table slots; key 0: empty */
 };
 
-static size_t get_hash_table_mmap_size(void)
+static size_t table_size(void)
 {
     return sizeof(struct visited_set) + (size_t)SLOTS_MAX * sizeof(struct visited_entry);
 }
 
 struct visited_set *visited_new(void)
 {
-    struct visited_set *seen = pages_mmap_anonymous(get_hash_table_mmap_size(), true);
+    struct visited_set *seen = pages_new(table_size(), true);
 
     seen->size = SLOTS_MIN;
     return seen;
@@ -31,10 +31,10 @@ struct visited_set *visited_new(void)
 
 void visited_free(struct visited_set *seen)
 {
-    pages_free(seen, get_hash_table_mmap_size());
+    pages_free(seen, table_size());
 }
 
-static size_t find_hash_table_slot(const struct visited_set *seen, uint64_t key)
+static size_t find_slot(const struct visited_set *seen, uint64_t key)
 {
     size_t at = (size_t)(key * UINT64_C(0x9e3779b97f4a7c15) >> 32) & (seen->size - 1);
 
@@ -51,7 +51,7 @@ bool visited_find(const struct visited_set *seen, uint64_t key, int32_t *takes_m
     if (seen == NULL || key == 0) {
         return false;
     }
-    entry = &seen->entry[find_hash_table_slot(seen, key)];
+    entry = &seen->entry[find_slot(seen, key)];
     *takes_ms = entry->takes_ms;
     return entry->key != 0;
 }
@@ -70,7 +70,7 @@ static bool grow_table(struct visited_set *seen)
     seen->size = old * 2;
     for (i = 0; i < old; i++) {
         if (copy[i].key != 0) {
-            seen->entry[find_hash_table_slot(seen, copy[i].key)] = copy[i];
+            seen->entry[find_slot(seen, copy[i].key)] = copy[i];
         }
     }
     free(copy);
@@ -84,7 +84,7 @@ void visited_add(struct visited_set *seen, uint64_t key, int32_t takes_ms)
     if (seen == NULL || key == 0) {
         return;
     }
-    entry = &seen->entry[find_hash_table_slot(seen, key)];
+    entry = &seen->entry[find_slot(seen, key)];
     if (entry->key != 0) {
         entry->takes_ms = takes_ms > entry->takes_ms ? takes_ms : entry->takes_ms;
         return;
@@ -93,7 +93,7 @@ void visited_add(struct visited_set *seen, uint64_t key, int32_t takes_ms)
         if (!grow_table(seen)) {
             return;
         }
-        entry = &seen->entry[find_hash_table_slot(seen, key)];
+        entry = &seen->entry[find_slot(seen, key)];
     }
     *entry = (struct visited_entry){key, takes_ms};
     seen->count++;
@@ -115,14 +115,14 @@ int64_t visited_count(const struct visited_set *seen)
 
 /* ---- Pages ----------------------------------------------------------------------------------- */
 
-void *pages_mmap_anonymous(size_t size, bool shared)
+void *pages_new(size_t size, bool shared)
 {
     int flags = (shared ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE;
     /* cppcheck-suppress invalidFunctionArg ; an anonymous mapping has no file descriptor */
     void *pages = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, -1, 0);
 
     if (pages == MAP_FAILED) { /* an anonymous mapping fails only for lack of memory */
-        memory_exit_out_of_memory(size);
+        memory_fail(size);
     }
     /* cppcheck-suppress memleak ; the caller owns the mapping */
     return pages;

@@ -25,7 +25,7 @@ void *work_unit_grow_array(void *array, int64_t count, size_t size)
     return array;
 }
 
-static void add_visited_states_to_result(struct player *player, struct unit_result *result)
+static void save_visited_states(struct player *player, struct unit_result *result)
 {
     int i;
 
@@ -39,7 +39,7 @@ static void add_visited_states_to_result(struct player *player, struct unit_resu
     }
 }
 
-static void save_extendable_fault_sequence(
+static void save_prefix(
     const struct player *player, int from, int to, struct leaf leaf, struct unit_result *result)
 {
     leaf.n_points = to - from;
@@ -53,15 +53,15 @@ static void save_extendable_fault_sequence(
 }
 
 /* Saves the times at which a further fault can be injected: before and after the fault repairs. */
-static void save_fault_injection_points(
+static void save_injection_points(
     const struct player *player, int32_t at_ms, int32_t item, struct unit_result *result)
 {
     struct leaf leaf = {.at_ms = at_ms, .item = item, .repaired_ms = -1};
 
-    save_extendable_fault_sequence(player, 0, player->n_before, leaf, result);
+    save_prefix(player, 0, player->n_before, leaf, result);
     leaf.repaired_ms = (int32_t)player->history.repaired_ms;
     if (item >= 0) {
-        save_extendable_fault_sequence(player, player->n_before, player->n_points, leaf, result);
+        save_prefix(player, player->n_before, player->n_points, leaf, result);
     }
 }
 
@@ -75,7 +75,7 @@ static bool record_run_result(
         return false;
     }
     atomic_fetch_add_explicit(state->runs, 1, memory_order_relaxed);
-    if (verdict_is_failure_or_abort(verdict)) {
+    if (verdict_ends_run(verdict)) {
         result->failed = verdict->end == PLAY_FAILED;
         result->broken = !result->failed;
         result->verdict = *verdict;
@@ -88,7 +88,7 @@ static bool record_run_result(
 }
 
 /* Returns false for an undo action whose fault has not been injected in `prefix`. */
-static bool is_fault_or_applicable_undo(
+static bool is_applicable(
     const struct fault_list *fault_list, const struct prefix *prefix, int item)
 {
     int i;
@@ -105,7 +105,7 @@ static bool is_fault_or_applicable_undo(
 }
 
 /* Injects one fault at a checkpoint, and simulates to the end. False if the work unit must end. */
-static bool simulate_fault_from_checkpoint(
+static bool try_fault(
     struct worker_state *state, const struct prefix *prefix, int at, int item,
     const struct sequence *before, struct unit_result *result)
 {
@@ -118,7 +118,7 @@ static bool simulate_fault_from_checkpoint(
     verdict.end = PLAY_OK;
     atomic_store_explicit(&state->trial->at_ms, prefix->point_ms[at], memory_order_relaxed);
     atomic_store_explicit(&state->trial->item, item, memory_order_relaxed);
-    checkpoint_restore(player, &state->checkpoint[at]);
+    player_restore_checkpoint(player, &state->checkpoint[at]);
     player->sequence = NULL;
     player_inject_action(player, action, false, &verdict);
     if (verdict.end == PLAY_SKIPPED ||
@@ -126,28 +126,28 @@ static bool simulate_fault_from_checkpoint(
         return true;
     }
     *sequence = *before;
-    fault_sequence_add(sequence, prefix->point_ms[at], action, false);
+    sequence_add(sequence, prefix->point_ms[at], action, false);
     player->sequence = sequence;
     sequence->end_ms = run_now_ms(player->run);
     if (verdict.end == PLAY_OK) {
-        if (player_test_and_mark_visited(player)) {
+        if (player_visit_state(player)) {
             verdict.end = PLAY_PRUNED;
         } else {
-            player_simulate_to_end(player, work->keep_points, &verdict);
+            player_run_to_end(player, work->keep_points, &verdict);
             sequence->repaired_ms = player->history.repaired_ms;
         }
     }
     if (!record_run_result(state, &verdict, sequence, result)) {
         return false;
     }
-    add_visited_states_to_result(player, result);
+    save_visited_states(player, result);
     if (work->keep_points) {
-        save_fault_injection_points(player, prefix->point_ms[at], item, result);
+        save_injection_points(player, prefix->point_ms[at], item, result);
     }
     return true;
 }
 
-static void init_fault_sequence(struct sequence *sequence, const struct prefix *prefix)
+static void init_sequence(struct sequence *sequence, const struct prefix *prefix)
 {
     memset(sequence, 0, sizeof *sequence);
     sequence->start = prefix->start;
@@ -155,27 +155,27 @@ static void init_fault_sequence(struct sequence *sequence, const struct prefix *
 }
 
 /* Replays the faults of the fault sequence `prefix`, and the repairs between them. */
-static void replay_fault_sequence_prefix(
+static void replay_prefix(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct verdict *verdict)
 {
     struct player *player = &state->player;
     int i;
 
-    init_fault_sequence(sequence, prefix);
+    init_sequence(sequence, prefix);
     player->sequence = sequence;
-    player_restore_initial_state(player, prefix->start);
+    player_reset(player, prefix->start);
     for (i = 0; i < prefix->n && verdict->end == PLAY_OK; i++) {
         const struct scenario_action *action =
             &state->work->fault_list->item[prefix->step[i].item].action;
 
-        player_simulate_until(player, prefix->step[i].at_ms, verdict);
+        player_run_until(player, prefix->step[i].at_ms, verdict);
         if (verdict->end == PLAY_OK) {
             player_inject_action(player, action, false, verdict);
-            fault_sequence_add(sequence, prefix->step[i].at_ms, action, false);
+            sequence_add(sequence, prefix->step[i].at_ms, action, false);
         }
         if (verdict->end == PLAY_OK && prefix->step[i].repaired_ms >= 0) {
-            player_simulate_until(player, prefix->step[i].repaired_ms, verdict);
+            player_run_until(player, prefix->step[i].repaired_ms, verdict);
         }
         if (verdict->end == PLAY_OK && prefix->step[i].repaired_ms >= 0) {
             player_repair_faults(player, verdict);
@@ -184,7 +184,7 @@ static void replay_fault_sequence_prefix(
 }
 
 /* Replays a fault sequence, and saves a checkpoint wherever a further fault can be injected. */
-static bool replay_and_save_checkpoints(
+static bool create_checkpoints(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
@@ -192,17 +192,17 @@ static bool replay_and_save_checkpoints(
     int i;
 
     verdict.end = PLAY_OK;
-    replay_fault_sequence_prefix(state, prefix, sequence, &verdict);
+    replay_prefix(state, prefix, sequence, &verdict);
     for (i = 0; i < prefix->n_points && verdict.end == PLAY_OK; i++) {
-        player_simulate_until(&state->player, prefix->point_ms[i], &verdict);
+        player_run_until(&state->player, prefix->point_ms[i], &verdict);
         if (verdict.end == PLAY_OK) {
-            checkpoint_save(&state->player, &state->checkpoint[i]);
+            player_save_checkpoint(&state->player, &state->checkpoint[i]);
         }
     }
     return verdict.end == PLAY_OK || record_run_result(state, &verdict, sequence, result);
 }
 
-static void try_each_fault_at_each_checkpoint(
+static void try_all_faults(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
@@ -213,7 +213,7 @@ static void try_each_fault_at_each_checkpoint(
         result->stopped = true;
         return;
     }
-    if (!replay_and_save_checkpoints(state, prefix, sequence, result)) {
+    if (!create_checkpoints(state, prefix, sequence, result)) {
         return;
     }
     /* Try the checkpoints from last to first: a fault with a delayed effect then reaches a state
@@ -224,8 +224,8 @@ static void try_each_fault_at_each_checkpoint(
                 result->stopped = true;
                 return;
             }
-            if (is_fault_or_applicable_undo(fault_list, prefix, item) &&
-                !simulate_fault_from_checkpoint(state, prefix, at, item, sequence, result)) {
+            if (is_applicable(fault_list, prefix, item) &&
+                !try_fault(state, prefix, at, item, sequence, result)) {
                 return;
             }
         }
@@ -233,7 +233,7 @@ static void try_each_fault_at_each_checkpoint(
 }
 
 /* Simulates a fault sequence without adding a further fault. */
-static void simulate_baseline_without_faults(
+static void run_baseline(
     struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
@@ -241,18 +241,18 @@ static void simulate_baseline_without_faults(
     struct verdict verdict;
 
     memset(&verdict, 0, sizeof verdict);
-    init_fault_sequence(sequence, prefix);
+    init_sequence(sequence, prefix);
     player->sequence = sequence;
-    player_restore_initial_state(player, prefix->start);
-    player_simulate_to_end(player, state->work->keep_points, &verdict);
+    player_reset(player, prefix->start);
+    player_run_to_end(player, state->work->keep_points, &verdict);
     sequence->repaired_ms = player->history.repaired_ms;
     if (record_run_result(state, &verdict, sequence, result)) {
-        add_visited_states_to_result(player, result);
-        save_fault_injection_points(player, 0, -1, result);
+        save_visited_states(player, result);
+        save_injection_points(player, 0, -1, result);
     }
 }
 
-static void run_random_fault_sequences(
+static void run_random_sequences(
     struct worker_state *state, int64_t unit, struct sequence *sequence, struct unit_result *result)
 {
     const struct explore_setup *setup = state->work->setup;
@@ -266,11 +266,11 @@ static void run_random_fault_sequences(
             result->stopped = true;
             return;
         }
-        fault_sequence_generate_random(state->work->fault_list, result->seed, sequence);
+        sequence_generate(state->work->fault_list, result->seed, sequence);
         if (setup->run.site->n_nodes == 1 && sequence->start == SEQUENCE_TWO) {
             sequence->start = SEQUENCE_ONE;
         }
-        player_run_fault_sequence(&state->player, sequence, &verdict);
+        player_run_sequence(&state->player, sequence, &verdict);
         if (!record_run_result(state, &verdict, sequence, result)) {
             return;
         }
@@ -288,11 +288,11 @@ void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result 
     }
     player->points = 0;
     if (work->prefix == NULL) {
-        run_random_fault_sequences(state, unit, sequence, result);
+        run_random_sequences(state, unit, sequence, result);
     } else if (work->bare) {
-        simulate_baseline_without_faults(state, &work->prefix[unit], sequence, result);
+        run_baseline(state, &work->prefix[unit], sequence, result);
     } else {
-        try_each_fault_at_each_checkpoint(state, &work->prefix[unit], sequence, result);
+        try_all_faults(state, &work->prefix[unit], sequence, result);
     }
     result->points = player->points;
     player->sequence = NULL;

@@ -59,7 +59,7 @@ static void write_to_parent(int fd, const void *bytes, size_t len)
 }
 
 /* Sends the index of a work unit, its result, and the arrays that the result points to. */
-static void send_work_unit_result(int fd, int64_t unit, struct unit_result *result)
+static void send_result(int fd, int64_t unit, struct unit_result *result)
 {
     int i;
 
@@ -74,7 +74,7 @@ static void send_work_unit_result(int fd, int64_t unit, struct unit_result *resu
     }
 }
 
-static void run_worker_loop(struct worker_pool *worker_pool, int number, int wake_fd, int result_fd)
+static void run_worker(struct worker_pool *worker_pool, int number, int wake_fd, int result_fd)
 {
     struct worker_state *state = calloc(1, sizeof *state);
     const struct work *work = worker_pool->work;
@@ -103,7 +103,7 @@ static void run_worker_loop(struct worker_pool *worker_pool, int number, int wak
                 break;
             }
             work_unit_run(state, unit, &result);
-            send_work_unit_result(result_fd, unit, &result);
+            send_result(result_fd, unit, &result);
             work_unit_result_fini(&result);
         }
         write_to_parent(result_fd, &end, sizeof end);
@@ -128,10 +128,10 @@ static bool start_worker(struct worker_pool *worker_pool, struct worker *worker)
     }
     worker->pid = fork();
     if (worker->pid == 0) {
-        child_set_up_exit_with_parent(parent);
+        child_exit_with_parent(parent);
         close(wake_fd[1]);
         close(result_fd[0]);
-        run_worker_loop(worker_pool, (int)(worker - worker_pool->worker), wake_fd[0], result_fd[1]);
+        run_worker(worker_pool, (int)(worker - worker_pool->worker), wake_fd[0], result_fd[1]);
     }
     close(wake_fd[0]);
     close(result_fd[1]);
@@ -156,7 +156,7 @@ enum baton_err worker_pool_new(
     jobs = jobs > work->n_units ? (int)work->n_units : jobs;
     worker_pool = calloc(1, sizeof *worker_pool + (size_t)jobs * sizeof worker_pool->worker[0]);
     worker_pool->work = work;
-    worker_pool->shared = pages_mmap_anonymous(sizeof *worker_pool->shared, true);
+    worker_pool->shared = pages_new(sizeof *worker_pool->shared, true);
     for (i = 0; i < jobs; i++) {
         if (!start_worker(worker_pool, &worker_pool->worker[worker_pool->n])) {
             break;
@@ -204,15 +204,14 @@ static void *read_from_worker(struct worker *worker, void *bytes, size_t len)
     return bytes;
 }
 
-static void *read_array_from_worker(struct worker *worker, int count, size_t size)
+static void *read_array(struct worker *worker, int count, size_t size)
 {
     return read_from_worker(worker, calloc((size_t)count + 1, size), (size_t)count * size);
 }
 
 /* Reads one whole message from a worker. Returns true if it was a work unit's result. If the worker
  * exits in the middle, the partial result can still be freed. */
-static bool receive_work_unit_result(
-    struct worker *worker, int64_t first, struct unit_result *results)
+static bool receive_result(struct worker *worker, int64_t first, struct unit_result *results)
 {
     struct unit_result *result;
     int64_t unit = -1;
@@ -223,18 +222,18 @@ static bool receive_work_unit_result(
         return false;
     }
     result = read_from_worker(worker, &results[unit - first], sizeof *result);
-    result->key = read_array_from_worker(worker, result->n_keys, sizeof result->key[0]);
-    result->leaf = read_array_from_worker(worker, result->n_leaves, sizeof result->leaf[0]);
+    result->key = read_array(worker, result->n_keys, sizeof result->key[0]);
+    result->leaf = read_array(worker, result->n_leaves, sizeof result->leaf[0]);
     for (int i = 0; i < result->n_leaves; i++) {
         struct leaf *leaf = &result->leaf[i];
 
-        leaf->point_ms = read_array_from_worker(worker, leaf->n_points, sizeof leaf->point_ms[0]);
+        leaf->point_ms = read_array(worker, leaf->n_points, sizeof leaf->point_ms[0]);
     }
     return true;
 }
 
 /* Formats the fault that a worker is trying ("crash at 12.3 s"), or "--seeds 1 --seed N". */
-static void format_worker_current_fault(
+static void format_current_fault(
     const struct worker_pool *worker_pool, const struct worker *worker, char *text, size_t size)
 {
     struct unit_trial *trial = &worker_pool->shared->trial[worker - worker_pool->worker];
@@ -267,7 +266,7 @@ static enum baton_err report_worker_exit(
     waitpid(worker->pid, &status, 0);
     worker->pid = 0; /* the pid may be reused from now on */
     if (WIFSIGNALED(status) && WTERMSIG(status) != SIGKILL) {
-        format_worker_current_fault(worker_pool, worker, trial, sizeof trial);
+        format_current_fault(worker_pool, worker, trial, sizeof trial);
         return baton_fail(
             error, BATON_BUG, "a worker process was killed by a signal: %s; it was trying %s",
             strsignal(WTERMSIG(status)), trial);
@@ -290,7 +289,7 @@ static int fill_poll_fds(const struct worker_pool *worker_pool, struct pollfd *f
     return n;
 }
 
-enum baton_err worker_pool_run_work_units(
+enum baton_err worker_pool_run(
     struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
     worker_pool_tick_fn *tick, void *arg, struct baton_error *error)
 {
@@ -310,7 +309,7 @@ enum baton_err worker_pool_run_work_units(
             if (fds[i].revents == 0) {
                 continue;
             }
-            units += receive_work_unit_result(&worker_pool->worker[i], first, results);
+            units += receive_result(&worker_pool->worker[i], first, results);
             if (worker_pool->worker[i].exited) {
                 return report_worker_exit(worker_pool, &worker_pool->worker[i], error);
             }

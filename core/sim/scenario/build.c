@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Copies the group's configuration, and overrides its settings with those of the scenario. */
-static void override_policy_settings_from_scenario(struct run *run)
+static void override_settings(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     int n = run->setup.site->n_params, i, at;
@@ -47,7 +47,7 @@ static bool is_windows_node(const struct site_node *node)
            (strcmp(transport, "winrm") == 0 || strcmp(transport, "ssh-powershell") == 0);
 }
 
-static void create_simulated_world(struct run *run)
+static void create_world(struct run *run)
 {
     const struct site *site = &run->site;
     int node_port = get_login_port(site);
@@ -66,9 +66,9 @@ static void create_simulated_world(struct run *run)
         }
     }
     /* A node of a Windows NLB cluster has all addresses of the cluster, or none. */
-    for (i = 0; i < site_count_group_floating_ips(site); i++) {
+    for (i = 0; i < site_count_floating_ips(site); i++) {
         sim_add_address(
-            sim, site_get_floating_ip_by_index(site, i).ip,
+            sim, site_get_floating_ip(site, i).ip,
             site->n_further > 0 && !is_windows_node(&site->node[0]));
     }
     if (node_port > 0) {
@@ -78,9 +78,9 @@ static void create_simulated_world(struct run *run)
     sim->has_share = site->share != NULL && !is_windows_node(&site->node[0]);
     sim->no_fence_hook = run->setup.no_fence_hook;
     sim->shared = run->setup.pool != NULL;
-    sim_set_etcd_members(sim, run->setup.store.n_members, run->setup.store.on_node);
+    sim_store_set_members(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;
-    sim->on_trace = trace_on_simulator_event;
+    sim->on_trace = trace_on_event;
     sim->on_trace_arg = run;
     if (run_is_peer_mode(run)) {
         sim_enable_peer_mode(sim, run->setup.peers);
@@ -88,7 +88,7 @@ static void create_simulated_world(struct run *run)
 }
 
 /* Sorts the scenario's timed events into run->order, and counts those tied to a failover step. */
-static void sort_scenario_events_by_time(struct run *run)
+static void sort_events(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     int i, at;
@@ -107,17 +107,17 @@ static void sort_scenario_events_by_time(struct run *run)
     }
 }
 
-void build_simulated_world_for_run(struct run *run)
+void build_world(struct run *run)
 {
-    override_policy_settings_from_scenario(run);
+    override_settings(run);
     if (!run->setup.second) {
-        sort_scenario_events_by_time(run);
+        sort_events(run);
     }
-    create_simulated_world(run);
+    create_world(run);
 }
 
 /* Marks a resource as one that moves with the group. "address" means all floating addresses. */
-static void declare_resource_movable(struct sim *sim, const char *resource)
+static void declare_movable(struct sim *sim, const char *resource)
 {
     if (strcmp(resource, "address") != 0 || sim->n_addresses == 0) {
         sim_add_movable_resource(sim, resource);
@@ -129,27 +129,27 @@ static void declare_resource_movable(struct sim *sim, const char *resource)
 }
 
 /* Declares the names "RESOURCE.start" and "RESOURCE.stop", so that faults can refer to them. */
-static void declare_start_stop_command_names(struct sim *sim, const char *resource)
+static void declare_commands(struct sim *sim, const char *resource)
 {
     char effect[SIM_NAME_MAX];
 
     snprintf(effect, sizeof effect, "%s.start", resource);
-    sim_declare_command_name(sim, effect);
+    sim_declare_command(sim, effect);
     snprintf(effect, sizeof effect, "%s.stop", resource);
-    sim_declare_command_name(sim, effect);
+    sim_declare_command(sim, effect);
 }
 
 /* Declares the policy's resources and starts them on the initially running nodes. A floating
  * address that is not a resource is up on every node, like everything else that does not move. */
-void declare_policy_resources_to_sim(struct run *run, const struct policy *policy)
+void build_declare_resources(struct run *run, const struct policy *policy)
 {
-    const struct policy_table *table = policy_get_parsed_definition(policy);
+    const struct policy_table *table = policy_definition(policy);
     bool floats = run->site.floating != NULL, address = false;
     const char *effect;
     int i;
 
-    for (i = 0; (effect = policy_get_action_effect_name(policy, i)) != NULL; i++) {
-        sim_declare_command_name(run->sim, effect);
+    for (i = 0; (effect = policy_effect_name(policy, i)) != NULL; i++) {
+        sim_declare_command(run->sim, effect);
     }
     for (i = 0; i < table->rules.n_fences; i++) {
         run->sim->models_arp |= strcmp(table->rules.fence[i].name, SIM_LEVEL_ARP) == 0 ||
@@ -161,18 +161,18 @@ void declare_policy_resources_to_sim(struct run *run, const struct policy *polic
             table->rules.resource[i].exclusive);
     }
     for (i = 0; i < table->rules.n_resources; i++) {
-        declare_start_stop_command_names(run->sim, table->resource[i].sim_name);
-        declare_resource_movable(run->sim, table->resource[i].sim_name);
+        declare_commands(run->sim, table->resource[i].sim_name);
+        declare_movable(run->sim, table->resource[i].sim_name);
         address |= sim_is_address_resource(table->resource[i].sim_name);
     }
     if (floats && !address) {
         for (i = 0; i < run->site.n_nodes; i++) {
             for (int j = 0; j < run->sim->n_addresses; j++) {
-                sim_node_find_or_add_resource(&run->sim->node[i], run->sim->address[j].resource)
-                    ->up = true;
+                sim_node_ensure_resource(&run->sim->node[i], run->sim->address[j].resource)->up =
+                    true;
             }
         }
-        sim_recompute_availability(run->sim);
+        sim_refresh_availability(run->sim);
     }
     for (i = 0; i < run->site.n_nodes; i++) {
         if (run->setup.second ? i == run->setup.second_node : run->scenario->serves[i]) {

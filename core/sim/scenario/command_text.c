@@ -44,7 +44,7 @@ static bool is_utf8_continuation(char byte)
 }
 
 /* Returns true if the script so far continues on the next line, so that no semicolon may follow. */
-static bool is_script_statement_unfinished(const struct line *line)
+static bool is_statement_unfinished(const struct line *line)
 {
     static const char *const keywords[] = {" then", " do", " else", " in"};
     const char *open = line->raw ? "{;|(" : "'{;&|)(\\";
@@ -64,12 +64,11 @@ static bool is_script_statement_unfinished(const struct line *line)
 }
 
 /* Replaces white space in a script by ' ', with ';' after a statement. Returns the bytes read. */
-static size_t collapse_script_whitespace(struct line *line, const char *script)
+static size_t collapse_whitespace(struct line *line, const char *script)
 {
     size_t len = strspn(script, " \t\n");
 
-    if (line->script && memchr(script, '\n', len) != NULL &&
-        !is_script_statement_unfinished(line)) {
+    if (line->script && memchr(script, '\n', len) != NULL && !is_statement_unfinished(line)) {
         append_bytes(line, ";", 1);
     }
     append_bytes(line, " ", 1);
@@ -87,7 +86,7 @@ static void append_quoted_argument(struct line *line, const char *arg)
             if (arg[strspn(arg, " \t\n")] == '\0') {
                 break;
             }
-            arg += collapse_script_whitespace(line, arg);
+            arg += collapse_whitespace(line, arg);
         }
         if (shown >= line->arg_max && !is_utf8_continuation(*arg)) {
             append_bytes(line, "…", strlen("…"));
@@ -143,7 +142,7 @@ static void append_argv(struct line *line, const char *const *argv)
     }
 }
 
-static void append_ip_address_command(struct line *line, const struct world_request *request)
+static void append_address_command(struct line *line, const struct world_request *request)
 {
     const char *full = request->u.address.address, *interface = request->u.address.interface;
     char address[GROUP_NAME_MAX];
@@ -175,7 +174,7 @@ static void append_ip_address_command(struct line *line, const struct world_requ
     }
 }
 
-static void format_request_as_command_line(struct line *line, const struct world_request *request)
+static void format_request(struct line *line, const struct world_request *request)
 {
     int i;
 
@@ -185,7 +184,7 @@ static void format_request_as_command_line(struct line *line, const struct world
         append_argv(line, request->u.exec.argv);
         break;
     case WORLD_ADDRESS:
-        append_ip_address_command(line, request);
+        append_address_command(line, request);
         break;
     case WORLD_HTTP:
         append_argument(line, "curl");
@@ -209,11 +208,9 @@ static void format_request_as_command_line(struct line *line, const struct world
 
 /* Writes "start postfix" for a long shell script with the effect "service:postfix.start". Returns
  * false for any other request. */
-static bool summarise_long_shell_script(
-    const struct world_request *request, char *text, size_t size)
+static bool summarise_script(const struct world_request *request, char *text, size_t size)
 {
-    const char *effect =
-        request->kind == WORLD_EXEC ? world_request_get_effect_label(request) : NULL;
+    const char *effect = request->kind == WORLD_EXEC ? world_request_effect(request) : NULL;
     const char *dot = effect != NULL ? strrchr(effect, '.') : NULL, *name;
 
     if (dot == NULL) {
@@ -234,19 +231,19 @@ void command_text_format(const struct world_request *request, char *text, size_t
     struct line line = {
         .text = text,
         .size = size,
-        .arg_max = request_changes_state(request) ? COMMAND_ARG_MAX : QUERY_ARG_MAX};
+        .arg_max = request_trace_changes_state(request) ? COMMAND_ARG_MAX : QUERY_ARG_MAX};
 
-    if (!summarise_long_shell_script(request, text, size)) {
-        format_request_as_command_line(&line, request);
+    if (!summarise_script(request, text, size)) {
+        format_request(&line, request);
     }
 }
 
-char *command_text_format_untruncated(const struct world_request *request)
+char *command_text_format_full(const struct world_request *request)
 {
     struct line line = {.size = FULL_TEXT_MAX, .arg_max = FULL_TEXT_MAX};
 
     line.text = memory_calloc(line.size, 1);
-    format_request_as_command_line(&line, request);
+    format_request(&line, request);
     return line.text;
 }
 

@@ -12,13 +12,13 @@ static void trace_probe_change(
     if (run->reporter != GROUP_NOBODY && run->reporter != record->node) {
         return; /* the peer on the probed node has already reported the change */
     }
-    record_fault_injection_point(run, RUN_PROBE, record->node, false, message);
+    trace_add_decision(run, RUN_PROBE, record->node, false, message);
     entry.outcome = (enum group_outcome)record->to;
     entry.name = record->name;
-    trace_add_timeline_entry(run, &entry, "%s %s", run_node_name(run, record->node), message);
+    trace_add_entry(run, &entry, "%s %s", run_node_name(run, record->node), message);
 }
 
-static void add_step_to_timeline(
+static void trace_step(
     struct run *run, const struct group *g, const struct group_record *record, const char *message)
 {
     bool begins = record->kind == GROUP_REC_STEP_RUNS;
@@ -26,35 +26,35 @@ static void add_step_to_timeline(
         .kind = RUN_STEP,
         .node = record->node,
         .begins = begins,
-        .level = controller_record_log_level(record),
+        .level = controller_record_level(record),
         .epoch = record->epoch,
         .outcome = (enum group_outcome)record->outcome,
         .name = begins ? record->text : record->name};
 
-    record_fault_injection_point(run, RUN_STEP, record->node, begins, entry.name);
-    schedule_actions_at_failover_step(run, entry.name, record->node, begins);
+    trace_add_decision(run, RUN_STEP, record->node, begins, entry.name);
+    inject_at_step(run, entry.name, record->node, begins);
     if (begins && record->move_kind == GROUP_MOVE_REMEDIATION && record->step == 0 &&
         record->attempt <= 1) {
-        count_restart_and_detect_livelock(run, g);
+        expectation_count_restart(run, g);
         /* step(NAME) in a scenario also matches the name of a remediation, such as a restart */
         if (record->step_kind != GROUP_STEP_REMEDIATION) {
-            schedule_actions_at_failover_step(
+            inject_at_step(
                 run, g->rules.remediation[g->move.remediation].action.name, record->node, true);
         }
     }
     if (begins && record->step_kind == GROUP_STEP_FENCE) {
-        record_expect_never_event(run, SCENARIO_NEVER_FENCE);
+        trace_record_occurrence(run, SCENARIO_NEVER_FENCE);
     }
     if (begins && record->attempt > 1) {
-        trace_add_timeline_entry(run, &entry, "%s begins, attempt %d", message, record->attempt);
+        trace_add_entry(run, &entry, "%s begins, attempt %d", message, record->attempt);
     } else {
-        trace_add_timeline_entry(run, &entry, "%s%s", message, begins ? " begins" : "");
+        trace_add_entry(run, &entry, "%s%s", message, begins ? " begins" : "");
     }
 }
 
 /* Removes the reason from the last state change in the timeline, if this notification repeats
  * it. */
-static void drop_repeated_timeline_reason(struct run *run, const struct group_record *record)
+static void drop_repeated_reason(struct run *run, const struct group_record *record)
 {
     struct run_entry *state;
 
@@ -75,40 +75,40 @@ static void drop_repeated_timeline_reason(struct run *run, const struct group_re
     run->state_line = -1;
 }
 
-static void add_state_change_to_timeline(
+static void trace_state_change(
     struct run *run, const struct group_record *record, const char *message)
 {
     struct run_entry entry = {.kind = RUN_STATE, .node = record->node, .level = WORLD_INFO};
 
     entry.from = (enum fsm_state)record->from;
     entry.to = (enum fsm_state)record->to;
-    run->state_line = trace_add_timeline_entry(run, &entry, "%s", message);
+    run->state_line = trace_add_entry(run, &entry, "%s", message);
     snprintf(run->state_why, sizeof run->state_why, "%s", record->text);
 }
 
-static void add_notice_to_timeline(struct run *run, const struct group_record *record)
+static void trace_notice(struct run *run, const struct group_record *record)
 {
     struct run_entry entry = {
-        .kind = RUN_NOTICE, .node = record->node, .level = controller_record_log_level(record)};
+        .kind = RUN_NOTICE, .node = record->node, .level = controller_record_level(record)};
 
     if (record->notice == GROUP_NOTICE_DOWN || record->notice == GROUP_NOTICE_UP) {
         return; /* the timeline already has the outage, as measured by the simulated client */
     }
     if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
-        record_expect_never_event(run, SCENARIO_NEVER_FAILOVER);
+        trace_record_occurrence(run, SCENARIO_NEVER_FAILOVER);
     } else if (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK) {
-        record_expect_never_event(run, SCENARIO_NEVER_FAILBACK);
+        trace_record_occurrence(run, SCENARIO_NEVER_FAILBACK);
     } else if (record->notice == GROUP_NOTICE_FAILED) {
-        record_expect_never_event(run, SCENARIO_NEVER_FAILED);
+        trace_record_occurrence(run, SCENARIO_NEVER_FAILED);
     }
-    record_fault_injection_point(run, RUN_NOTICE, record->node, true, record->text);
-    drop_repeated_timeline_reason(run, record);
+    trace_add_decision(run, RUN_NOTICE, record->node, true, record->text);
+    drop_repeated_reason(run, record);
     entry.name = group_notice_name(record->notice);
-    trace_add_timeline_entry(run, &entry, "%s", record->text);
+    trace_add_entry(run, &entry, "%s", record->text);
 }
 
 /* Adds the result of an operator's command that another peer has executed. */
-static void trace_operator_command_reply(struct run *run, const struct group_record *record)
+static void trace_command_reply(struct run *run, const struct group_record *record)
 {
     bool refused = record->outcome == GROUP_FAIL;
     struct run_entry entry = {
@@ -118,11 +118,11 @@ static void trace_operator_command_reply(struct run *run, const struct group_rec
         .level = refused ? WORLD_WARNING : WORLD_INFO,
         .outcome = (enum group_outcome)record->outcome};
 
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "answer to the operator: %s%s", refused ? "refused: " : "", record->text);
 }
 
-void controller_trace_journal_record(
+void controller_trace_on_record(
     void *arg, const struct controller *controller, const struct group_record *record)
 {
     const struct run_instance *instance = arg;
@@ -130,7 +130,7 @@ void controller_trace_journal_record(
     struct run *run = instance->run;
     char text[CONTROLLER_RECORD_TEXT_MAX];
     const char *message = run->texts || record->kind == GROUP_REC_PROBE
-                              ? controller_format_journal_record(g, record, text)
+                              ? controller_format_record(g, record, text)
                               : "";
 
     run->reporter = instance->node;
@@ -143,22 +143,21 @@ void controller_trace_journal_record(
         break;
     case GROUP_REC_STEP_RUNS:
     case GROUP_REC_STEP_END:
-        add_step_to_timeline(run, g, record, message);
+        trace_step(run, g, record, message);
         break;
     case GROUP_REC_GRANT: /* Taking over an already running service is not a failover step. */
         if (!run_is_peer_mode(run) && g->move.kind != GROUP_MOVE_NONE) {
-            schedule_actions_at_failover_step(
-                run, group_step_name(GROUP_STEP_GRANT), record->node, true);
+            inject_at_step(run, group_step_name(GROUP_STEP_GRANT), record->node, true);
         }
         break;
     case GROUP_REC_TRANSITION:
-        add_state_change_to_timeline(run, record, message);
+        trace_state_change(run, record, message);
         break;
     case GROUP_REC_NOTICE:
-        add_notice_to_timeline(run, record);
+        trace_notice(run, record);
         break;
     case GROUP_REC_ANSWER:
-        trace_operator_command_reply(run, record);
+        trace_command_reply(run, record);
         break;
     default:
         break;

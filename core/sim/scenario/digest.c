@@ -27,7 +27,7 @@ static int min_int(int a, int b)
     return a < b ? a : b;
 }
 
-static uint64_t hash_probe_states(uint64_t hash, const struct group *g, int node, int64_t now_ms)
+static uint64_t hash_probes(uint64_t hash, const struct group *g, int node, int64_t now_ms)
 {
     int i;
 
@@ -78,10 +78,10 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
             hash = hash_elapsed_time(hash, now_ms, n->remediation_first_ms[i]);
         }
     }
-    return hash_probe_states(hash, g, node, now_ms);
+    return hash_probes(hash, g, node, now_ms);
 }
 
-static uint64_t hash_current_operation_step(uint64_t hash, const struct group_operation *op)
+static uint64_t hash_operation(uint64_t hash, const struct group_operation *op)
 {
     if (op->row == NULL) {
         return hash;
@@ -93,8 +93,7 @@ static uint64_t hash_current_operation_step(uint64_t hash, const struct group_op
                   (uint64_t)op->step.action << 16 | (uint64_t)op->step.attempt << 32);
 }
 
-static uint64_t hash_believed_node_states(
-    uint64_t hash, const enum group_belief belief[GROUP_NODES_MAX])
+static uint64_t hash_beliefs(uint64_t hash, const enum group_belief belief[GROUP_NODES_MAX])
 {
     uint64_t all = 0;
 
@@ -129,11 +128,11 @@ static uint64_t hash_group(uint64_t hash, const struct group *g, int64_t now_ms)
     for (i = 0; i < g->n_nodes; i++) {
         hash = hash_node(hash, g, i, now_ms);
     }
-    return hash_current_operation_step(hash, &g->operation);
+    return hash_operation(hash, &g->operation);
 }
 
 /* Hashes a group's peer-mode state. `now_ms` is by the node's own clock. */
-static uint64_t hash_peer_mode_state(uint64_t hash, const struct group *g, int64_t now_ms)
+static uint64_t hash_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     const struct group_peers *p = g->peers;
     int i;
@@ -153,23 +152,23 @@ static uint64_t hash_peer_mode_state(uint64_t hash, const struct group *g, int64
 }
 
 /* Hashes the state that a restarted daemon would read from its journal. */
-static uint64_t hash_journal_state(uint64_t hash, const struct group_memory *memory)
+static uint64_t hash_journal(uint64_t hash, const struct group_memory *memory)
 {
     hash = hash_mix(hash, (uint64_t)(memory->owner + 1) << 8 | memory->paused);
-    hash = hash_believed_node_states(hash, memory->belief);
+    hash = hash_beliefs(hash, memory->belief);
     return hash_mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
                   memory->open.by_operator);
 }
 
-static uint64_t hash_daemon_state(uint64_t hash, const struct run *run, int index)
+static uint64_t hash_daemon(uint64_t hash, const struct run *run, int index)
 {
     const struct run_instance *instance = &run->instance[index];
-    int64_t now_ms = world_now_ms(sim_daemon_io_interface(run->sim, instance->place));
-    struct lease_names names = {sim_lease_to_hash_input, sim_etcd_revision_to_hash_input, run->sim};
+    int64_t now_ms = world_now_ms(sim_daemon_world(run->sim, instance->place));
+    struct lease_names names = {sim_canonical_lease, sim_canonical_revision, run->sim};
 
     hash = hash_mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
-    hash = hash_journal_state(hash, &instance->memory);
+    hash = hash_journal(hash, &instance->memory);
     if (run->site.edits > 0) { /* the journal's resource lists differ only after a config edit */
         hash =
             hash_mix(hash, (uint64_t)instance->site.edits << 16 | (uint64_t)instance->site.renames);
@@ -177,15 +176,14 @@ static uint64_t hash_daemon_state(uint64_t hash, const struct run *run, int inde
             hash,
             instance->memory.start_record != NULL ? strlen(instance->memory.start_record) : 0);
     }
-    hash = instance->pool != NULL ? controller_pool_hash_state(instance->pool, &names, hash) : hash;
+    hash = instance->pool != NULL ? pool_hash(instance->pool, &names, hash) : hash;
     if (instance->controller != NULL) {
         const struct group *g = controller_group(instance->controller);
 
         hash = hash_group(hash, g, now_ms);
         if (g->peers != NULL) {
-            hash = hash_peer_mode_state(hash, g, now_ms);
-            hash = lease_client_hash_state(
-                controller_lease_client(instance->controller), &names, hash);
+            hash = hash_peers(hash, g, now_ms);
+            hash = lease_client_hash(controller_lease_client(instance->controller), &names, hash);
         }
     }
     return hash;
@@ -197,7 +195,7 @@ uint64_t run_hash_state(const struct run *run)
     int i;
 
     for (i = 0; i < run->n_instances; i++) {
-        hash = hash_daemon_state(hash, run, i);
+        hash = hash_daemon(hash, run, i);
     }
     hash = hash_mix(hash, (uint64_t)run->next_at);
     hash = hash_mix(hash, (uint64_t)run->site.edits << 16 | (uint64_t)run->site.renames);

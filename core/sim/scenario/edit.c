@@ -25,7 +25,7 @@ static char *split_off_line(char **rest)
     return line;
 }
 
-static void apply_edited_policy_settings(struct run *run, const char *lines)
+static void apply_settings(struct run *run, const char *lines)
 {
     struct site *site = &run->site;
     size_t room = (size_t)site->n_params + strlen(lines) / 2;
@@ -48,25 +48,25 @@ static void apply_edited_policy_settings(struct run *run, const char *lines)
     run->settings = settings;
 }
 
-void apply_simulated_config_edit(struct run *run, const struct scenario_action *action)
+void edit_apply(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
         .kind = RUN_OPERATOR, .node = GROUP_NOBODY, .level = WORLD_INFO, .outcome = GROUP_OK};
 
     if (action->settings[0] != '\0') {
-        apply_edited_policy_settings(run, action->settings);
-        trace_add_timeline_entry(run, &entry, "operator: changes settings in the configuration");
+        apply_settings(run, action->settings);
+        trace_add_entry(run, &entry, "operator: changes settings in the configuration");
     }
     if (action->edit != SCENARIO_EDIT_NONE) {
         run->site.edits++;
         run->site.renames += action->edit == SCENARIO_EDIT_NAMES;
         sim_mark_config_edited(run->sim);
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "operator: changes the %s of the resources", scenario_edit[action->edit]);
     }
 }
 
-void copy_edited_settings_to_daemon(const struct run *run, struct site *site)
+void edit_copy_settings(const struct run *run, struct site *site)
 {
     site->param = run->site.param;
     site->n_params = run->site.n_params;
@@ -74,7 +74,7 @@ void copy_edited_settings_to_daemon(const struct run *run, struct site *site)
     site->renames = run->site.renames;
 }
 
-void declare_edited_resources_to_sim(struct run *run, const struct policy_table *table)
+void edit_declare_resources(struct run *run, const struct policy_table *table)
 {
     struct sim_declaration declaration[GROUP_RESOURCES_MAX] = {0};
 
@@ -83,16 +83,14 @@ void declare_edited_resources_to_sim(struct run *run, const struct policy_table 
         declaration[i].port = table->resource[i].port;
         declaration[i].exclusive = table->rules.resource[i].exclusive;
     }
-    sim_apply_edited_resource_list(run->sim, declaration, table->rules.n_resources);
+    sim_reload_resources(run->sim, declaration, table->rules.n_resources);
 }
 
-static enum baton_err reload_simulated_daemon(
-    struct run_instance *instance, struct baton_error *error)
+static enum baton_err reload_daemon(struct run_instance *instance, struct baton_error *error)
 {
     struct run *run = instance->run;
-    struct world *world = instance->pool != NULL
-                              ? controller_pool_io_interface(instance->pool)
-                              : sim_daemon_io_interface(run->sim, instance->place);
+    struct world *world = instance->pool != NULL ? pool_world(instance->pool)
+                                                 : sim_daemon_world(run->sim, instance->place);
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = instance->node, .begins = true, .level = WORLD_INFO};
     struct site before = instance->site;
@@ -102,16 +100,16 @@ static enum baton_err reload_simulated_daemon(
     enum baton_err err;
     int line;
 
-    copy_edited_settings_to_daemon(run, &instance->site);
+    edit_copy_settings(run, &instance->site);
     if ((err = instance_load_policy(instance, world, &policy, error)) != BATON_OK) {
         return err;
     }
-    instance_format_daemon_name(run, (int)(instance - run->instance), who, sizeof who);
-    line = trace_add_timeline_entry(run, &entry, "%s reloads", who);
+    instance_format_name(run, (int)(instance - run->instance), who, sizeof who);
+    line = trace_add_entry(run, &entry, "%s reloads", who);
     if (instance->controller == NULL) { /* the other controller of the pool has the group */
         policy_free(policy);
     } else if (controller_reload_policy(instance->controller, policy, &refused) != BATON_OK) {
-        trace_update_timeline_entry(
+        trace_update_entry(
             run, line, GROUP_FAIL, "%s refuses the reload: %.600s", who, refused.text);
         policy_free(policy);
         instance->site = before;
@@ -119,7 +117,7 @@ static enum baton_err reload_simulated_daemon(
     return BATON_OK;
 }
 
-enum baton_err reload_simulated_daemons(struct run *run, int only, struct baton_error *error)
+enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
@@ -128,13 +126,13 @@ enum baton_err reload_simulated_daemons(struct run *run, int only, struct baton_
 
         if ((only == GROUP_NOBODY || only == i) && instance_is_running(instance) &&
             !sim_is_daemon_hung(run->sim, instance->place)) {
-            err = reload_simulated_daemon(instance, error);
+            err = reload_daemon(instance, error);
         }
     }
     return err;
 }
 
-void free_edited_policy_settings(struct run *run)
+void edit_fini(struct run *run)
 {
     while (run->settings != NULL) {
         struct run_settings *previous = run->settings->previous;
@@ -144,7 +142,7 @@ void free_edited_policy_settings(struct run *run)
     }
 }
 
-bool do_all_journals_list_resources(const struct run *run)
+bool edit_is_detectable(const struct run *run)
 {
     for (int i = 0; i < run_count_daemons(run); i++) {
         if (run->instance[run->current + i].memory.start_record == NULL) {

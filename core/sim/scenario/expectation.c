@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool snapshot_matches_expectation(
-    const struct scenario_expect *expect, const struct snapshot *snapshot)
+static bool matches_snapshot(const struct scenario_expect *expect, const struct snapshot *snapshot)
 {
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
@@ -35,11 +34,11 @@ static bool overlaps_time_range(const struct interval *s, int64_t from_ms, int64
     return reaches && (from_ms == to_ms ? s->from_ms <= to_ms : s->from_ms < to_ms);
 }
 
-static void check_state_expectation(struct run *run, int i, const struct interval *s)
+static void check_state(struct run *run, int i, const struct interval *s)
 {
     const struct scenario_expect *expect = &run->scenario->expect[i];
     struct watch *watch = &run->watch[i];
-    bool satisfied = snapshot_matches_expectation(expect, &run->snapshot);
+    bool satisfied = matches_snapshot(expect, &run->snapshot);
     int64_t from_ms = expect->from_ms >= 0 ? expect->from_ms : run->scenario->end_ms;
     int64_t to_ms = expect->to_ms >= 0 ? expect->to_ms : run->scenario->end_ms;
 
@@ -83,8 +82,7 @@ static void track_longest_outage(struct run *run, int i, const struct interval *
     }
 }
 
-void expectation_check_states_and_outages(
-    struct run *run, int64_t from_ms, int64_t to_ms, bool last)
+void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
 {
     struct interval s = {from_ms, to_ms, last};
     int i;
@@ -98,7 +96,7 @@ void expectation_check_states_and_outages(
         case SCENARIO_EXPECT_OWNER:
         case SCENARIO_EXPECT_SERVES:
         case SCENARIO_EXPECT_BLOCKED:
-            check_state_expectation(run, i, &s);
+            check_state(run, i, &s);
             break;
         case SCENARIO_EXPECT_OUTAGE:
             track_longest_outage(run, i, &s);
@@ -133,7 +131,7 @@ static bool is_in_time_range(const struct scenario_expect *expect, int64_t now_m
            (expect->by_ms < 0 || now_ms <= expect->by_ms);
 }
 
-void expectation_check_decision_row(struct run *run)
+void expectation_check_decision(struct run *run)
 {
     for (int i = 0; i < run->scenario->n_expects; i++) {
         const struct scenario_expect *expect = &run->scenario->expect[i];
@@ -151,7 +149,7 @@ void expectation_check_decision_row(struct run *run)
     }
 }
 
-void expectation_check_logged_text(struct run *run, const char *text)
+void expectation_check_log(struct run *run, const char *text)
 {
     int64_t now_ms = run->sim->now_ms;
     int i;
@@ -193,20 +191,20 @@ void expectation_count_owner_change(struct run *run)
 #define LIVELOCK_MS           600000
 #define LIVELOCK_REMEDIATIONS 100
 
-void reset_livelock_restart_count(struct run *run)
+void expectation_reset_restarts(struct run *run)
 {
     run->livelock.from_ms = run->sim->now_ms;
     run->livelock.remediations = 0;
 }
 
-void count_restart_and_detect_livelock(struct run *run, const struct group *group)
+void expectation_count_restart(struct run *run, const struct group *group)
 {
     const struct group_move *move = &group->move;
     struct livelock *livelock = &run->livelock;
     char time[SCENARIO_TIME_MAX];
 
     if (run->sim->now_ms - livelock->from_ms >= LIVELOCK_MS) {
-        reset_livelock_restart_count(run);
+        expectation_reset_restarts(run);
     }
     if (++livelock->remediations >= LIVELOCK_REMEDIATIONS && livelock->at_ms < 0) {
         livelock->at_ms = run->sim->now_ms;
@@ -215,7 +213,7 @@ void count_restart_and_detect_livelock(struct run *run, const struct group *grou
             "the policy ran %d remediations in %s without a new fault; the last was %.64s on "
             "%.64s, because %.300s",
             livelock->remediations,
-            scenario_format_seconds_with_unit(run->sim->now_ms - livelock->from_ms, time),
+            scenario_format_duration(run->sim->now_ms - livelock->from_ms, time),
             group->rules.remediation[move->remediation].action.name,
             run_node_name(run, move->target), move->why);
     }

@@ -8,7 +8,7 @@
 
 /* ---- Scheduling ------------------------------------------------------------------------- */
 
-static int find_earliest_delayed_action(const struct run *run)
+static int find_next_delayed(const struct run *run)
 {
     int first = -1, i;
 
@@ -20,9 +20,9 @@ static int find_earliest_delayed_action(const struct run *run)
     return first;
 }
 
-int64_t next_scenario_action_due_ms(const struct run *run)
+int64_t inject_next_due_ms(const struct run *run)
 {
-    int pending = find_earliest_delayed_action(run);
+    int pending = find_next_delayed(run);
     int64_t due_ms = GROUP_NEVER_MS;
 
     if (run->next_at < run->n_at) {
@@ -47,7 +47,7 @@ static void schedule_delayed_action(struct run *run, int64_t at_ms, int event)
 }
 
 /* Compares two step names without colons: "start postfix" equals "start: postfix". */
-static bool is_same_failover_step_name(const char *pattern, const char *name)
+static bool is_same_step(const char *pattern, const char *name)
 {
     while (*pattern == *name || *pattern == ':' || *name == ':') {
         pattern += *pattern == ':';
@@ -63,17 +63,17 @@ static bool is_same_failover_step_name(const char *pattern, const char *name)
 
 /* Returns true if `pattern` is a failover step's full name in the timeline, its kind alone
  * ("start"), or its action alone ("hook fence"). */
-static bool matches_failover_step_pattern(const char *pattern, const char *name)
+static bool matches_step(const char *pattern, const char *name)
 {
     size_t kind = strcspn(name, ": ");
     const char *action = name[kind] == ':' ? name + kind + 2 : name;
 
-    return is_same_failover_step_name(pattern, name) ||
+    return is_same_step(pattern, name) ||
            (strncmp(pattern, name, kind) == 0 && pattern[kind] == '\0') ||
            strcmp(pattern, action) == 0;
 }
 
-void schedule_actions_at_failover_step(struct run *run, const char *name, int node, bool begins)
+void inject_at_step(struct run *run, const char *name, int node, bool begins)
 {
     enum scenario_when_kind when = begins ? SCENARIO_STEP_BEGINS : SCENARIO_STEP_ENDS;
     int i;
@@ -81,7 +81,7 @@ void schedule_actions_at_failover_step(struct run *run, const char *name, int no
     for (i = 0; run->n_steps > 0 && i < run->scenario->n_events; i++) {
         const struct scenario_event *event = &run->scenario->event[i];
 
-        if (event->when == when && matches_failover_step_pattern(event->step, name) &&
+        if (event->when == when && matches_step(event->step, name) &&
             (event->step_node == GROUP_NOBODY || event->step_node == node) &&
             ++run->seen[i] == event->nth) {
             schedule_delayed_action(run, run->sim->now_ms + event->at_ms, i);
@@ -99,17 +99,17 @@ static enum baton_err restart_daemon(struct run *run, int instance, struct baton
         run->instance[instance].home_down = true;
         return BATON_OK;
     }
-    return instance_start_daemon(run, instance, error);
+    return instance_start(run, instance, error);
 }
 
-enum baton_err execute_next_scenario_action(struct run *run, struct baton_error *error)
+enum baton_err inject_next_action(struct run *run, struct baton_error *error)
 {
-    int pending = find_earliest_delayed_action(run);
+    int pending = find_next_delayed(run);
     struct baton_error inner = {0};
     int event;
     enum baton_err err;
 
-    if (pending >= 0 && run->pending[pending].at_ms == next_scenario_action_due_ms(run)) {
+    if (pending >= 0 && run->pending[pending].at_ms == inject_next_due_ms(run)) {
         event = run->pending[pending].event;
         run->n_pending--;
         memmove(
@@ -121,7 +121,7 @@ enum baton_err execute_next_scenario_action(struct run *run, struct baton_error 
     if (event < 0) {
         return restart_daemon(run, -1 - event, error);
     }
-    err = run_execute_any_scenario_action(run, &run->scenario->event[event].action, &inner);
+    err = run_execute_action(run, &run->scenario->event[event].action, &inner);
     if (err != BATON_OK) {
         return baton_fail(
             error, err, "%s:%d: %.900s", run->scenario->file, run->scenario->event[event].line,
@@ -133,15 +133,14 @@ enum baton_err execute_next_scenario_action(struct run *run, struct baton_error 
 /* ---- Actions ---------------------------------------------------------------------------- */
 
 /* Restarts the daemon after a node's machine was replaced. A peer gets an empty journal. */
-static enum baton_err restart_daemon_on_new_machine(
-    struct run *run, int node, struct baton_error *error)
+static enum baton_err replace_daemon(struct run *run, int node, struct baton_error *error)
 {
-    int instance = instance_select_target_daemon(run, run_is_peer_mode(run) ? node : GROUP_NOBODY);
+    int instance = instance_select(run, run_is_peer_mode(run) ? node : GROUP_NOBODY);
 
-    instance_kill_daemon(run, instance, true);
+    instance_kill(run, instance, true);
     if (run_is_peer_mode(run)) {
         memory_free(run->instance[instance].memory.start_record);
-        group_memory_init_empty(&run->instance[instance].memory);
+        group_memory_init(&run->instance[instance].memory);
     }
     return restart_daemon(run, instance, error);
 }
@@ -155,58 +154,58 @@ static enum baton_err inject_fault(
     enum baton_err err = sim_inject_fault(run->sim, fault, error);
 
     if (err == BATON_OK && swaps) {
-        err = restart_daemon_on_new_machine(run, fault->place - SIM_NODE, error);
+        err = replace_daemon(run, fault->place - SIM_NODE, error);
     }
     if (err == BATON_OK) {
-        err = instance_sync_daemons_with_power(run, error);
+        err = instance_sync_power(run, error);
     }
     return err;
 }
 
 static void kill_daemon(struct run *run, const struct scenario_action *action)
 {
-    int instance = instance_select_target_daemon(run, action->at);
+    int instance = instance_select(run, action->at);
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = run->instance[instance].node, .level = WORLD_WARNING};
     char text[SCENARIO_TIME_MAX], who[GROUP_TEXT_MAX];
 
-    instance_format_daemon_name(run, instance, who, sizeof who);
+    instance_format_name(run, instance, who, sizeof who);
     if (!instance_is_running(&run->instance[instance])) {
-        trace_add_timeline_entry(run, &entry, "%s is down already", who);
+        trace_add_entry(run, &entry, "%s is down already", who);
         return;
     }
     if (action->restart_ms >= 0) {
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "%s is killed, and starts again after %s", who,
-            scenario_format_seconds_with_unit(action->restart_ms, text));
+            scenario_format_duration(action->restart_ms, text));
         schedule_delayed_action(run, run->sim->now_ms + action->restart_ms, -1 - instance);
     } else {
-        trace_add_timeline_entry(run, &entry, "%s is killed", who);
+        trace_add_entry(run, &entry, "%s is killed", who);
     }
-    instance_kill_daemon(run, instance, action->keep_records);
+    instance_kill(run, instance, action->keep_records);
 }
 
 static enum baton_err start_daemon(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
-    int instance = instance_select_target_daemon(run, action->at);
+    int instance = instance_select(run, action->at);
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = run->instance[instance].node, .level = WORLD_WARNING};
     char who[GROUP_TEXT_MAX];
 
-    instance_format_daemon_name(run, instance, who, sizeof who);
+    instance_format_name(run, instance, who, sizeof who);
     if (instance_is_running(&run->instance[instance])) {
-        trace_add_timeline_entry(run, &entry, "%s is already running", who);
+        trace_add_entry(run, &entry, "%s is already running", who);
         return BATON_OK;
     }
     if (instance_is_powered_off(run, instance)) {
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "%s can't start: %s is off", who,
             run_node_name(
                 run, run_is_peer_mode(run) ? run->instance[instance].node : run->sim->home));
         return BATON_OK;
     }
-    return instance_start_daemon(run, instance, error);
+    return instance_start(run, instance, error);
 }
 
 static void format_operator_command(
@@ -229,7 +228,7 @@ static void send_operator_command(
     struct baton_error *refused)
 {
     const char *reason = action->reason[0] != '\0' ? action->reason : NULL;
-    struct world *world = sim_daemon_io_interface(run->sim, instance->place);
+    struct world *world = sim_daemon_world(run->sim, instance->place);
 
     if (action->command == GROUP_CMD_MAINTENANCE && action->ends_ms >= 0) {
         controller_start_maintenance(
@@ -237,7 +236,7 @@ static void send_operator_command(
             world->ops->wall_ms(world) + action->ends_ms - run->sim->now_ms, "operator", reason,
             refused);
     } else {
-        controller_run_operator_command(
+        controller_run_command(
             instance->controller, action->command, action->node, action->force, "operator", reason,
             refused);
     }
@@ -250,12 +249,12 @@ static void run_operator_command(struct run *run, const struct scenario_action *
         .kind = RUN_OPERATOR, .node = action->node, .level = WORLD_INFO, .outcome = GROUP_OK};
     struct baton_error refused = {0};
     char text[GROUP_TEXT_MAX * 2], who[GROUP_TEXT_MAX];
-    int instance = instance_select_target_daemon(run, action->at), line;
+    int instance = instance_select(run, action->at), line;
 
     format_operator_command(run, action, text, sizeof text);
-    instance_format_daemon_name(run, instance, who, sizeof who);
+    instance_format_name(run, instance, who, sizeof who);
     entry.peer = run->instance[instance].node;
-    line = trace_add_timeline_entry(run, &entry, "%s", text);
+    line = trace_add_entry(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL) {
         baton_fail(
             &refused, BATON_IO, "%s %s", who,
@@ -267,10 +266,9 @@ static void run_operator_command(struct run *run, const struct scenario_action *
         send_operator_command(run, &run->instance[instance], action, &refused);
     }
     if (refused.code != BATON_OK) {
-        trace_update_timeline_entry(
-            run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
+        trace_update_entry(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
     } else if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
-        sim_exempt_node_from_split_brain_check(run->sim, action->node);
+        sim_exempt_node(run->sim, action->node);
     }
 }
 
@@ -286,9 +284,7 @@ static void deliver_alert(struct run *run, const struct scenario_action *action)
         .name = action->name,
         .text = action->reason};
     struct controller_alert_reply answer;
-    int instance =
-            instance_select_target_daemon(run, run_is_peer_mode(run) ? action->at : GROUP_NOBODY),
-        line;
+    int instance = instance_select(run, run_is_peer_mode(run) ? action->at : GROUP_NOBODY), line;
     char text[GROUP_TEXT_MAX], who[GROUP_TEXT_MAX];
 
     snprintf(
@@ -296,37 +292,37 @@ static void deliver_alert(struct run *run, const struct scenario_action *action)
         action->node != GROUP_NOBODY ? run_node_name(run, action->node) : "the service",
         action->down ? " is down" : ": all clear", action->name[0] != '\0' ? ", " : "",
         GROUP_NAME_MAX, action->name);
-    instance_format_daemon_name(run, instance, who, sizeof who);
+    instance_format_name(run, instance, who, sizeof who);
     entry.peer = run->instance[instance].node;
-    line = trace_add_timeline_entry(run, &entry, "%s", text);
+    line = trace_add_entry(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL ||
         sim_is_daemon_hung(run->sim, run->instance[instance].place)) {
-        trace_update_timeline_entry(
+        trace_update_entry(
             run, line, GROUP_FAIL, "%s: %s %s", text, who,
             run->instance[instance].controller == NULL ? "is down" : "does not answer");
         return;
     }
     if (action->since_ms >= 0) {
-        struct world *world = sim_daemon_io_interface(run->sim, run->instance[instance].place);
+        struct world *world = sim_daemon_world(run->sim, run->instance[instance].place);
 
         alert.since_ms = world->ops->wall_ms(world) - (run->sim->now_ms - action->since_ms);
     }
-    controller_handle_external_alarm(run->instance[instance].controller, &alert, &answer);
-    trace_update_timeline_entry(
+    controller_handle_alert(run->instance[instance].controller, &alert, &answer);
+    trace_update_entry(
         run, line, answer.end == CONTROLLER_ALERT_REFUSED ? GROUP_FAIL : GROUP_OK, "%s: %s: %s",
         text, controller_alert_result_name(answer.end), answer.text);
 }
 
-enum baton_err run_execute_any_scenario_action(
+enum baton_err run_execute_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
-    reset_livelock_restart_count(run);
+    expectation_reset_restarts(run);
     if (action->second) {
         return second_group_run_action(run, action, error);
     }
-    apply_simulated_config_edit(run, action);
+    edit_apply(run, action);
     switch (action->kind) {
     case SCENARIO_FAULT:
         err = inject_fault(run, &action->fault, error);
@@ -344,11 +340,11 @@ enum baton_err run_execute_any_scenario_action(
         deliver_alert(run, action);
         break;
     case SCENARIO_RELOAD:
-        err = reload_simulated_daemons(run, action->at, error);
+        err = edit_reload_daemons(run, action->at, error);
         break;
     case SCENARIO_JOIN:
         break;
     }
     run_update_snapshot(run);
-    return err == BATON_OK ? second_group_sync_with_first(run, action, error) : err;
+    return err == BATON_OK ? second_group_sync(run, action, error) : err;
 }

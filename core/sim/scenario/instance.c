@@ -7,13 +7,12 @@
 #include <string.h>
 
 /* Returns the node on which a daemon runs; GROUP_NOBODY if it has a machine of its own. */
-static int get_node_hosting_daemon(const struct run *run, int instance)
+static int daemon_node(const struct run *run, int instance)
 {
     return run_is_peer_mode(run) ? run->instance[instance].node : run->sim->home;
 }
 
-const char *instance_format_daemon_name(
-    const struct run *run, int instance, char *text, size_t size)
+const char *instance_format_name(const struct run *run, int instance, char *text, size_t size)
 {
     if (run_is_peer_mode(run)) {
         snprintf(text, size, "batond on %s", run_node_name(run, run->instance[instance].node));
@@ -25,7 +24,7 @@ const char *instance_format_daemon_name(
     return text;
 }
 
-int instance_find_daemon_on_host(const struct run *run, int place)
+int instance_find(const struct run *run, int place)
 {
     int i;
 
@@ -37,7 +36,7 @@ int instance_find_daemon_on_host(const struct run *run, int place)
     return -1;
 }
 
-int instance_select_target_daemon(const struct run *run, int node)
+int instance_select(const struct run *run, int node)
 {
     int i;
 
@@ -55,7 +54,7 @@ int instance_select_target_daemon(const struct run *run, int node)
 
 bool instance_is_powered_off(const struct run *run, int instance)
 {
-    int node = get_node_hosting_daemon(run, instance);
+    int node = daemon_node(run, instance);
 
     return node != GROUP_NOBODY && !run->sim->node[node].on;
 }
@@ -63,7 +62,7 @@ bool instance_is_powered_off(const struct run *run, int instance)
 /* ---- Start and stop ---------------------------------------------------------------------- */
 
 /* Sets a daemon's view of the configuration: a peer's own node is "local", the others "peer". */
-static void init_daemon_config_view(struct run *run, int instance)
+static void init_site(struct run *run, int instance)
 {
     struct site *site = &run->instance[instance].site;
     int i;
@@ -78,7 +77,7 @@ static void init_daemon_config_view(struct run *run, int instance)
     }
 }
 
-void init_simulated_daemons(struct run *run)
+void instance_init_all(struct run *run)
 {
     int i;
 
@@ -90,8 +89,8 @@ void init_simulated_daemons(struct run *run)
         instance->run = run;
         instance->node = run_is_peer_mode(run) ? i : GROUP_NOBODY;
         instance->place = run_is_peer_mode(run) ? SIM_NODE + i : SIM_CONTROLLER + i;
-        group_memory_init_empty(&instance->memory);
-        init_daemon_config_view(run, i);
+        group_memory_init(&instance->memory);
+        init_site(run, i);
     }
 }
 
@@ -99,14 +98,14 @@ static void destroy_daemon(struct run_instance *instance, bool keep_records)
 {
     sim_kill_daemon(instance->run->sim, instance->place, keep_records);
     if (instance->pool != NULL) {
-        sim_controller_pool_kill_daemon(instance);
+        sim_pool_kill_daemon(instance);
     } else {
         controller_free(instance->controller);
     }
     instance->controller = NULL;
 }
 
-void free_simulated_daemons(struct run *run)
+void instance_fini_all(struct run *run)
 {
     for (int i = 0; i < run->n_instances; i++) {
         if (instance_is_running(&run->instance[i])) {
@@ -119,7 +118,7 @@ void free_simulated_daemons(struct run *run)
 
 /* Reports a policy that failed to load. If the policy rejected one of the scenario's settings, the
  * error is prefixed with the scenario's file and line. */
-static enum baton_err report_policy_load_error(
+static enum baton_err report_load_error(
     const struct run *run, enum baton_err err, const struct baton_error *inner,
     struct baton_error *error)
 {
@@ -151,12 +150,12 @@ enum baton_err instance_load_policy(
     err =
         run->setup.load(run->setup.load_arg, world, run->scenario, &instance->site, policy, &inner);
     if (err != BATON_OK) {
-        return report_policy_load_error(run, err, &inner, error);
+        return report_load_error(run, err, &inner, error);
     }
     if (!run->resources_declared) {
-        declare_policy_resources_to_sim(run, *policy);
+        build_declare_resources(run, *policy);
     } else if (run->settings != NULL) {
-        declare_edited_resources_to_sim(run, policy_get_parsed_definition(*policy));
+        edit_declare_resources(run, policy_definition(*policy));
     }
     return BATON_OK;
 }
@@ -172,7 +171,7 @@ enum baton_err instance_create_controller(
     if (err != BATON_OK) {
         return err;
     }
-    setup.on_record = controller_trace_journal_record;
+    setup.on_record = controller_trace_on_record;
     setup.record_arg = instance;
     setup.fencing_tokens = peers == NULL;
     if (peers != NULL) {
@@ -187,34 +186,33 @@ enum baton_err instance_create_controller(
     return BATON_OK;
 }
 
-enum baton_err instance_start_daemon(struct run *run, int index, struct baton_error *error)
+enum baton_err instance_start(struct run *run, int index, struct baton_error *error)
 {
     struct run_instance *instance = &run->instance[index];
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = instance->node, .begins = true, .level = WORLD_INFO};
     char text[GROUP_TEXT_MAX];
-    struct world *world = sim_daemon_io_interface(run->sim, instance->place);
+    struct world *world = sim_daemon_world(run->sim, instance->place);
     struct policy *policy;
     enum baton_err err;
 
-    copy_edited_settings_to_daemon(run, &instance->site);
+    edit_copy_settings(run, &instance->site);
     if (run->setup.pool == NULL) {
         err = instance_create_controller(instance, world, &instance->memory, error);
     } else if ((err = instance_load_policy(instance, world, &policy, error)) == BATON_OK) {
         policy_free(policy); /* the policy is loaded again when this controller gets the group */
-        sim_controller_pool_join(instance);
+        sim_pool_join(instance);
     }
     if (err != BATON_OK) {
         return err;
     }
     instance->home_down = false;
-    trace_add_timeline_entry(
-        run, &entry, "%s starts", instance_format_daemon_name(run, index, text, sizeof text));
+    trace_add_entry(run, &entry, "%s starts", instance_format_name(run, index, text, sizeof text));
     run_update_snapshot(run);
     return BATON_OK;
 }
 
-void instance_kill_daemon(struct run *run, int index, bool keep_records)
+void instance_kill(struct run *run, int index, bool keep_records)
 {
     struct run_instance *instance = &run->instance[index];
 
@@ -226,27 +224,27 @@ void instance_kill_daemon(struct run *run, int index, bool keep_records)
     run_update_snapshot(run);
 }
 
-enum baton_err instance_sync_daemons_with_power(struct run *run, struct baton_error *error)
+enum baton_err instance_sync_power(struct run *run, struct baton_error *error)
 {
     char text[GROUP_TEXT_MAX];
     int i;
 
     for (i = 0; i < run->n_instances; i++) {
         struct run_instance *instance = &run->instance[i];
-        int node = get_node_hosting_daemon(run, i);
+        int node = daemon_node(run, i);
 
         if (node == GROUP_NOBODY) {
             continue;
         }
         if (!run->sim->node[node].on && instance->controller != NULL) {
             instance->home_down = true;
-            trace_add_timeline_entry(
+            trace_add_entry(
                 run, &(struct run_entry){.kind = RUN_DAEMON, .node = node, .level = WORLD_WARNING},
                 "%s is down because its host %s is off",
-                instance_format_daemon_name(run, i, text, sizeof text), run_node_name(run, node));
-            instance_kill_daemon(run, i, false);
+                instance_format_name(run, i, text, sizeof text), run_node_name(run, node));
+            instance_kill(run, i, false);
         } else if (run->sim->node[node].on && instance->home_down) {
-            enum baton_err err = instance_start_daemon(run, i, error);
+            enum baton_err err = instance_start(run, i, error);
 
             if (err != BATON_OK) {
                 return err;

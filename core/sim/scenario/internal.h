@@ -81,7 +81,7 @@ void timeline_free(struct timeline *timeline);
 int timeline_add(struct timeline *timeline, const struct run_entry *entry);
 /* Replaces the text of an existing timeline entry. */
 void timeline_set_text(struct timeline *timeline, int entry, const char *text);
-void timeline_update_node_state_spans(
+void timeline_update_spans(
     struct timeline *timeline, int64_t now_ms, const struct snapshot *snapshot, bool last);
 
 /* ---- A run ----------------------------------------------------------------------------------- */
@@ -213,14 +213,14 @@ static inline bool instance_is_running(const struct run_instance *instance)
 }
 
 /* edit.c */
-void apply_simulated_config_edit(struct run *run, const struct scenario_action *action);
+void edit_apply(struct run *run, const struct scenario_action *action);
 /* Copies the current, possibly edited, configuration into a daemon's `site`. */
-void copy_edited_settings_to_daemon(const struct run *run, struct site *site);
+void edit_copy_settings(const struct run *run, struct site *site);
 /* Reloads the daemon `only`, or all for GROUP_NOBODY. A refused reload returns BATON_OK. */
-enum baton_err reload_simulated_daemons(struct run *run, int only, struct baton_error *error);
+enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error);
 /* Declares to the simulator the resources of a policy that was loaded with edited settings. */
-void declare_edited_resources_to_sim(struct run *run, const struct policy_table *table);
-void free_edited_policy_settings(struct run *run);
+void edit_declare_resources(struct run *run, const struct policy_table *table);
+void edit_fini(struct run *run);
 
 /* second_group.c */
 /* Runs a scenario action in the second simulated group, which its first action creates. */
@@ -228,16 +228,16 @@ enum baton_err second_group_run_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
 /* Advances the second group to the first group's time, and copies node power states to it. Also
  * applies `action` to it, if that is not NULL and affects both groups. */
-enum baton_err second_group_sync_with_first(
+enum baton_err second_group_sync(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
 int64_t second_group_next_event_ms(const struct run *run);
 /* Runs the second group's next events, which must not be due after those of the first group. */
 enum baton_err second_group_step(struct run *run, struct baton_error *error);
 
 /* sim_pool.c */
-void sim_controller_pool_join(struct run_instance *instance);
+void sim_pool_join(struct run_instance *instance);
 /* Frees the controller. Call after sim_kill_daemon. */
-void sim_controller_pool_kill_daemon(struct run_instance *instance);
+void sim_pool_kill_daemon(struct run_instance *instance);
 
 /* instance.c */
 enum baton_err instance_load_policy(
@@ -247,23 +247,22 @@ enum baton_err instance_load_policy(
 enum baton_err instance_create_controller(
     struct run_instance *instance, struct world *world, const struct group_memory *memory,
     struct baton_error *error);
-void init_simulated_daemons(struct run *run);
-void free_simulated_daemons(struct run *run);
-enum baton_err instance_start_daemon(struct run *run, int instance, struct baton_error *error);
-void instance_kill_daemon(struct run *run, int instance, bool keep_records);
+void instance_init_all(struct run *run);
+void instance_fini_all(struct run *run);
+enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
+void instance_kill(struct run *run, int instance, bool keep_records);
 /* Returns the daemon that an action addresses: the one with the index `node`. For GROUP_NOBODY,
  * returns the first responsive peer (0 if there is none), or the controller that acquired the group
  * last. */
-int instance_select_target_daemon(const struct run *run, int node);
+int instance_select(const struct run *run, int node);
 /* Returns the index of the daemon on a host of the simulated network; -1 if there is none. */
-int instance_find_daemon_on_host(const struct run *run, int place);
+int instance_find(const struct run *run, int place);
 /* Returns true if the machine on which a daemon runs is off. */
 bool instance_is_powered_off(const struct run *run, int instance);
 /* Kills the daemons whose machine went off, and starts those whose machine has booted. */
-enum baton_err instance_sync_daemons_with_power(struct run *run, struct baton_error *error);
+enum baton_err instance_sync_power(struct run *run, struct baton_error *error);
 /* Writes "the daemon" or "batond on server01" into `text`, and returns `text`. */
-const char *instance_format_daemon_name(
-    const struct run *run, int instance, char *text, size_t size);
+const char *instance_format_name(const struct run *run, int instance, char *text, size_t size);
 
 /* run.c */
 const char *run_node_name(const struct run *run, int node);
@@ -273,67 +272,65 @@ void run_format_nodes(const struct run *run, unsigned nodes, char text[GROUP_TEX
 void run_update_snapshot(struct run *run);
 
 /* build.c */
-void build_simulated_world_for_run(struct run *run);
+void build_world(struct run *run);
 /* Declares the policy's resources and commands to the simulator. Call before the first request. */
-void declare_policy_resources_to_sim(struct run *run, const struct policy *policy);
+void build_declare_resources(struct run *run, const struct policy *policy);
 
 /* inject.c */
-int64_t next_scenario_action_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
-enum baton_err execute_next_scenario_action(struct run *run, struct baton_error *error);
-void schedule_actions_at_failover_step(struct run *run, const char *name, int node, bool begins);
+int64_t inject_next_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
+enum baton_err inject_next_action(struct run *run, struct baton_error *error);
+void inject_at_step(struct run *run, const char *name, int node, bool begins);
 
 /* trace.c */
-void trace_on_simulator_event(void *arg, const struct sim_trace *trace);
+void trace_on_event(void *arg, const struct sim_trace *trace);
 /* Adds a timeline entry at the current time. Returns its index; -1 if no timeline is kept. */
-int trace_add_timeline_entry(
-    struct run *run, const struct run_entry *entry, const char *format, ...)
+int trace_add_entry(struct run *run, const struct run_entry *entry, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Replaces the text and the outcome of an existing timeline entry. */
-void trace_update_timeline_entry(
+void trace_update_entry(
     struct run *run, int line, enum group_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Adds the differences between the group's states run->snapshot and `now` to the timeline. */
 void trace_snapshot_changes(struct run *run, const struct snapshot *now);
 
 /* Records a point at which the explorer can inject a fault. `text` is copied, and may be NULL. */
-void record_fault_injection_point(
+void trace_add_decision(
     struct run *run, enum run_kind kind, int node, bool begins, const char *text);
 /* Records the first occurrence of an event that expect.never can forbid. */
-void record_expect_never_event(struct run *run, enum scenario_never what);
+void trace_record_occurrence(struct run *run, enum scenario_never what);
 
 /* controller_trace.c; `arg` is the struct run_instance of the recording daemon */
-void controller_trace_journal_record(
+void controller_trace_on_record(
     void *arg, const struct controller *controller, const struct group_record *record);
 
 /* request_trace.c */
 /* True if an event name is that of a notification, which has its own timeline entry. */
-bool is_notification_event_name(const char *event);
-bool request_changes_state(const struct world_request *request);
+bool request_trace_is_notice(const char *event);
+bool request_trace_changes_state(const struct world_request *request);
 void request_trace_on_start(struct run *run, const struct sim_trace *trace);
 void request_trace_on_result(struct run *run, const struct sim_trace *trace);
-bool has_pending_resource_command(const struct run *run, int node, const char *resource);
+bool request_trace_is_pending(const struct run *run, int node, const char *resource);
 void request_trace_drop_unfinished(struct run *run, int instance);
 
 /* command_text.c */
 void command_text_format(const struct world_request *request, char *text, size_t size);
 /* Returns the untruncated command line, which the caller frees with memory_free. */
-char *command_text_format_untruncated(const struct world_request *request);
+char *command_text_format_full(const struct world_request *request);
 uint64_t command_text_hash(const struct world_request *request, int node);
 
 /* expectation.c */
 /* Checks the scenario's expectations for a time interval; `last` includes the interval's end. */
-void expectation_check_states_and_outages(
-    struct run *run, int64_t from_ms, int64_t to_ms, bool last);
-void expectation_check_logged_text(struct run *run, const char *text);
-void expectation_check_decision_row(struct run *run); /* call after each event */
+void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
+void expectation_check_log(struct run *run, const char *text);
+void expectation_check_decision(struct run *run); /* call after each event */
 void expectation_count_owner_change(struct run *run);
 
 /* expectation.c: detection of endless automatic restarts */
-void reset_livelock_restart_count(struct run *run); /* call after each scenario action */
-void count_restart_and_detect_livelock(struct run *run, const struct group *group);
+void expectation_reset_restarts(struct run *run); /* call after each scenario action */
+void expectation_count_restart(struct run *run, const struct group *group);
 
 /* stall.c */
-void trace_why_no_failover_begins(struct run *run);
+void stall_explain(struct run *run);
 
 /* verdict.c */
 enum baton_err verdict_evaluate_all(struct run *run, struct baton_error *error);

@@ -33,7 +33,7 @@ struct reader {
 
 /* ---- Limits ---------------------------------------------------------------------------- */
 
-static struct reader *get_scenario_reader(lua_State *L)
+static struct reader *get_reader(lua_State *L)
 {
     void *arg = NULL;
 
@@ -42,7 +42,7 @@ static struct reader *get_scenario_reader(lua_State *L)
 }
 
 /* Returns the line of the scenario file that is executing; 0 if there is none. */
-static int get_current_lua_line_number(lua_State *L)
+static int current_line(lua_State *L)
 {
     lua_Debug ar;
 
@@ -55,7 +55,7 @@ static int get_current_lua_line_number(lua_State *L)
     return 0;
 }
 
-static void *allocate_within_memory_limit(void *arg, void *block, size_t old_size, size_t new_size)
+static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct reader *reader = arg;
     size_t old = block != NULL ? old_size : 0;
@@ -66,7 +66,7 @@ static void *allocate_within_memory_limit(void *arg, void *block, size_t old_siz
         return NULL;
     }
     if (new_size > old && reader->memory - old + new_size > MEMORY_MAX) {
-        reader->memory_line = reader->L != NULL ? get_current_lua_line_number(reader->L) : 0;
+        reader->memory_line = reader->L != NULL ? current_line(reader->L) : 0;
         return NULL;
     }
     reader->memory = reader->memory - old + new_size;
@@ -76,26 +76,26 @@ static void *allocate_within_memory_limit(void *arg, void *block, size_t old_siz
 static void enforce_instruction_limit(lua_State *L, lua_Debug *ar)
 {
     (void)ar;
-    get_scenario_reader(L)->instructions += HOOK_STEP;
-    if (get_scenario_reader(L)->instructions > INSTRUCTIONS_MAX) {
+    get_reader(L)->instructions += HOOK_STEP;
+    if (get_reader(L)->instructions > INSTRUCTIONS_MAX) {
         lua_pushfstring(
             L,
             CHUNK_NAME
             ":%d: the scenario file does not terminate: the limit is %d Lua instructions",
-            get_current_lua_line_number(L), INSTRUCTIONS_MAX);
+            current_line(L), INSTRUCTIONS_MAX);
         lua_error(L);
     }
 }
 
 /* ---- The `host` table that language.lua receives ----------------------------------------- */
 
-static int push_current_line_number(lua_State *L)
+static int language_line(lua_State *L)
 {
-    lua_pushinteger(L, get_current_lua_line_number(L));
+    lua_pushinteger(L, current_line(L));
     return 1;
 }
 
-static int call_wrapped_function(lua_State *L)
+static int call_upvalue(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
@@ -104,16 +104,16 @@ static int call_wrapped_function(lua_State *L)
 }
 
 /* Wraps a Lua function in a C closure, so that a tail call to it keeps the caller's line number. */
-static int wrap_in_c_closure(lua_State *L)
+static int language_wrap(lua_State *L)
 {
-    lua_pushcclosure(L, call_wrapped_function, 1);
+    lua_pushcclosure(L, call_upvalue, 1);
     return 1;
 }
 
 /* Stores a value in the table on top of the stack: under `name`, or appended if `name` is NULL. */
-#define STORE(push, name, value) (push(L, value), pop_value_into_lua_field_or_list(L, name))
+#define STORE(push, name, value) (push(L, value), store_value(L, name))
 
-static void pop_value_into_lua_field_or_list(lua_State *L, const char *name)
+static void store_value(lua_State *L, const char *name)
 {
     if (name != NULL) {
         lua_setfield(L, -2, name);
@@ -129,7 +129,7 @@ static void pop_value_into_lua_field_or_list(lua_State *L, const char *name)
         for (int i = 0; i < (int)(count); i++) {                                                   \
             STORE(push, NULL, value);                                                              \
         }                                                                                          \
-        pop_value_into_lua_field_or_list(L, name);                                                 \
+        store_value(L, name);                                                                      \
     } while (0)
 
 /* Pushes a table that describes one kind of fault. [-0, +1] */
@@ -141,18 +141,18 @@ static void push_fault_definition(lua_State *L, const struct sim_fault_definitio
     STORE(lua_pushboolean, "in_ms", row->in_ms);
     STORE(lua_pushnumber, "least", row->least);
     STORE(lua_pushnumber, "most", row->most);
-    STORE(lua_pushboolean, "wants_peers", sim_fault_requires_peer_mode(row->kind));
+    STORE(lua_pushboolean, "wants_peers", sim_fault_needs_peers(row->kind));
     STORE(lua_pushboolean, "of_store", sim_fault_affects_etcd(row->kind));
     STORE(lua_pushboolean, "of_controller", row->kind == SIM_HANG || row->kind == SIM_RECOVER);
 }
 
 /* Pushes the table of limits, names and callbacks that language.lua needs. [-0, +1] */
-static void push_limits_and_names_table(lua_State *L, const struct site *site)
+static void push_definitions(lua_State *L, const struct site *site)
 {
     lua_newtable(L);
     STORE(lua_pushstring, "file", CHUNK_NAME);
-    STORE(lua_pushcfunction, "line", push_current_line_number);
-    STORE(lua_pushcfunction, "wrap", wrap_in_c_closure);
+    STORE(lua_pushcfunction, "line", language_line);
+    STORE(lua_pushcfunction, "wrap", language_wrap);
     STORE(lua_pushboolean, "peers", site->self != NULL);
     STORE(lua_pushboolean, "shared", site->shared);
     STORE(lua_pushinteger, "name_size", GROUP_NAME_MAX);
@@ -173,7 +173,7 @@ static void push_limits_and_names_table(lua_State *L, const struct site *site)
     STORE_LIST(lua_pushstring, "nevers", SCENARIO_NEVERS, scenario_never[i]);
     STORE_LIST(
         lua_pushstring, "blocked_reasons", GROUP_BLOCKED_REASONS,
-        group_blocked_reason_name((enum group_blocked)i));
+        group_blocked_name((enum group_blocked)i));
     STORE_LIST(
         lua_pushstring, "commands", GROUP_CMD_RELOAD, group_command_name((enum group_command)i));
     STORE_LIST(
@@ -184,7 +184,7 @@ static void push_limits_and_names_table(lua_State *L, const struct site *site)
     STORE(lua_pushinteger, "degraded", FSM_DEGRADED);
     STORE(lua_pushinteger, "failing_over", FSM_FAILING_OVER);
     STORE(lua_pushinteger, "failing_back", FSM_FAILING_BACK);
-    pop_value_into_lua_field_or_list(L, "states");
+    store_value(L, "states");
 }
 
 /* ---- Copying the result into C ---------------------------------------------------------- */
@@ -208,7 +208,7 @@ static char *read_string_field(lua_State *L, const char *name)
     return copy;
 }
 
-static void copy_fault_from_lua_table(lua_State *L, struct sim_fault *fault)
+static void read_fault(lua_State *L, struct sim_fault *fault)
 {
     READ_INT(fault, kind);
     READ_INT(fault, place);
@@ -220,7 +220,7 @@ static void copy_fault_from_lua_table(lua_State *L, struct sim_fault *fault)
     READ(fault, value, lua_tonumber);
 }
 
-static void copy_action_from_lua_table(lua_State *L, struct scenario_action *action)
+static void read_action(lua_State *L, struct scenario_action *action)
 {
     READ_INT(action, kind);
     READ_INT(action, restart_ms);
@@ -238,11 +238,11 @@ static void copy_action_from_lua_table(lua_State *L, struct scenario_action *act
     READ_TEXT(action, settings);
     READ(action, second, lua_toboolean);
     lua_getfield(L, -1, "fault");
-    copy_fault_from_lua_table(L, &action->fault);
+    read_fault(L, &action->fault);
     lua_pop(L, 1);
 }
 
-static void read_scenario_event_from_lua(lua_State *L, struct scenario *scenario)
+static void read_event(lua_State *L, struct scenario *scenario)
 {
     struct scenario_event *event = &scenario->event[scenario->n_events++];
 
@@ -253,7 +253,7 @@ static void read_scenario_event_from_lua(lua_State *L, struct scenario *scenario
     READ_INT(event, step_node);
     READ_INT(event, nth);
     lua_getfield(L, -1, "action");
-    copy_action_from_lua_table(L, &event->action);
+    read_action(L, &event->action);
     lua_pop(L, 1);
 }
 
@@ -277,7 +277,7 @@ static void read_expectation(lua_State *L, struct scenario *scenario)
     READ_TEXT(expect, text);
 }
 
-static void read_policy_setting_override(lua_State *L, struct scenario *scenario)
+static void read_setting(lua_State *L, struct scenario *scenario)
 {
     int i = scenario->n_sets++;
 
@@ -288,13 +288,13 @@ static void read_policy_setting_override(lua_State *L, struct scenario *scenario
     lua_pop(L, 1);
 }
 
-static void read_initially_serving_node(lua_State *L, struct scenario *scenario)
+static void read_serving_node(lua_State *L, struct scenario *scenario)
 {
     scenario->serves[lua_tointeger(L, -1)] = true;
 }
 
 /* Calls `read_item` for each item of the list `name`. Returns false if it is missing. [-0, +0] */
-static bool for_each_lua_list_item(
+static bool read_list(
     lua_State *L, const char *name, void (*read_item)(lua_State *, struct scenario *),
     struct scenario *scenario)
 {
@@ -309,7 +309,7 @@ static bool for_each_lua_list_item(
     return found;
 }
 
-static void copy_scenario_from_lua_table(lua_State *L, struct reader *reader)
+static void read_scenario(lua_State *L, struct reader *reader)
 {
     struct scenario *scenario = reader->scenario = memory_calloc(1, sizeof *scenario);
 
@@ -318,10 +318,10 @@ static void copy_scenario_from_lua_table(lua_State *L, struct reader *reader)
     scenario->name = read_string_field(L, "name");
     READ_INT(scenario, line);
     READ_INT(scenario, end_ms);
-    for_each_lua_list_item(L, "events", read_scenario_event_from_lua, scenario);
-    for_each_lua_list_item(L, "expects", read_expectation, scenario);
-    for_each_lua_list_item(L, "sets", read_policy_setting_override, scenario);
-    if (!for_each_lua_list_item(L, "running", read_initially_serving_node, scenario)) {
+    read_list(L, "events", read_event, scenario);
+    read_list(L, "expects", read_expectation, scenario);
+    read_list(L, "sets", read_setting, scenario);
+    if (!read_list(L, "running", read_serving_node, scenario)) {
         scenario->serves[0] = true; /* by default, the preferred node serves at the start */
     }
 }
@@ -341,14 +341,14 @@ static int count_lines(const struct reader *reader)
 static void load_chunk(lua_State *L, const char *text, size_t len, const char *name)
 {
     if (luaL_loadbufferx(L, text, len, name, "t") != LUA_OK) {
-        hint_rewrite_syntax_error(L, text, len);
+        hint_explain_syntax_error(L, text, len);
         lua_error(L);
     }
 }
 
 static int run_scenario_file(lua_State *L)
 {
-    struct reader *reader = get_scenario_reader(L);
+    struct reader *reader = get_reader(L);
 
     luaL_requiref(L, LUA_GNAME, luaopen_base, 1);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 1);
@@ -356,7 +356,7 @@ static int run_scenario_file(lua_State *L)
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     lua_settop(L, 0);
     load_chunk(L, scenario_language, strlen(scenario_language), "=language.lua");
-    push_limits_and_names_table(L, reader->site);
+    push_definitions(L, reader->site);
     lua_call(L, 1, 2); /* returns the sandbox environment and check_scenario_return_value */
     load_chunk(L, reader->text, reader->len, "=" CHUNK_NAME);
     lua_pushvalue(L, 1);
@@ -366,7 +366,7 @@ static int run_scenario_file(lua_State *L)
     lua_sethook(L, NULL, 0, 0);
     lua_pushinteger(L, count_lines(reader));
     lua_call(L, 2, 1);
-    copy_scenario_from_lua_table(L, reader);
+    read_scenario(L, reader);
     return 0;
 }
 
@@ -399,7 +399,7 @@ enum baton_err scenario_read(
     int status;
 
     reader.text = bom_skip(text, &reader.len);
-    reader.L = lua_newstate(allocate_within_memory_limit, &reader);
+    reader.L = lua_newstate(allocate, &reader);
     assert(reader.L != NULL); /* a new state takes far less than MEMORY_MAX */
     lua_pushcfunction(reader.L, run_scenario_file);
     status = lua_pcall(reader.L, 0, 0, 0);

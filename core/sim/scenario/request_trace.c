@@ -8,9 +8,9 @@
 #include <string.h>
 
 /* Returns true if a request changes a node's state; clean-up and fencing token requests don't. */
-bool request_changes_state(const struct world_request *request)
+bool request_trace_changes_state(const struct world_request *request)
 {
-    if (world_request_get_effect_label(request) != NULL) {
+    if (world_request_effect(request) != NULL) {
         return request->kind != WORLD_EXEC || !request->u.exec.housekeeping;
     }
     switch (request->kind) {
@@ -27,10 +27,10 @@ bool request_changes_state(const struct world_request *request)
     }
 }
 
-static const char *get_request_effect_name(const struct world_request *request)
+static const char *effect_name(const struct world_request *request)
 {
-    if (world_request_get_effect_label(request) != NULL) {
-        return world_request_get_effect_label(request);
+    if (world_request_effect(request) != NULL) {
+        return world_request_effect(request);
     }
     if (request->kind == WORLD_ADDRESS && request->u.address.op == WORLD_ADDRESS_ADD) {
         return "address.add";
@@ -41,7 +41,7 @@ static const char *get_request_effect_name(const struct world_request *request)
     return "";
 }
 
-bool is_notification_event_name(const char *event)
+bool request_trace_is_notice(const char *event)
 {
     int i;
 
@@ -55,16 +55,16 @@ bool is_notification_event_name(const char *event)
 
 static bool is_shown_in_timeline(const struct world_request *request)
 {
-    if (world_request_get_query_label(request) != NULL &&
-        strncmp(world_request_get_query_label(request), "watcher:", 8) == 0) {
-        return request_changes_state(request); /* Lease renewals would fill the timeline. */
+    if (world_request_query(request) != NULL &&
+        strncmp(world_request_query(request), "watcher:", 8) == 0) {
+        return request_trace_changes_state(request); /* Lease renewals would fill the timeline. */
     }
     return request->kind == WORLD_EXEC || request->kind == WORLD_ADDRESS ||
-           (request->kind == WORLD_HOOK && !is_notification_event_name(request->u.hook.event)) ||
-           world_request_get_query_label(request) != NULL || request_changes_state(request);
+           (request->kind == WORLD_HOOK && !request_trace_is_notice(request->u.hook.event)) ||
+           world_request_query(request) != NULL || request_trace_changes_state(request);
 }
 
-static void stop_tracking_request(struct run *run, int i)
+static void untrack_request(struct run *run, int i)
 {
     memory_free(run->tracked->active[i].text);
     memory_free(run->tracked->active[i].items);
@@ -74,7 +74,7 @@ static void stop_tracking_request(struct run *run, int i)
 void request_trace_on_start(struct run *run, const struct sim_trace *trace)
 {
     const struct world_request *request = trace->asked;
-    const char *query = world_request_get_query_label(request);
+    const char *query = world_request_query(request);
     char line[RUN_COMMAND_TEXT_MAX], text[RUN_COMMAND_TEXT_MAX + GROUP_NAME_MAX];
     struct run_request *slot;
     struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
@@ -84,17 +84,17 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
         return;
     }
     if (run->tracked->n_active == RUN_REQUESTS_MAX) {
-        stop_tracking_request(run, 0); /* the table is full: one request's result won't be shown */
+        untrack_request(run, 0); /* the table is full: one request's result won't be shown */
     }
     slot = &run->tracked->active[run->tracked->n_active++];
     memset(slot, 0, sizeof *slot);
     slot->request = trace->request;
-    slot->instance = instance_find_daemon_on_host(run, trace->place);
+    slot->instance = instance_find(run, trace->place);
     slot->node = trace->node;
     slot->entry = -1;
-    slot->kind = request_changes_state(request) ? RUN_COMMAND
-                 : request->kind == WORLD_HOOK  ? RUN_HOOK
-                                                : RUN_QUERY;
+    slot->kind = request_trace_changes_state(request) ? RUN_COMMAND
+                 : request->kind == WORLD_HOOK        ? RUN_HOOK
+                                                      : RUN_QUERY;
     if (query != NULL && strncmp(query, "status:", 7) == 0) {
         memory_replace_string(&slot->items, query + 7);
         snprintf(line, sizeof line, "status");
@@ -116,20 +116,18 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
         return;
     }
     entry.kind = slot->kind;
-    entry.name =
-        request->kind == WORLD_HOOK ? request->u.hook.event : get_request_effect_name(request);
+    entry.name = request->kind == WORLD_HOOK ? request->u.hook.event : effect_name(request);
     slot->has_effect = entry.name[0] != '\0' && slot->kind == RUN_COMMAND;
     snprintf(slot->effect, sizeof slot->effect, "%s", entry.name);
-    whole = slot->kind == RUN_COMMAND && run->timeline.keep
-                ? command_text_format_untruncated(request)
-                : NULL;
+    whole =
+        slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
     entry.command = whole;
-    slot->entry = trace_add_timeline_entry(run, &entry, "%s", text);
+    slot->entry = trace_add_entry(run, &entry, "%s", text);
     memory_free(whole);
 }
 
 /* Caches a read-only command's result. Returns true if it changed, or if all results are shown. */
-static bool cache_query_result_if_changed(
+static bool update_query_cache(
     struct run *run, uint64_t query, bool status, const struct world_result *answer)
 {
     struct run_query_result *slot = NULL;
@@ -176,16 +174,16 @@ static void trace_query_result(
     bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
     char states[RUN_COMMAND_TEXT_MAX];
 
-    if (!cache_query_result_if_changed(run, slot->query, slot->items != NULL, trace->answer)) {
+    if (!update_query_cache(run, slot->query, slot->items != NULL, trace->answer)) {
         return;
     }
     entry.outcome = (enum group_outcome)trace->answer->outcome;
     entry.name = slot->effect;
     if (yes && slot->items != NULL) {
         format_resource_states(slot->items, trace->answer->out, states, sizeof states);
-        trace_add_timeline_entry(run, &entry, "%s: %s", slot->text, states);
+        trace_add_entry(run, &entry, "%s: %s", slot->text, states);
     } else {
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "%s: %s%s", slot->text, yes ? slot->effect : trace->answer->detail,
             yes ? ": yes" : "");
     }
@@ -204,7 +202,7 @@ static void trace_command_outcome(
         }
         return;
     }
-    trace_update_timeline_entry(
+    trace_update_entry(
         run, slot->entry, outcome, "%s: %s%s", slot->text, trace->answer->detail,
         ok    ? ", but nothing was done"
         : did ? ", but it was done"
@@ -217,20 +215,20 @@ void request_trace_on_result(struct run *run, const struct sim_trace *trace)
 
     for (i = 0; i < run->tracked->n_active; i++) {
         if (run->tracked->active[i].request == trace->request &&
-            run->tracked->active[i].instance == instance_find_daemon_on_host(run, trace->place)) {
+            run->tracked->active[i].instance == instance_find(run, trace->place)) {
             if (run->tracked->active[i].kind == RUN_QUERY) {
                 trace_query_result(run, &run->tracked->active[i], trace);
             } else {
                 trace_command_outcome(run, &run->tracked->active[i], trace);
             }
-            stop_tracking_request(run, i);
+            untrack_request(run, i);
             return;
         }
     }
 }
 
 /* Returns true if an unfinished command is about to change `resource` of `node`. */
-bool has_pending_resource_command(const struct run *run, int node, const char *resource)
+bool request_trace_is_pending(const struct run *run, int node, const char *resource)
 {
     size_t len = sim_is_address_resource(resource) ? strlen("address") : strlen(resource);
     int i;
@@ -253,7 +251,7 @@ void request_trace_drop_unfinished(struct run *run, int instance)
 
     for (i = run->tracked != NULL ? run->tracked->n_active - 1 : -1; i >= 0; i--) {
         if (instance < 0 || run->tracked->active[i].instance == instance) {
-            stop_tracking_request(run, i);
+            untrack_request(run, i);
         }
     }
 }

@@ -33,18 +33,17 @@ void run_format_nodes(const struct run *run, unsigned nodes, char text[GROUP_TEX
 {
     struct text_buffer out = {text, GROUP_TEXT_MAX, 0};
 
-    text_appendf_truncating(&out, "%s", nodes == 0 ? "nobody" : "");
+    text_append(&out, "%s", nodes == 0 ? "nobody" : "");
     for (int i = 0; i < run->site.n_nodes; i++) {
         if (nodes & 1u << i) {
-            text_appendf_truncating(
-                &out, "%s%s", out.len > 0 ? " and " : "", run_node_name(run, i));
+            text_append(&out, "%s%s", out.len > 0 ? " and " : "", run_node_name(run, i));
         }
     }
 }
 
 /* ---- Snapshots -------------------------------------------------------------------------- */
 
-static void capture_node_states_and_blocking(const struct run *run, struct snapshot *now)
+static void capture_group_state(const struct run *run, struct snapshot *now)
 {
     bool peers = run_is_peer_mode(run);
     int i, node;
@@ -85,14 +84,14 @@ static void capture_snapshot(struct run *run, struct snapshot *now)
         now->client = run->sim->count.client;
     }
     if (run_is_peer_mode(run)) {
-        now->owner = sim_store_get_group_owner(run->sim, &now->epoch);
+        now->owner = sim_store_owner(run->sim, &now->epoch);
     } else if (controller != NULL) {
         now->owner = controller_group(controller)->owner;
         now->epoch = controller_group(controller)->epoch;
     } else {
         now->owner = GROUP_NOBODY;
     }
-    capture_node_states_and_blocking(run, now);
+    capture_group_state(run, now);
 }
 
 static bool is_same_snapshot(const struct snapshot *a, const struct snapshot *b)
@@ -115,16 +114,16 @@ void run_update_snapshot(struct run *run)
 {
     struct snapshot now;
 
-    expectation_check_decision_row(run);
+    expectation_check_decision(run);
     capture_snapshot(run, &now);
     if (is_same_snapshot(&now, &run->snapshot)) {
         return;
     }
-    expectation_check_states_and_outages(run, run->snapshot_ms, run->sim->now_ms, false);
+    expectation_check_interval(run, run->snapshot_ms, run->sim->now_ms, false);
     trace_snapshot_changes(run, &now);
     run->snapshot = now;
     run->snapshot_ms = run->sim->now_ms;
-    timeline_update_node_state_spans(&run->timeline, run->sim->now_ms, &now, false);
+    timeline_update_spans(&run->timeline, run->sim->now_ms, &now, false);
 }
 
 /* ---- Creation and destruction ---------------------------------------------------------------- */
@@ -166,18 +165,18 @@ enum baton_err run_new(const struct run_setup *setup, struct run **out, struct b
     run->setup = *setup;
     run->scenario = setup->scenario;
     init_run(run);
-    build_simulated_world_for_run(run);
-    init_simulated_daemons(run);
+    build_world(run);
+    instance_init_all(run);
     run->snapshot.n_nodes = run->site.n_nodes;
     run->serves_stale = true;
     for (int i = 0; i < run->n_instances && err == BATON_OK; i++) {
-        err = instance_start_daemon(run, i, error);
+        err = instance_start(run, i, error);
     }
     if (err != BATON_OK) {
         run_free(run);
         return err;
     }
-    timeline_update_node_state_spans(&run->timeline, run->sim->now_ms, &run->snapshot, false);
+    timeline_update_spans(&run->timeline, run->sim->now_ms, &run->snapshot, false);
     *out = run;
     return BATON_OK;
 }
@@ -188,12 +187,12 @@ void run_free(struct run *run)
         return;
     }
     run->sim->on_trace = NULL;
-    free_simulated_daemons(run);
+    instance_fini_all(run);
     request_trace_drop_unfinished(run, -1);
     sim_free(run->sim);
     timeline_free(&run->timeline);
     memory_free(run->param);
-    free_edited_policy_settings(run);
+    edit_fini(run);
     run_free(run->second.run);
     memory_free(run->watch);
     memory_free(run->verdict);
@@ -210,7 +209,7 @@ void run_free(struct run *run)
  * it. */
 static enum baton_err report_endless_loop(struct run *run, struct baton_error *error)
 {
-    const struct controller *controller = run_find_first_live_controller(run);
+    const struct controller *controller = run_first_controller(run);
     const struct policy *policy = controller != NULL ? controller_policy(controller) : NULL;
     const struct group_move *move = policy != NULL ? &controller_group(controller)->move : NULL;
     char text[SCENARIO_TIME_MAX];
@@ -218,11 +217,11 @@ static enum baton_err report_endless_loop(struct run *run, struct baton_error *e
     int line = run->scenario->line, i;
 
     if (policy != NULL) {
-        const struct policy_table *table = policy_get_parsed_definition(policy);
+        const struct policy_table *table = policy_definition(policy);
         enum fsm_event on = move->kind == GROUP_MOVE_FAILBACK ? FSM_RECLAIM : FSM_PROMOTE;
 
         file = policy_file(policy);
-        line = policy_get_top_level_table_line(policy);
+        line = policy_definition_line(policy);
         for (i = 0; move->kind != GROUP_MOVE_NONE && i < table->n_transitions; i++) {
             line = table->transition[i].on == on ? table->transition[i].line : line;
         }
@@ -231,15 +230,15 @@ static enum baton_err report_endless_loop(struct run *run, struct baton_error *e
         error, BATON_LIMIT,
         "%s:%d: endless loop: at %s, more than %d events ran without the clock advancing; last "
         "decision: %s",
-        file, line, scenario_format_seconds_with_unit(run->sim->now_ms, text), RUN_STUCK_MAX,
+        file, line, scenario_format_duration(run->sim->now_ms, text), RUN_STUCK_MAX,
         run_describe_last_decision(run));
 }
 
-enum baton_err run_simulate_next_event(
+enum baton_err run_next_event(
     struct run *run, int64_t until_ms, bool *more, struct baton_error *error)
 {
     int64_t world_ms = sim_next_event_ms(run->sim);
-    int64_t action_ms = next_scenario_action_due_ms(run);
+    int64_t action_ms = inject_next_due_ms(run);
     int64_t second_ms = second_group_next_event_ms(run);
     enum baton_err err = BATON_OK;
 
@@ -260,15 +259,15 @@ enum baton_err run_simulate_next_event(
             return report_endless_loop(run, error);
         }
         run_update_snapshot(run);
-        trace_why_no_failover_begins(run);
+        stall_explain(run);
         /* A watchdog, a fence or a shutdown can switch a machine off without a scenario action. */
-        err = instance_sync_daemons_with_power(run, error);
-        err = err == BATON_OK ? second_group_sync_with_first(run, NULL, error) : err;
+        err = instance_sync_power(run, error);
+        err = err == BATON_OK ? second_group_sync(run, NULL, error) : err;
     } else {
         if (action_ms > run->sim->now_ms) {
             sim_run_until(run->sim, action_ms);
         }
-        err = execute_next_scenario_action(run, error);
+        err = inject_next_action(run, error);
     }
     if (run->failed.code != BATON_OK) {
         return baton_fail(error, run->failed.code, "%s", run->failed.text);
@@ -281,21 +280,21 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error)
     bool more = true;
 
     while (more) {
-        enum baton_err err = run_simulate_next_event(run, run->scenario->end_ms, &more, error);
+        enum baton_err err = run_next_event(run, run->scenario->end_ms, &more, error);
 
         if (err != BATON_OK) {
             return err;
         }
     }
     run_update_snapshot(run);
-    expectation_check_states_and_outages(run, run->snapshot_ms, run->sim->now_ms, true);
-    timeline_update_node_state_spans(&run->timeline, run->sim->now_ms, &run->snapshot, true);
+    expectation_check_interval(run, run->snapshot_ms, run->sim->now_ms, true);
+    timeline_update_spans(&run->timeline, run->sim->now_ms, &run->snapshot, true);
     return verdict_evaluate_all(run, error);
 }
 
 /* ---- Getters --------------------------------------------------------------------------------- */
 
-int64_t run_count_fault_injection_points(const struct run *run)
+int64_t run_count_decisions(const struct run *run)
 {
     return run->points;
 }
@@ -305,7 +304,7 @@ int64_t run_now_ms(const struct run *run)
     return run->sim->now_ms;
 }
 
-struct sim *run_get_simulator(const struct run *run)
+struct sim *run_get_sim(const struct run *run)
 {
     return run->sim;
 }
@@ -315,24 +314,24 @@ int run_count_daemons(const struct run *run)
     return run_is_peer_mode(run) ? run->n_instances : 1;
 }
 
-struct controller *run_get_daemon_controller(const struct run *run, int instance)
+struct controller *run_get_controller(const struct run *run, int instance)
 {
     return run->instance[run->current + instance].controller;
 }
 
-struct controller *run_find_first_live_controller(const struct run *run)
+struct controller *run_first_controller(const struct run *run)
 {
     int i;
 
     for (i = 0; i < run_count_daemons(run); i++) {
-        if (run_get_daemon_controller(run, i) != NULL) {
-            return run_get_daemon_controller(run, i);
+        if (run_get_controller(run, i) != NULL) {
+            return run_get_controller(run, i);
         }
     }
     return NULL;
 }
 
-int run_get_node_owning_group(const struct run *run, int64_t *epoch)
+int run_get_owner(const struct run *run, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = run->snapshot.epoch;
@@ -340,24 +339,24 @@ int run_get_node_owning_group(const struct run *run, int64_t *epoch)
     return run->snapshot.owner;
 }
 
-const struct run_setup *run_get_creation_options(const struct run *run)
+const struct run_setup *run_get_setup(const struct run *run)
 {
     return &run->setup;
 }
 
-int run_get_timeline_entries(const struct run *run, const struct run_entry **entry)
+int run_get_entries(const struct run *run, const struct run_entry **entry)
 {
     *entry = run->timeline.entry;
     return run->timeline.n_entries;
 }
 
-int run_get_timeline_spans(const struct run *run, const struct run_span **span)
+int run_get_spans(const struct run *run, const struct run_span **span)
 {
     *span = run->timeline.span;
     return run->timeline.n_spans;
 }
 
-int run_get_expectation_results(const struct run *run, const struct run_verdict **verdict)
+int run_get_verdicts(const struct run *run, const struct run_verdict **verdict)
 {
     *verdict = run->verdict;
     return run->n_verdicts;
@@ -367,7 +366,7 @@ struct run_statistics run_get_statistics(struct run *run)
 {
     struct run_statistics statistics = run->statistics;
 
-    sim_update_availability_counters(run->sim);
+    sim_update_counters(run->sim);
     statistics.events = run->sim->steps;
     statistics.outage_ms = run->sim->count.outage_ms;
     statistics.outage_longest_ms = run->sim->count.outage_longest_ms;

@@ -1,7 +1,7 @@
 /* One run of a group in the simulated world, and its timeline.
  *
  * A run uses the daemon's own controller, group and policy code; only the `struct world` is
- * simulated. `baton simulate` calls run_scenario; the explorer calls run_simulate_next_event for
+ * simulated. `baton simulate` calls run_scenario; the explorer calls run_next_event for
  * each event. */
 #ifndef BATON_SIM_SCENARIO_RUN_H
 #define BATON_SIM_SCENARIO_RUN_H
@@ -104,11 +104,11 @@ void run_free(struct run *run);
 
 /* Runs the next event of the world or the scenario. If none is due by `until_ms`, advances the
  * clock to that time and clears *more. Returns BATON_LIMIT for an endless loop of events. */
-enum baton_err run_simulate_next_event(
+enum baton_err run_next_event(
     struct run *run, int64_t until_ms, bool *more, struct baton_error *error);
 /* Executes an action (a fault, kill or command) now. A refused command returns BATON_OK; the
  * refusal is in the timeline. */
-enum baton_err run_execute_any_scenario_action(
+enum baton_err run_execute_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
 
 /* Runs the scenario to its end, and checks its expectations. Returns BATON_OK if all pass, or
@@ -121,30 +121,30 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error);
 
 /* Returns the number of decision points so far: a probe or a node's health changed, a move or step
  * began or ended, or a record became durable. The explorer injects faults at these points. */
-int64_t run_count_fault_injection_points(const struct run *run);
+int64_t run_count_decisions(const struct run *run);
 /* Describes the last point at which a fault can be injected: "server01 smtp ok → fail". */
 const char *run_describe_last_decision(const struct run *run);
 
 int64_t run_now_ms(const struct run *run);
-struct sim *run_get_simulator(const struct run *run);
+struct sim *run_get_sim(const struct run *run);
 /* Returns the number of daemons: one per node in peer mode, in node order; otherwise 1. Of two
  * pooled controllers, only the one that acquired the group last is visible here. */
 int run_count_daemons(const struct run *run);
 /* Returns the controller of a daemon; NULL while the daemon is down. */
-struct controller *run_get_daemon_controller(const struct run *run, int instance);
+struct controller *run_get_controller(const struct run *run, int instance);
 /* Returns the controller of the first running daemon; NULL if all are down. */
-struct controller *run_find_first_live_controller(const struct run *run);
+struct controller *run_first_controller(const struct run *run);
 /* Returns the group's active node, according to the controller or etcd. Writes the last epoch to
  * `epoch` unless that is NULL. */
-int run_get_node_owning_group(const struct run *run, int64_t *epoch);
-const struct run_setup *run_get_creation_options(const struct run *run);
+int run_get_owner(const struct run *run, int64_t *epoch);
+const struct run_setup *run_get_setup(const struct run *run);
 
 /* Returns true if all daemons have journalled their resources, and so can detect a config edit. */
-bool do_all_journals_list_resources(const struct run *run);
+bool edit_is_detectable(const struct run *run);
 
 /* Returns the number of timeline entries, and sets *entry to their array, in time order. */
-int run_get_timeline_entries(const struct run *run, const struct run_entry **entry);
-int run_get_timeline_spans(const struct run *run, const struct run_span **span);
+int run_get_entries(const struct run *run, const struct run_entry **entry);
+int run_get_spans(const struct run *run, const struct run_span **span);
 /* The result of one expectation, after run_scenario. `why` is "" if it passed. */
 struct run_verdict {
     const struct scenario_expect *expect; /* NULL for a built-in check, or if `of_step` */
@@ -154,7 +154,7 @@ struct run_verdict {
     char text[GROUP_TEXT_MAX]; /* description of the expectation */
     char why[GROUP_TEXT_MAX];
 };
-int run_get_expectation_results(const struct run *run, const struct run_verdict **verdict);
+int run_get_verdicts(const struct run *run, const struct run_verdict **verdict);
 
 struct run_statistics {
     int64_t probes, requests, events, outage_ms, outage_longest_ms, split_brain_ms;

@@ -169,6 +169,6 @@ void scenario_free(struct scenario *scenario);
  * which must have SCENARIO_TIME_MAX bytes. */
 #define SCENARIO_TIME_MAX 32
 const char *scenario_format_seconds(int64_t ms, char *text);
-const char *scenario_format_seconds_with_unit(int64_t ms, char *text);
+const char *scenario_format_duration(int64_t ms, char *text);
 
 #endif

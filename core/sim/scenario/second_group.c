@@ -8,18 +8,18 @@
 
 #define HEAD_START_MS 30000 /* the second group is simulated this long in advance, to settle */
 
-static void import_second_group_timeline(struct run *run)
+static void import_timeline(struct run *run)
 {
     const struct sim *other = run->second.run->sim;
     const struct run_entry *entry;
 
-    for (int n = run_get_timeline_entries(run->second.run, &entry); run->second.copied < n;
+    for (int n = run_get_entries(run->second.run, &entry); run->second.copied < n;
          run->second.copied++) {
         const struct run_entry *one = &entry[run->second.copied];
 
         if (one->kind == RUN_FAULT || one->kind == RUN_OPERATOR || one->kind == RUN_NOTICE ||
             one->kind == RUN_STATE || one->kind == RUN_OUTAGE) {
-            trace_add_timeline_entry(
+            trace_add_entry(
                 run, &(struct run_entry){.kind = RUN_LOG, .node = one->node, .level = one->level},
                 "second group: %s", one->text);
         }
@@ -32,7 +32,7 @@ static void import_second_group_timeline(struct run *run)
     }
 }
 
-static enum baton_err copy_node_power_states(
+static enum baton_err copy_power_states(
     const struct run *from, struct run *to, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
@@ -45,7 +45,7 @@ static enum baton_err copy_node_power_states(
 
         if (from->sim->node[i].on != to->sim->node[i].on &&
             (err = sim_inject_fault(to->sim, &fault, error)) == BATON_OK) {
-            err = instance_sync_daemons_with_power(to, error);
+            err = instance_sync_power(to, error);
             run_update_snapshot(to);
         }
     }
@@ -53,14 +53,13 @@ static enum baton_err copy_node_power_states(
 }
 
 /* Advances the second group to the current time of the first. */
-static enum baton_err advance_second_group_to_current_time(
-    struct run *run, struct baton_error *error)
+static enum baton_err advance_second_group(struct run *run, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
     for (bool more = true; more && err == BATON_OK;) {
-        err = run_simulate_next_event(
-            run->second.run, run->sim->now_ms + run->second.ahead_ms, &more, error);
+        err =
+            run_next_event(run->second.run, run->sim->now_ms + run->second.ahead_ms, &more, error);
     }
     return err;
 }
@@ -77,14 +76,14 @@ static enum baton_err start_second_group(struct run *run, int node, struct baton
     setup.quiet = !run->texts;
     run->second.ahead_ms = HEAD_START_MS - run->sim->now_ms;
     if ((err = run_new(&setup, &run->second.run, error)) != BATON_OK ||
-        (err = advance_second_group_to_current_time(run, error)) != BATON_OK) {
+        (err = advance_second_group(run, error)) != BATON_OK) {
         return err;
     }
     run->second.copied = run->second.run->timeline.n_entries;
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &(struct run_entry){.kind = RUN_LOG, .node = setup.second_node, .level = WORLD_INFO},
         "second group: runs on %s", run_node_name(run, setup.second_node));
-    return copy_node_power_states(run, run->second.run, error);
+    return copy_power_states(run, run->second.run, error);
 }
 
 enum baton_err second_group_run_action(
@@ -93,14 +92,13 @@ enum baton_err second_group_run_action(
     const struct sim_fault *fault = &action->fault;
     int place = fault->place >= SIM_NODE ? fault->place : fault->other;
     struct scenario_action own = *action;
-    enum baton_err err = run->second.run != NULL ? advance_second_group_to_current_time(run, error)
+    enum baton_err err = run->second.run != NULL ? advance_second_group(run, error)
                                                  : start_second_group(run, place - SIM_NODE, error);
 
     own.second = false;
-    if (err == BATON_OK &&
-        (err = run_execute_any_scenario_action(run->second.run, &own, error)) == BATON_OK) {
-        import_second_group_timeline(run);
-        err = copy_node_power_states(run->second.run, run, error);
+    if (err == BATON_OK && (err = run_execute_action(run->second.run, &own, error)) == BATON_OK) {
+        import_timeline(run);
+        err = copy_power_states(run->second.run, run, error);
     }
     return err;
 }
@@ -117,7 +115,7 @@ static bool affects_both_groups(const struct scenario_action *action)
            shape == SIM_SHAPE_LINK_VALUE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_JOURNAL;
 }
 
-enum baton_err second_group_sync_with_first(
+enum baton_err second_group_sync(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err;
@@ -125,12 +123,12 @@ enum baton_err second_group_sync_with_first(
     if (run->second.run == NULL) {
         return BATON_OK;
     }
-    err = advance_second_group_to_current_time(run, error);
+    err = advance_second_group(run, error);
     if (err == BATON_OK && action != NULL && affects_both_groups(action)) {
-        err = run_execute_any_scenario_action(run->second.run, action, error);
+        err = run_execute_action(run->second.run, action, error);
     }
-    err = err == BATON_OK ? copy_node_power_states(run, run->second.run, error) : err;
-    import_second_group_timeline(run);
+    err = err == BATON_OK ? copy_power_states(run, run->second.run, error) : err;
+    import_timeline(run);
     return err;
 }
 
@@ -138,7 +136,7 @@ int64_t second_group_next_event_ms(const struct run *run)
 {
     const struct run *second = run->second.run;
     int64_t world_ms = second != NULL ? sim_next_event_ms(second->sim) : GROUP_NEVER_MS;
-    int64_t action_ms = second != NULL ? next_scenario_action_due_ms(second) : GROUP_NEVER_MS;
+    int64_t action_ms = second != NULL ? inject_next_due_ms(second) : GROUP_NEVER_MS;
     int64_t due_ms = world_ms < action_ms ? world_ms : action_ms;
 
     return due_ms != GROUP_NEVER_MS ? due_ms - run->second.ahead_ms : due_ms;
@@ -150,7 +148,7 @@ enum baton_err second_group_step(struct run *run, struct baton_error *error)
 
     run->sim->now_ms = second_group_next_event_ms(run); /* the first group has no earlier event */
     run->sim->stuck = 0;
-    err = advance_second_group_to_current_time(run, error);
-    import_second_group_timeline(run);
-    return err == BATON_OK ? copy_node_power_states(run->second.run, run, error) : err;
+    err = advance_second_group(run, error);
+    import_timeline(run);
+    return err == BATON_OK ? copy_power_states(run->second.run, run, error) : err;
 }

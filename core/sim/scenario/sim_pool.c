@@ -2,15 +2,14 @@
 #include "base/memory.h"
 #include "internal.h"
 
-static void on_controller_acquired_group(
-    void *arg, int group, bool known, struct group_memory *memory)
+static void on_group_acquired(void *arg, int group, bool known, struct group_memory *memory)
 {
     struct run_instance *instance = arg;
     struct run *run = instance->run;
 
     (void)group;
     if (known) {
-        pool_keep_highest_record_and_move_id(memory, &instance->memory);
+        replicate_merge_counters(memory, &instance->memory);
     } else {
         *memory = instance->memory;
         memory->start_record = NULL;
@@ -18,23 +17,22 @@ static void on_controller_acquired_group(
     }
     run->current = (int)(instance - run->instance);
     run->sim->controller_place = instance->place;
-    record_fault_injection_point(
+    trace_add_decision(
         run, RUN_DAEMON, GROUP_NOBODY, true, "a controller starts managing the group");
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &(struct run_entry){.kind = RUN_DAEMON, .node = GROUP_NOBODY, .level = WORLD_INFO},
         "%s takes the group", sim_place_name[instance->place]);
-    instance_create_controller(
-        instance, controller_pool_io_interface(instance->pool), memory, &run->failed);
+    instance_create_controller(instance, pool_world(instance->pool), memory, &run->failed);
 }
 
-static void on_controller_lost_group(void *arg, int group, const char *why)
+static void on_group_lost(void *arg, int group, const char *why)
 {
     struct run_instance *instance = arg;
     struct run *run = instance->run;
 
     (void)group;
     (void)why;
-    record_fault_injection_point(
+    trace_add_decision(
         run, RUN_DAEMON, GROUP_NOBODY, false, "a controller stops managing the group");
     controller_free(instance->controller);
     instance->controller = NULL;
@@ -50,17 +48,15 @@ static bool is_group_busy(void *arg, int group)
 }
 
 /* Drops the requests of a killed daemon, such as the last records that controller_free sends. */
-static uint64_t start_request_if_daemon_alive(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct run_instance *instance = (struct run_instance *)world;
 
-    return instance->being_killed
-               ? 0
-               : world_start_io_request(instance->front.behind, request, done, arg);
+    return instance->being_killed ? 0 : world_start(instance->front.behind, request, done, arg);
 }
 
-void sim_controller_pool_join(struct run_instance *instance)
+void sim_pool_join(struct run_instance *instance)
 {
     const struct run_pool *times = instance->run->setup.pool;
     struct pool_setup setup = {
@@ -72,23 +68,22 @@ void sim_controller_pool_join(struct run_instance *instance)
         .stop_ms = times->stop_ms,
         .n_groups = 1,
         .group = &instance->site,
-        .on_acquired = on_controller_acquired_group,
-        .lost = on_controller_lost_group,
+        .on_acquired = on_group_acquired,
+        .lost = on_group_lost,
         .busy = is_group_busy,
         .arg = instance};
 
-    world_proxy_init(
-        &instance->front, sim_daemon_io_interface(instance->run->sim, instance->place));
-    instance->front.ops.start = start_request_if_daemon_alive;
+    world_proxy_init(&instance->front, sim_daemon_world(instance->run->sim, instance->place));
+    instance->front.ops.start = start_request;
     instance->being_killed = false;
-    instance->pool = controller_pool_new(&setup);
+    instance->pool = pool_new(&setup);
 }
 
-void sim_controller_pool_kill_daemon(struct run_instance *instance)
+void sim_pool_kill_daemon(struct run_instance *instance)
 {
     instance->being_killed = true;
     controller_free(instance->controller);
-    sim_abort_pending_journal_writes(instance->run->sim, instance->place);
-    controller_pool_free(instance->pool);
+    sim_abort_journal_writes(instance->run->sim, instance->place);
+    pool_free(instance->pool);
     instance->pool = NULL;
 }

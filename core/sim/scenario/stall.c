@@ -9,7 +9,7 @@
 #define WHY_MAX  16
 
 /* Hashes a reason without its numbers, so that "down for 12 s" and "down for 13 s" are equal. */
-static uint64_t hash_no_failover_reason(const char *text)
+static uint64_t hash_reason(const char *text)
 {
     uint64_t hash = TEXT_HASH;
 
@@ -21,7 +21,7 @@ static uint64_t hash_no_failover_reason(const char *text)
     return hash;
 }
 
-static bool mark_no_failover_reason_as_reported(struct stall *stall, uint64_t reason)
+static bool mark_reported(struct stall *stall, uint64_t reason)
 {
     int i;
 
@@ -37,32 +37,31 @@ static bool mark_no_failover_reason_as_reported(struct stall *stall, uint64_t re
     return true;
 }
 
-static void report_no_failover_reason(
+static void report_reason(
     struct run *run, const struct run_instance *instance, const struct controller_verdict *why)
 {
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
     bool illegal = why->legal[0] != '\0';
 
-    if (!mark_no_failover_reason_as_reported(
-            &run->stall, hash_no_failover_reason(illegal ? why->legal : why->why))) {
+    if (!mark_reported(&run->stall, hash_reason(illegal ? why->legal : why->why))) {
         return;
     }
     run->reporter = instance->node;
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "nothing moves: %s → %s: %s%s%s", run_node_name(run, why->node),
         fsm_state_name(why->to), why->why, illegal ? "; not allowed now: " : "", why->legal);
     run->reporter = GROUP_NOBODY;
 }
 
-static void report_no_failover_reasons(struct run *run, const struct run_instance *instance)
+static void report_reasons(struct run *run, const struct run_instance *instance)
 {
     struct controller_verdict why[WHY_MAX];
-    int n = controller_get_failover_verdicts(instance->controller, why, WHY_MAX), i;
+    int n = controller_get_verdicts(instance->controller, why, WHY_MAX), i;
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         if (why[i].to == FSM_FAILING_OVER) {
-            report_no_failover_reason(run, instance, &why[i]);
+            report_reason(run, instance, &why[i]);
         }
     }
 }
@@ -81,7 +80,7 @@ static bool is_any_daemon_busy(const struct run *run)
     return false;
 }
 
-void trace_why_no_failover_begins(struct run *run)
+void stall_explain(struct run *run)
 {
     int i;
 
@@ -98,7 +97,7 @@ void trace_why_no_failover_begins(struct run *run)
     for (i = 0; i < run->n_instances && run->sim->now_ms - run->stall.since_ms >= STALL_MS; i++) {
         if (run->instance[i].controller != NULL &&
             !sim_is_daemon_hung(run->sim, run->instance[i].place)) {
-            report_no_failover_reasons(run, &run->instance[i]);
+            report_reasons(run, &run->instance[i]);
         }
     }
 }

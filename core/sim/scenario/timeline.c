@@ -27,7 +27,7 @@ void timeline_free(struct timeline *timeline)
 }
 
 /* Returns a copy of `text` that lives as long as the timeline. */
-static const char *timeline_copy_string(struct timeline *timeline, const char *text)
+static const char *copy_string(struct timeline *timeline, const char *text)
 {
     size_t len = strlen(text) + 1;
     struct timeline_string *string = memory_calloc(1, sizeof *string + len);
@@ -56,20 +56,20 @@ int timeline_add(struct timeline *timeline, const struct run_entry *entry)
     }
     timeline->entry =
         grow_array(timeline->entry, timeline->n_entries, &timeline->size_entries, sizeof made);
-    made.text = timeline_copy_string(timeline, entry->text);
-    made.name = timeline_copy_string(timeline, entry->name);
-    made.command = timeline_copy_string(timeline, entry->command);
+    made.text = copy_string(timeline, entry->text);
+    made.name = copy_string(timeline, entry->name);
+    made.command = copy_string(timeline, entry->command);
     timeline->entry[timeline->n_entries] = made;
     return timeline->n_entries++;
 }
 
 void timeline_set_text(struct timeline *timeline, int entry, const char *text)
 {
-    timeline->entry[entry].text = timeline_copy_string(timeline, text);
+    timeline->entry[entry].text = copy_string(timeline, text);
 }
 
 /* Starts a new timeline interval if the node's state has changed; drops an empty one. */
-static void begin_node_state_span(struct timeline *timeline, const struct run_span *span)
+static void begin_span(struct timeline *timeline, const struct run_span *span)
 {
     int *open = &timeline->open_span[span->node];
 
@@ -92,7 +92,7 @@ static void begin_node_state_span(struct timeline *timeline, const struct run_sp
     *open = timeline->n_spans++;
 }
 
-void timeline_update_node_state_spans(
+void timeline_update_spans(
     struct timeline *timeline, int64_t now_ms, const struct snapshot *snapshot, bool last)
 {
     int node;
@@ -107,7 +107,7 @@ void timeline_update_node_state_spans(
             .serves = (snapshot->serves & 1u << node) != 0,
         };
 
-        begin_node_state_span(timeline, &span);
+        begin_span(timeline, &span);
         if (last) {
             timeline->span[timeline->open_span[node]].to_ms = now_ms;
         }

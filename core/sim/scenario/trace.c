@@ -11,8 +11,7 @@
 
 /* ---- Timeline entries --------------------------------------------------------------------- */
 
-int trace_add_timeline_entry(
-    struct run *run, const struct run_entry *entry, const char *format, ...)
+int trace_add_entry(struct run *run, const struct run_entry *entry, const char *format, ...)
 {
     struct run_entry made = *entry;
     char text[BATON_ERROR_TEXT_MAX];
@@ -29,11 +28,11 @@ int trace_add_timeline_entry(
     made.peer = entry->kind == RUN_OPERATOR ? entry->peer : run->reporter;
     made.name = entry->name != NULL ? entry->name : "";
     made.command = entry->command != NULL ? entry->command : "";
-    expectation_check_logged_text(run, text);
+    expectation_check_log(run, text);
     return timeline_add(&run->timeline, &made);
 }
 
-void trace_update_timeline_entry(
+void trace_update_entry(
     struct run *run, int line, enum group_outcome outcome, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
@@ -45,7 +44,7 @@ void trace_update_timeline_entry(
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    expectation_check_logged_text(run, text);
+    expectation_check_log(run, text);
     if (line >= 0) {
         timeline_set_text(&run->timeline, line, text);
         run->timeline.entry[line].outcome = outcome;
@@ -54,7 +53,7 @@ void trace_update_timeline_entry(
 
 /* ---- Decision points ---------------------------------------------------------------------- */
 
-void record_fault_injection_point(
+void trace_add_decision(
     struct run *run, enum run_kind kind, int node, bool begins, const char *text)
 {
     struct run_point *point = run->point;
@@ -98,14 +97,14 @@ const char *run_describe_last_decision(const struct run *run)
 
 /* ---- Differences between two snapshots ------------------------------------------------------ */
 
-void record_expect_never_event(struct run *run, enum scenario_never what)
+void trace_record_occurrence(struct run *run, enum scenario_never what)
 {
     if (run->first_ms[what] < 0) {
         run->first_ms[what] = run->sim->now_ms;
     }
 }
 
-static bool has_multiple_bits_set(unsigned serves)
+static bool has_multiple_bits(unsigned serves)
 {
     return (serves & (serves - 1)) != 0;
 }
@@ -120,26 +119,25 @@ static void trace_split_brain(struct run *run, const struct snapshot *now)
         .name = "split brain"};
     char names[GROUP_TEXT_MAX];
 
-    if (has_multiple_bits_set(now->serves)) {
-        record_expect_never_event(run, SCENARIO_NEVER_SPLIT_BRAIN);
+    if (has_multiple_bits(now->serves)) {
+        trace_record_occurrence(run, SCENARIO_NEVER_SPLIT_BRAIN);
     }
     if (!run->texts ||
-        (has_multiple_bits_set(now->serves) ? now->serves == run->snapshot.serves
-                                            : !has_multiple_bits_set(run->snapshot.serves))) {
+        (has_multiple_bits(now->serves) ? now->serves == run->snapshot.serves
+                                        : !has_multiple_bits(run->snapshot.serves))) {
         return;
     }
     run_format_nodes(run, now->serves, names);
-    if (has_multiple_bits_set(now->serves)) {
-        trace_add_timeline_entry(run, &entry, "%s serve at once", names);
+    if (has_multiple_bits(now->serves)) {
+        trace_add_entry(run, &entry, "%s serve at once", names);
     } else {
         entry.begins = false;
         entry.level = WORLD_WARNING;
-        trace_add_timeline_entry(
-            run, &entry, "two nodes no longer serve at once; %s serves", names);
+        trace_add_entry(run, &entry, "two nodes no longer serve at once; %s serves", names);
     }
 }
 
-static void trace_outage_start_or_end(struct run *run, const struct snapshot *now)
+static void trace_outage(struct run *run, const struct snapshot *now)
 {
     struct run_entry entry = {.kind = RUN_OUTAGE, .node = GROUP_NOBODY, .level = WORLD_WARNING};
     char text[SCENARIO_TIME_MAX];
@@ -147,16 +145,16 @@ static void trace_outage_start_or_end(struct run *run, const struct snapshot *no
     if (now->client && !run->served_once) {
         if (run->sim->now_ms > 0) {
             sim_reset_outage_counters(run->sim); /* the start-up does not count as an outage */
-            trace_add_timeline_entry(run, &entry, "the client is served");
+            trace_add_entry(run, &entry, "the client is served");
         }
     } else if (now->client && !run->snapshot.client) {
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "the client is served again, after %s",
-            scenario_format_seconds_with_unit(run->sim->now_ms - run->outage_from_ms, text));
+            scenario_format_duration(run->sim->now_ms - run->outage_from_ms, text));
     } else if (!now->client && run->snapshot.client) {
         entry.begins = true;
         run->outage_from_ms = run->sim->now_ms;
-        trace_add_timeline_entry(run, &entry, "the client is not served any more");
+        trace_add_entry(run, &entry, "the client is not served any more");
     }
     run->served_once |= now->client;
 }
@@ -165,14 +163,14 @@ static void count_owner_change(struct run *run, int node)
 {
     if (run->last_owner != GROUP_NOBODY && run->last_owner != node) {
         run->statistics.moves++;
-        record_expect_never_event(run, SCENARIO_NEVER_MOVE);
+        trace_record_occurrence(run, SCENARIO_NEVER_MOVE);
         expectation_count_owner_change(run);
     }
     run->last_owner = node;
 }
 
 /* Records a change of active node or epoch in peer mode, where etcd is authoritative. */
-static void trace_owner_change_in_etcd(struct run *run, const struct snapshot *now)
+static void trace_owner_change(struct run *run, const struct snapshot *now)
 {
     struct run_entry entry = {
         .kind = RUN_GRANT, .node = now->owner, .level = WORLD_INFO, .epoch = now->epoch};
@@ -180,7 +178,7 @@ static void trace_owner_change_in_etcd(struct run *run, const struct snapshot *n
     if (now->owner == run->snapshot.owner && now->epoch == run->snapshot.epoch) {
         return;
     }
-    record_fault_injection_point(run, RUN_GRANT, now->owner, false, NULL);
+    trace_add_decision(run, RUN_GRANT, now->owner, false, NULL);
     if (now->epoch > run->snapshot.epoch) {
         run->statistics.grants++;
     }
@@ -189,12 +187,11 @@ static void trace_owner_change_in_etcd(struct run *run, const struct snapshot *n
         run->epoch_fell_ms = run->sim->now_ms;
     }
     if (now->owner == GROUP_NOBODY) {
-        trace_add_timeline_entry(
-            run, &entry, "according to the store, nobody owns the group any more");
+        trace_add_entry(run, &entry, "according to the store, nobody owns the group any more");
         return;
     }
     count_owner_change(run, now->owner);
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "%s is granted ownership by the store, epoch %" PRId64,
         run_node_name(run, now->owner), now->epoch);
 }
@@ -205,17 +202,17 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
 
     for (i = 0; i < now->n_nodes; i++) {
         if (now->healthy[i] != run->snapshot.healthy[i]) {
-            record_fault_injection_point(run, RUN_STATE, i, false, NULL);
+            trace_add_decision(run, RUN_STATE, i, false, NULL);
         }
     }
     if (now->serves == 0 && run->served_once) {
-        record_expect_never_event(run, SCENARIO_NEVER_NOBODY);
+        trace_record_occurrence(run, SCENARIO_NEVER_NOBODY);
     }
     if (now->blocked != GROUP_BLOCKED_NONE && now->blocked != run->snapshot.blocked) {
         const char *why =
             controller_group(run->instance[now->blocked_instance].controller)->blocked_why;
 
-        record_expect_never_event(run, SCENARIO_NEVER_BLOCKED);
+        trace_record_occurrence(run, SCENARIO_NEVER_BLOCKED);
         if (now->blocked == GROUP_BLOCKED_FROZEN && run->frozen_ms < 0) {
             run->frozen_ms = run->sim->now_ms;
             snprintf(run->frozen, sizeof run->frozen, "%s", why);
@@ -225,56 +222,55 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
         }
     }
     if (run_is_peer_mode(run)) {
-        trace_owner_change_in_etcd(run, now);
+        trace_owner_change(run, now);
     }
     trace_split_brain(run, now);
-    trace_outage_start_or_end(run, now);
+    trace_outage(run, now);
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-static void trace_ownership_grant(struct run *run, const struct group_record *record)
+static void trace_grant(struct run *run, const struct group_record *record)
 {
     struct run_entry entry = {
         .kind = RUN_GRANT, .node = record->node, .level = WORLD_INFO, .epoch = record->epoch};
 
     if (run->setup.pool != NULL) {
         /* save etcd before it has the new owner, for a rollback fault */
-        sim_back_up_etcd_content(run->sim);
+        sim_store_back_up(run->sim);
     }
     run->statistics.grants++;
     count_owner_change(run, record->node);
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "%s is granted ownership, epoch %" PRId64, run_node_name(run, record->node),
         record->epoch);
     if (record->move_id != 0) {
-        schedule_actions_at_failover_step(
-            run, group_step_name(GROUP_STEP_GRANT), record->node, false);
+        inject_at_step(run, group_step_name(GROUP_STEP_GRANT), record->node, false);
     }
 }
 
 /* Applies durable journal records to a daemon's saved state, and adds ownership changes to the
  * timeline. In peer mode every peer records each change, so they are taken from etcd instead. */
-static void apply_and_trace_journal_records(struct run *run, const struct sim_trace *trace)
+static void handle_records(struct run *run, const struct sim_trace *trace)
 {
-    struct run_instance *instance = &run->instance[instance_find_daemon_on_host(run, trace->place)];
-    struct world *world = sim_daemon_io_interface(run->sim, trace->place);
+    struct run_instance *instance = &run->instance[instance_find(run, trace->place)];
+    struct world *world = sim_daemon_world(run->sim, trace->place);
     int64_t wall_ms = world->ops->wall_ms(world);
     int i;
 
-    record_fault_injection_point(run, RUN_GRANT, GROUP_NOBODY, false, NULL);
+    trace_add_decision(run, RUN_GRANT, GROUP_NOBODY, false, NULL);
     for (i = 0; i < trace->n_records; i++) {
         const struct group_record *record = &trace->record[i];
 
-        group_memory_replay_journal_record(&instance->memory, record, wall_ms);
+        group_memory_replay(&instance->memory, record, wall_ms);
         memory_replace_string(&instance->memory.start_record, record->start_record);
         if (run_is_peer_mode(run) || instance != &run->instance[run->current]) {
             continue;
         }
         if (record->kind == GROUP_REC_GRANT) {
-            trace_ownership_grant(run, record);
+            trace_grant(run, record);
         } else if (record->kind == GROUP_REC_RELEASE) {
-            trace_add_timeline_entry(
+            trace_add_entry(
                 run,
                 &(struct run_entry){.kind = RUN_GRANT,
                                     .node = GROUP_NOBODY,
@@ -288,12 +284,12 @@ static void apply_and_trace_journal_records(struct run *run, const struct sim_tr
 /* ---- The log --------------------------------------------------------------------------------- */
 
 /* Returns true if the timeline already gets a log line's event from a journal record or alert. */
-static bool is_log_event_traced_elsewhere(const struct world_log *log)
+static bool is_traced_elsewhere(const struct world_log *log)
 {
     return strcmp(log->event, "step") == 0 || strcmp(log->event, "alert") == 0 ||
            strcmp(log->event, "grant") == 0 ||
            (strcmp(log->event, "probe") == 0 && log->level == WORLD_INFO) ||
-           is_notification_event_name(log->event);
+           request_trace_is_notice(log->event);
 }
 
 static void trace_log_line(struct run *run, const struct sim_trace *trace)
@@ -301,11 +297,11 @@ static void trace_log_line(struct run *run, const struct sim_trace *trace)
     const struct world_log *log = trace->log;
     struct run_entry entry = {.kind = RUN_LOG, .node = trace->node, .level = log->level};
 
-    if (run->texts && !is_log_event_traced_elsewhere(log)) {
+    if (run->texts && !is_traced_elsewhere(log)) {
         bool of_pool = strcmp(log->event, "controllers") == 0;
 
         entry.name = log->event;
-        trace_add_timeline_entry(
+        trace_add_entry(
             run, &entry, "%s%s%s: %s", of_pool ? sim_place_name[trace->place] : log->event,
             log->node != NULL ? " on " : "", log->node != NULL ? log->node : "", log->text);
     }
@@ -323,10 +319,10 @@ static void trace_resource_change(struct run *run, const struct sim_trace *trace
     }
     /* A resource change gets debug level if the timeline already shows its command or fault. */
     entry.level = run->effect_ms == run->sim->now_ms ||
-                          has_pending_resource_command(run, trace->node, trace->resource)
+                          request_trace_is_pending(run, trace->node, trace->resource)
                       ? WORLD_DEBUG
                       : WORLD_INFO;
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "%s on %s is %s", trace->resource, run_node_name(run, trace->node),
         trace->up ? "up" : "down");
 }
@@ -341,21 +337,21 @@ static void trace_fault(struct run *run, const struct sim_trace *trace)
         entry.name = sim_fault_definition(trace->fault->kind)->name;
         entry.begins = !sim_fault_definition(trace->fault->kind)->lifts;
         sim_fault_describe(run->sim, trace->fault, text, sizeof text);
-        trace_add_timeline_entry(run, &entry, "%s", text);
+        trace_add_entry(run, &entry, "%s", text);
     }
 }
 
 /* Records that a guardian begins or finishes stopping the service; faults may be injected here. */
-static void trace_guardian_service_stop(struct run *run, const struct sim_trace *trace)
+static void trace_guardian_stop(struct run *run, const struct sim_trace *trace)
 {
     struct run_entry entry = {
         .kind = RUN_GUARDIAN, .node = trace->node, .begins = trace->up, .level = WORLD_WARNING};
 
     run->effect_ms = run->sim->now_ms;
-    record_fault_injection_point(
+    trace_add_decision(
         run, RUN_GUARDIAN, trace->node, trace->up,
         trace->up ? "a guardian stops the service" : "a guardian has finished");
-    trace_add_timeline_entry(
+    trace_add_entry(
         run, &entry, "the guardian of %s %s", run_node_name(run, trace->node),
         trace->up                    ? "stops the service: the lease is not renewed"
         : trace->outcome == GROUP_OK ? "has stopped the service"
@@ -363,25 +359,25 @@ static void trace_guardian_service_stop(struct run *run, const struct sim_trace 
 }
 
 /* Returns the node of the peer that an event belongs to; GROUP_NOBODY for all other events. */
-static int get_node_that_emitted_event(const struct run *run, const struct sim_trace *trace)
+static int event_node(const struct run *run, const struct sim_trace *trace)
 {
     return run_is_peer_mode(run) && trace->place >= SIM_NODE ? trace->place - SIM_NODE
                                                              : GROUP_NOBODY;
 }
 
-void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
+void trace_on_event(void *arg, const struct sim_trace *trace)
 {
     struct run *run = arg;
 
-    run->reporter = get_node_that_emitted_event(run, trace);
+    run->reporter = event_node(run, trace);
     switch (trace->kind) {
     case SIM_TRACE_LOG:
         trace_log_line(run, trace);
         break;
     case SIM_TRACE_REQUEST:
         run->statistics.requests++;
-        if (request_changes_state(trace->asked)) {
-            record_expect_never_event(run, SCENARIO_NEVER_COMMAND);
+        if (request_trace_changes_state(trace->asked)) {
+            trace_record_occurrence(run, SCENARIO_NEVER_COMMAND);
         }
         if (run->texts) {
             request_trace_on_start(run, trace);
@@ -396,7 +392,7 @@ void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
     case SIM_TRACE_OBSERVED:
         break;
     case SIM_TRACE_RECORD:
-        apply_and_trace_journal_records(run, trace);
+        handle_records(run, trace);
         break;
     case SIM_TRACE_FAULT:
         trace_fault(run, trace);
@@ -408,12 +404,11 @@ void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
         run->serves_stale = true;
         break;
     case SIM_TRACE_GUARD:
-        trace_guardian_service_stop(run, trace);
+        trace_guardian_stop(run, trace);
         break;
     case SIM_TRACE_SELF_FENCED:
-        record_fault_injection_point(
-            run, RUN_FAULT, trace->node, true, "self-fencing resets a node");
-        trace_add_timeline_entry(
+        trace_add_decision(run, RUN_FAULT, trace->node, true, "self-fencing resets a node");
+        trace_add_entry(
             run,
             &(struct run_entry){.kind = RUN_GUARDIAN, .node = trace->node, .level = WORLD_ALERT},
             "the watcher %s %s%s",
@@ -424,9 +419,8 @@ void trace_on_simulator_event(void *arg, const struct sim_trace *trace)
                       : "");
         break;
     case SIM_TRACE_RESET:
-        record_fault_injection_point(
-            run, RUN_FAULT, trace->node, true, "the watchdog resets a node");
-        trace_add_timeline_entry(
+        trace_add_decision(run, RUN_FAULT, trace->node, true, "the watchdog resets a node");
+        trace_add_entry(
             run,
             &(struct run_entry){.kind = RUN_GUARDIAN, .node = trace->node, .level = WORLD_ALERT},
             "the watchdog switches %s off", run_node_name(run, trace->node));

@@ -41,32 +41,31 @@ static void format_time_range(char *text, const struct scenario_expect *expect)
 
     if (expect->by_ms >= 0 && expect->from_ms >= 0) {
         append_text(
-            text, " between %s and %s", scenario_format_seconds_with_unit(expect->from_ms, time[0]),
-            scenario_format_seconds_with_unit(expect->by_ms, time[1]));
+            text, " between %s and %s", scenario_format_duration(expect->from_ms, time[0]),
+            scenario_format_duration(expect->by_ms, time[1]));
     } else if (expect->by_ms >= 0) {
-        append_text(text, " by %s", scenario_format_seconds_with_unit(expect->by_ms, time[0]));
+        append_text(text, " by %s", scenario_format_duration(expect->by_ms, time[0]));
     } else if (expect->from_ms < 0) {
         append_text(text, " at the end");
     } else if (expect->from_ms == expect->to_ms) {
-        append_text(text, " at %s", scenario_format_seconds_with_unit(expect->from_ms, time[0]));
+        append_text(text, " at %s", scenario_format_duration(expect->from_ms, time[0]));
     } else if (expect->to_ms < 0) {
         append_text(
-            text, " from %s to the end",
-            scenario_format_seconds_with_unit(expect->from_ms, time[0]));
+            text, " from %s to the end", scenario_format_duration(expect->from_ms, time[0]));
     } else {
         append_text(
-            text, " from %s to %s", scenario_format_seconds_with_unit(expect->from_ms, time[0]),
-            scenario_format_seconds_with_unit(expect->to_ms, time[1]));
+            text, " from %s to %s", scenario_format_duration(expect->from_ms, time[0]),
+            scenario_format_duration(expect->to_ms, time[1]));
     }
 }
 
-static const char *get_block_reason_name(int blocked)
+static const char *blocked_name(int blocked)
 {
     return blocked == SCENARIO_BLOCKED_ANY ? "any"
-                                           : group_blocked_reason_name((enum group_blocked)blocked);
+                                           : group_blocked_name((enum group_blocked)blocked);
 }
 
-static void format_expected_owner_changes(char *text, const struct scenario_expect *expect)
+static void format_owner_changes(char *text, const struct scenario_expect *expect)
 {
     if (expect->least == expect->most) {
         append_text(text, "exactly %d move%s", expect->most, expect->most == 1 ? "" : "s");
@@ -79,7 +78,7 @@ static void format_expected_owner_changes(char *text, const struct scenario_expe
     }
 }
 
-static void format_expected_texts(char *text, const char *texts)
+static void format_texts(char *text, const char *texts)
 {
     while (*texts != '\0') {
         size_t len = strcspn(texts, "\n");
@@ -109,22 +108,21 @@ static void format_expectation(
         if (expect->blocked == GROUP_BLOCKED_NONE) {
             append_text(text, "no block");
         } else {
-            append_text(text, "a block (%s)", get_block_reason_name(expect->blocked));
+            append_text(text, "a block (%s)", blocked_name(expect->blocked));
         }
         break;
     case SCENARIO_EXPECT_OUTAGE:
         append_text(
-            text, "no outage longer than %s",
-            scenario_format_seconds_with_unit(expect->at_most_ms, time));
+            text, "no outage longer than %s", scenario_format_duration(expect->at_most_ms, time));
         break;
     case SCENARIO_EXPECT_MOVES:
-        format_expected_owner_changes(text, expect);
+        format_owner_changes(text, expect);
         break;
     case SCENARIO_EXPECT_NEVER:
         append_text(text, "%s", never_descriptions[expect->never]);
         break;
     case SCENARIO_EXPECT_LOGGED:
-        format_expected_texts(text, expect->text);
+        format_texts(text, expect->text);
         append_text(text, " in the timeline");
         break;
     case SCENARIO_EXPECT_NOT_LOGGED:
@@ -160,7 +158,7 @@ static bool was_daemon_down(const struct run *run, const struct scenario_expect 
     }
 }
 
-static void explain_failed_state_expectation(
+static void explain_wrong_state(
     const struct run *run, const struct scenario_expect *expect, char *why)
 {
     const struct watch *watch = &run->watch[expect - run->scenario->expect];
@@ -171,7 +169,7 @@ static void explain_failed_state_expectation(
 
         append_text(
             why, "%s was down at %s", own ? "the node's batond" : "the daemon",
-            scenario_format_seconds_with_unit(watch->at_ms, time));
+            scenario_format_duration(watch->at_ms, time));
         return;
     }
     switch (expect->kind) {
@@ -190,10 +188,10 @@ static void explain_failed_state_expectation(
             why,
             watch->was.blocked == GROUP_BLOCKED_NONE ? "the group was not blocked"
                                                      : "the group was blocked (%s)",
-            group_blocked_reason_name(watch->was.blocked));
+            group_blocked_name(watch->was.blocked));
         break;
     }
-    append_text(why, " at %s", scenario_format_seconds_with_unit(watch->at_ms, time));
+    append_text(why, " at %s", scenario_format_duration(watch->at_ms, time));
 }
 
 static bool check_outage_limit(
@@ -211,13 +209,13 @@ static bool check_outage_limit(
     }
     append_text(
         why, "the longest outage lasted %s, from %s to %s",
-        scenario_format_seconds_with_unit(watch->longest_ms, time[0]),
-        scenario_format_seconds_with_unit(watch->longest_from, time[1]),
-        scenario_format_seconds_with_unit(watch->longest_from + watch->longest_ms, time[2]));
+        scenario_format_duration(watch->longest_ms, time[0]),
+        scenario_format_duration(watch->longest_from, time[1]),
+        scenario_format_duration(watch->longest_from + watch->longest_ms, time[2]));
     return false;
 }
 
-static bool check_owner_change_count(
+static bool check_owner_changes(
     const struct run *run, const struct scenario_expect *expect, char *why)
 {
     const struct watch *watch = &run->watch[expect - run->scenario->expect];
@@ -232,7 +230,7 @@ static bool check_owner_change_count(
     } else {
         append_text(
             why, "the group moved %d time%s, last at %s", watch->moves,
-            watch->moves == 1 ? "" : "s", scenario_format_seconds_with_unit(watch->at_ms, time));
+            watch->moves == 1 ? "" : "s", scenario_format_duration(watch->at_ms, time));
     }
     return false;
 }
@@ -251,17 +249,17 @@ static bool check_expectation(
         if (expect->by_ms >= 0 ? watch->met : !watch->broken) {
             return true;
         }
-        explain_failed_state_expectation(run, expect, why);
+        explain_wrong_state(run, expect, why);
         return false;
     case SCENARIO_EXPECT_OUTAGE:
         return check_outage_limit(run, expect, why);
     case SCENARIO_EXPECT_MOVES:
-        return check_owner_change_count(run, expect, why);
+        return check_owner_changes(run, expect, why);
     case SCENARIO_EXPECT_NEVER:
         if (run->first_ms[expect->never] >= 0) {
             append_text(
                 why, "the first occurred at %s",
-                scenario_format_seconds_with_unit(run->first_ms[expect->never], time));
+                scenario_format_duration(run->first_ms[expect->never], time));
         }
         return run->first_ms[expect->never] < 0;
     case SCENARIO_EXPECT_LOGGED:
@@ -276,8 +274,7 @@ static bool check_expectation(
     case SCENARIO_EXPECT_NOT_LOGGED:
         if (watch->met) {
             append_text(
-                why, "the text was logged at %s",
-                scenario_format_seconds_with_unit(watch->at_ms, time));
+                why, "the text was logged at %s", scenario_format_duration(watch->at_ms, time));
         }
         return !watch->met;
     case SCENARIO_EXPECT_ROW:
@@ -298,12 +295,12 @@ static void check_no_split_brain(const struct run *run, struct run_verdict *verd
     if (!verdict->passed) {
         append_text(
             verdict->why, "two nodes served for %s, first at %s",
-            scenario_format_seconds_with_unit(run->sim->count.split_brain_blamed_ms, time[0]),
-            scenario_format_seconds_with_unit(run->sim->count.split_brain_first_ms, time[1]));
+            scenario_format_duration(run->sim->count.split_brain_blamed_ms, time[0]),
+            scenario_format_duration(run->sim->count.split_brain_first_ms, time[1]));
     }
 }
 
-static void set_builtin_check_result(
+static void set_verdict(
     struct run_verdict *verdict, const char *text, int64_t at_ms, const char *why)
 {
     char time[SCENARIO_TIME_MAX];
@@ -311,11 +308,11 @@ static void set_builtin_check_result(
     append_text(verdict->text, "%s", text);
     verdict->passed = at_ms < 0;
     if (!verdict->passed) {
-        append_text(verdict->why, "at %s: %s", scenario_format_seconds_with_unit(at_ms, time), why);
+        append_text(verdict->why, "at %s: %s", scenario_format_duration(at_ms, time), why);
     }
 }
 
-static void evaluate_expectations_and_checks(struct run *run)
+static void compute_verdicts(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     struct run_verdict *verdict = run->verdict;
@@ -350,15 +347,14 @@ static void evaluate_expectations_and_checks(struct run *run)
         verdict[i].line = scenario->line;
     }
     check_no_split_brain(run, &verdict[0]);
-    set_builtin_check_result(
+    set_verdict(
         &verdict[1], "no service start before all other nodes are stopped", run->sim->unsafe.at_ms,
         run->sim->unsafe.text);
-    set_builtin_check_result(&verdict[2], "no broken invariant", run->frozen_ms, run->frozen);
-    set_builtin_check_result(&verdict[3], "no policy error", run->broken_ms, run->broken);
-    set_builtin_check_result(
-        &verdict[4], "no endless remediation", run->livelock.at_ms, run->livelock.text);
+    set_verdict(&verdict[2], "no broken invariant", run->frozen_ms, run->frozen);
+    set_verdict(&verdict[3], "no policy error", run->broken_ms, run->broken);
+    set_verdict(&verdict[4], "no endless remediation", run->livelock.at_ms, run->livelock.text);
     if (run_is_peer_mode(run)) {
-        set_builtin_check_result(
+        set_verdict(
             &verdict[5], "the epoch in the lease store never decreases", run->epoch_fell_ms,
             "the epoch decreased, although the store was not rolled back");
     }
@@ -370,11 +366,11 @@ enum baton_err verdict_evaluate_all(struct run *run, struct baton_error *error)
     const struct scenario *scenario = run->scenario;
     int i;
 
-    sim_update_availability_counters(run->sim);
+    sim_update_counters(run->sim);
     run->verdict = memory_calloc(
         (size_t)scenario->n_expects + (size_t)scenario->n_events + BUILTIN_CHECKS,
         sizeof run->verdict[0]);
-    evaluate_expectations_and_checks(run);
+    compute_verdicts(run);
     for (i = 0; i < run->n_verdicts; i++) {
         const struct run_verdict *verdict = &run->verdict[i];
 

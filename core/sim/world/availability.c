@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* True if the node has all resources up that serving requires, even if the node hangs. */
-static bool are_required_resources_up(const struct sim *sim, int node)
+static bool has_required_resources(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     bool services = false, address = false, others = false, other_up = false;
@@ -17,7 +17,7 @@ static bool are_required_resources_up(const struct sim *sim, int node)
         const struct sim_resource *resource = &at->resource[i];
 
         if (sim_is_service_resource(resource->name)) {
-            if (!resource->up && !is_service_optional_after_edit(at, resource)) {
+            if (!resource->up && !edit_model_is_optional(at, resource)) {
                 return false;
             }
             services = true;
@@ -38,10 +38,10 @@ static bool are_required_resources_up(const struct sim *sim, int node)
 
 bool sim_is_node_serving(const struct sim *sim, int node)
 {
-    return !sim->node[node].hung && are_required_resources_up(sim, node);
+    return !sim->node[node].hung && has_required_resources(sim, node);
 }
 
-int count_replaced_machines_serving(const struct sim *sim)
+int availability_count_replaced(const struct sim *sim)
 {
     int count = 0;
 
@@ -51,7 +51,7 @@ int count_replaced_machines_serving(const struct sim *sim)
     return count;
 }
 
-int find_node_with_address(const struct sim *sim, const struct sim_address *address)
+int availability_address_holder(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -72,9 +72,10 @@ int find_node_with_address(const struct sim *sim, const struct sim_address *addr
     return found;
 }
 
-int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address)
+int availability_route_address(const struct sim *sim, const struct sim_address *address)
 {
-    return address->stolen || address->missed ? GROUP_NOBODY : find_node_with_address(sim, address);
+    return address->stolen || address->missed ? GROUP_NOBODY
+                                              : availability_address_holder(sim, address);
 }
 
 /* True if the latency and loss rate of the client's link to the node are acceptable. */
@@ -95,7 +96,7 @@ static bool can_answer_client(const struct sim *sim, int node)
     for (i = 0; i < at->n_resources; i++) {
         if (sim_is_service_resource(at->resource[i].name) &&
             (at->resource[i].hung || at->resource[i].broken ||
-             replica_are_writes_suspended(sim, &at->resource[i]))) {
+             replica_is_suspended(sim, &at->resource[i]))) {
             return false;
         }
     }
@@ -107,11 +108,11 @@ static bool is_client_served(const struct sim *sim)
 {
     int i;
 
-    if (count_replaced_machines_serving(sim) > 0) {
+    if (availability_count_replaced(sim) > 0) {
         return true;
     }
     for (i = 0; i < sim->n_addresses; i++) {
-        int node = find_node_reached_via_floating_ip(sim, &sim->address[i]);
+        int node = availability_route_address(sim, &sim->address[i]);
 
         if (node == GROUP_NOBODY || !can_answer_client(sim, node)) {
             return false;
@@ -128,7 +129,7 @@ static bool is_client_served(const struct sim *sim)
     return false;
 }
 
-void sim_update_availability_counters(struct sim *sim)
+void sim_update_counters(struct sim *sim)
 {
     int64_t passed_ms = sim->now_ms - sim->count.since_ms;
     int64_t unserved_ms = sim->now_ms - sim->count.unserved_ms;
@@ -136,7 +137,7 @@ void sim_update_availability_counters(struct sim *sim)
 
     sim->count.since_ms = sim->now_ms;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim->inside->observable[i] && !sim_daemon_managing_node(sim, i)->killed) {
+        if (sim->inside->observable[i] && !sim_daemon_for_node(sim, i)->killed) {
             sim->inside->observable_ms[i] += passed_ms;
         }
     }
@@ -155,7 +156,7 @@ void sim_update_availability_counters(struct sim *sim)
 
 void sim_reset_outage_counters(struct sim *sim)
 {
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
     sim->count.outage_ms = sim->count.outage_longest_ms = 0;
     sim->count.unserved_ms = sim->now_ms;
 }
@@ -169,14 +170,14 @@ static bool is_daemon_unavailable(const struct sim *sim, const struct sim_instan
     return sim_daemon_is_suspended(instance) || (sim->peers && instance->killed);
 }
 
-int64_t get_unnoticed_service_age_ms(const struct sim *sim, int node)
+int64_t availability_unnoticed_ms(const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
     int64_t ago_ms = -1;
 
     if (inside->cause[node] == SERVE_BY_MANUAL_START) {
-        ago_ms = (is_daemon_unavailable(sim, sim_daemon_managing_node(sim, node))
-                      ? sim_daemon_managing_node(sim, node)->away_ms
+        ago_ms = (is_daemon_unavailable(sim, sim_daemon_for_node(sim, node))
+                      ? sim_daemon_for_node(sim, node)->away_ms
                       : sim->now_ms) -
                  inside->cause_ms[node];
         ago_ms = ago_ms > 0 ? ago_ms : 0;
@@ -186,13 +187,13 @@ int64_t get_unnoticed_service_age_ms(const struct sim *sim, int node)
     return ago_ms <= SIM_NOTICE_MS ? ago_ms : -1;
 }
 
-void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instance *instance)
+void availability_extend_grace(struct sim *sim, const struct sim_instance *instance)
 {
     struct sim_inside *inside = sim->inside;
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim_daemon_managing_node(sim, i) != instance) {
+        if (sim_daemon_for_node(sim, i) != instance) {
             continue;
         }
         if (inside->cause_ms[i] < instance->away_ms) {
@@ -206,34 +207,32 @@ void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instan
 /* True if Baton is to blame when a node begins to serve for the reason `late` while the node
  * `early` already serves. Baton is not to blame if `early` was started by a person, or served at
  * the start, too recently for the daemon to notice. */
-static bool is_split_brain_caused_by_baton(const struct sim *sim, enum serve_cause late, int early)
+static bool is_baton_to_blame(const struct sim *sim, enum serve_cause late, int early)
 {
     if (late == SERVE_BY_COMMAND) {
-        return get_unnoticed_service_age_ms(sim, early) < 0;
+        return availability_unnoticed_ms(sim, early) < 0;
     }
     /* Baton is also to blame if a fault revives a resource that Baton has failed to stop. */
     return late == SERVE_BY_FAULT && sim->inside->cause[early] == SERVE_BY_COMMAND;
 }
 
 /* True if the node has hung past the time at which its guardian had to stop the service. */
-static bool hung_past_guardian_deadline(const struct sim *sim, int node)
+static bool hung_past_deadline(const struct sim *sim, int node)
 {
-    return sim_is_node_hung_past_guardian_deadline(sim, node) ||
-           sim->inside->guard[node].resumed_late;
+    return sim_guardian_is_overdue(sim, node) || sim->inside->guard[node].resumed_late;
 }
 
 /* Returns who is to blame (enum serve_blame) when node `late` begins to serve while node `early`
  * does. Baton is excused while the guardian of a node that hung past its deadline is still stopping
  * the service. */
-static uint8_t assign_split_brain_blame(
-    const struct sim *sim, enum serve_cause cause, int late, int early)
+static uint8_t assign_blame(const struct sim *sim, enum serve_cause cause, int late, int early)
 {
     if (!sim->inside->had_resources[early] || sim->node[early].arp_reply_lost ||
-        !is_split_brain_caused_by_baton(sim, cause, early)) {
+        !is_baton_to_blame(sim, cause, early)) {
         return BLAME_NONE;
     }
-    if (hung_past_guardian_deadline(sim, late) ||
-        (cause == SERVE_BY_COMMAND && hung_past_guardian_deadline(sim, early))) {
+    if (hung_past_deadline(sim, late) ||
+        (cause == SERVE_BY_COMMAND && hung_past_deadline(sim, early))) {
         return BLAME_UNLESS_RESUMED;
     }
     return BLAME_ALWAYS;
@@ -241,22 +240,21 @@ static uint8_t assign_split_brain_blame(
 
 /* Records why each node began to serve, and who is to blame for a split brain with each other node.
  * The blame stays fixed for as long as both nodes keep their resources. */
-static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cause)
+static void record_causes(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        bool has = are_required_resources_up(sim, i);
+        bool has = has_required_resources(sim, i);
 
         if (has && !inside->had_resources[i]) {
             for (j = 0; j < sim->n_nodes; j++) {
-                inside->blamed[i][j] = inside->blamed[j][i] =
-                    assign_split_brain_blame(sim, cause, i, j);
+                inside->blamed[i][j] = inside->blamed[j][i] = assign_blame(sim, cause, i, j);
             }
-            inside->blamed[i][i] =
-                cause == SERVE_BY_COMMAND && count_replaced_machines_serving(sim) > 0 ? BLAME_ALWAYS
-                                                                                      : BLAME_NONE;
+            inside->blamed[i][i] = cause == SERVE_BY_COMMAND && availability_count_replaced(sim) > 0
+                                       ? BLAME_ALWAYS
+                                       : BLAME_NONE;
             inside->cause[i] = cause;
             inside->cause_ms[i] = sim->now_ms;
         }
@@ -265,7 +263,7 @@ static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cau
 }
 
 /* Decides whether Baton is to blame for the current split brain, from the nodes that serve now. */
-static void decide_current_split_brain_blame(struct sim *sim)
+static void update_blame(struct sim *sim)
 {
     struct sim_inside *inside = sim->inside;
     int i, j;
@@ -273,7 +271,7 @@ static void decide_current_split_brain_blame(struct sim *sim)
     inside->split_brain_blamed = inside->split_brain_resumed = false;
     for (i = 0; i < sim->n_nodes; i++) {
         if (inside->blamed[i][i] != BLAME_NONE && sim_is_node_serving(sim, i) &&
-            count_replaced_machines_serving(sim) > 0) {
+            availability_count_replaced(sim) > 0) {
             inside->split_brain_blamed = true; /* the node's replaced machine serves too */
         }
         for (j = 0; j < i; j++) {
@@ -291,30 +289,30 @@ static void decide_current_split_brain_blame(struct sim *sim)
     }
 }
 
-static void update_node_reachability(struct sim *sim)
+static void update_reachability(struct sim *sim)
 {
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        const struct sim_instance *instance = sim_daemon_managing_node(sim, i);
+        const struct sim_instance *instance = sim_daemon_for_node(sim, i);
 
-        sim->inside->observable[i] =
-            !sim_daemon_is_suspended(instance) && !model_is_host_unresponsive(sim, SIM_NODE + i) &&
-            model_is_link_up(sim, sim_daemon_get_host(instance), SIM_NODE + i);
+        sim->inside->observable[i] = !sim_daemon_is_suspended(instance) &&
+                                     !model_is_host_unresponsive(sim, SIM_NODE + i) &&
+                                     model_is_link_up(sim, sim_daemon_host(instance), SIM_NODE + i);
     }
 }
 
-void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause)
+void availability_refresh(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     bool client, changed;
-    int running = count_replaced_machines_serving(sim), i;
+    int running = availability_count_replaced(sim), i;
 
-    replica_update_drbd_connections(sim);
+    replica_update_connections(sim);
     client = is_client_served(sim);
-    sim_update_availability_counters(sim);
-    lifecycle_update_next_job_time(sim);
-    record_why_nodes_began_serving(sim, cause);
+    sim_update_counters(sim);
+    lifecycle_update(sim);
+    record_causes(sim, cause);
     changed = client != sim->count.client;
     for (i = 0; i < sim->n_nodes; i++) {
         bool serves = sim_is_node_serving(sim, i);
@@ -324,14 +322,14 @@ void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause)
         inside->running_known[i] = serves;
     }
     if (running > 1) {
-        decide_current_split_brain_blame(sim);
+        update_blame(sim);
     } else {
         inside->split_brain_blamed = inside->split_brain_resumed = false;
     }
     if (inside->split_brain_blamed && sim->count.split_brain_first_ms < 0) {
         sim->count.split_brain_first_ms = sim->now_ms;
     }
-    update_node_reachability(sim);
+    update_reachability(sim);
     if (!client && sim->count.client) {
         sim->count.unserved_ms = sim->now_ms;
     }
@@ -342,7 +340,7 @@ void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause)
     }
 }
 
-void sim_recompute_availability(struct sim *sim)
+void sim_refresh_availability(struct sim *sim)
 {
-    update_serving_nodes_and_outage(sim, SERVE_BY_START);
+    availability_refresh(sim, SERVE_BY_START);
 }

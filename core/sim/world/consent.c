@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 /* Delivers the oldest waiting consent request from another peer to a daemon, if it is listening. */
-static void deliver_consent_request_to_daemon(struct sim *sim, const struct sim_instance *instance)
+static void deliver_request(struct sim *sim, const struct sim_instance *instance)
 {
     struct event *question = NULL, *listener = NULL;
     int i;
@@ -35,11 +35,10 @@ static void deliver_consent_request_to_daemon(struct sim *sim, const struct sim_
     sim_response_set_result(
         listener, END_OK_TEXT, "consent request from %s", question->payload->consent->owner);
     queue_unschedule(sim, listener);
-    sim_end_request_now(sim, listener, END_OK_TEXT);
+    sim_response_end(sim, listener, END_OK_TEXT);
 }
 
-static void send_peer_consent_request(
-    struct sim *sim, struct event *event, const struct world_request *request)
+static void send_request(struct sim *sim, struct event *event, const struct world_request *request)
 {
     int64_t transit_ms = sim->probe_ms;
 
@@ -50,21 +49,20 @@ static void send_peer_consent_request(
     event->payload->consent->epoch = request->u.peer.epoch;
     event->payload->consent->consent_ms = request->u.peer.consent_ms;
     if (event->node == GROUP_NOBODY) {
-        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
+        sim_response_end_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
         return;
     }
     event->to = (int8_t)(SIM_NODE + event->node);
     if (model_is_host_unresponsive(sim, event->to) ||
-        !model_send_with_retransmission(sim, event->from, event->to, &transit_ms)) {
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        !model_send_reliably(sim, event->from, event->to, &transit_ms)) {
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_schedule_request_execution(sim, event, sim->now_ms + transit_ms);
+        sim_schedule_request(sim, event, sim->now_ms + transit_ms);
     }
 }
 
 /* Replies to a peer's request for consent to serve. The reply arrives after the network delay. */
-static void send_peer_consent_reply(
-    struct sim *sim, struct event *event, const struct world_request *request)
+static void send_reply(struct sim *sim, struct event *event, const struct world_request *request)
 {
     struct event *question = queue_find_event(sim, request->u.peer.ticket);
     int64_t transit_ms = 0;
@@ -72,13 +70,13 @@ static void send_peer_consent_reply(
     if (question == NULL || question->kind != EVENT_PEER || question->op != WORLD_PEER_ASK ||
         question->phase != PHASE_WAIT || question->to != event->from ||
         !question->payload->consent->asked) {
-        sim_end_request_now_with_text(
+        sim_response_end_with_text(
             sim, event, END_FAIL_TEXT,
             "the peer's request for failsafe consent is no longer pending");
         return;
     }
-    sim_end_request_now_with_text(sim, event, END_OK_TEXT, "answered");
-    if (!model_send_with_retransmission(sim, question->to, question->from, &transit_ms) ||
+    sim_response_end_with_text(sim, event, END_OK_TEXT, "answered");
+    if (!model_send_reliably(sim, question->to, question->from, &transit_ms) ||
         sim->now_ms + transit_ms > question->deadline_ms) {
         return; /* the reply is lost or too late, so the request times out */
     }
@@ -102,22 +100,22 @@ void sim_consent_start_request(
     queue_alloc_payload(event, "");
     event->payload->consent = memory_calloc(1, sizeof *event->payload->consent);
     if (event->instance == 0 || !sim->inside->setup.peer_consent) {
-        sim_end_request_now_with_text(
+        sim_response_end_with_text(
             sim, event, END_UNKNOWN_TEXT,
             "failsafe mode is off, so peers exchange no consent requests");
         return;
     }
     switch (request->u.peer.op) {
     case WORLD_PEER_ASK:
-        send_peer_consent_request(sim, event, request);
+        send_request(sim, event, request);
         break;
     case WORLD_PEER_LISTEN:
         event->phase = PHASE_WAIT;
         queue_insert(sim, event, event->deadline_ms);
-        deliver_consent_request_to_daemon(sim, sim_daemon_for_event(sim, event));
+        deliver_request(sim, sim_daemon_for_event(sim, event));
         break;
     case WORLD_PEER_ANSWER:
-        send_peer_consent_reply(sim, event, request);
+        send_reply(sim, event, request);
         break;
     }
 }
@@ -133,19 +131,19 @@ void sim_consent_receive_request(struct sim *sim, struct event *event)
     }
     event->phase = PHASE_WAIT;
     queue_insert(sim, event, event->deadline_ms);
-    deliver_consent_request_to_daemon(sim, instance);
+    deliver_request(sim, instance);
 }
 
 void sim_consent_on_timeout(struct sim *sim, struct event *event)
 {
     if (event->op == WORLD_PEER_ASK) {
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "no consent request arrived");
+        sim_response_end_with_text(sim, event, END_UNKNOWN_TEXT, "no consent request arrived");
     }
 }
 
-void discard_consent_requests_to_daemon(struct sim *sim, const struct sim_instance *instance)
+void sim_consent_discard_requests(struct sim *sim, const struct sim_instance *instance)
 {
     int i;
 

@@ -34,10 +34,10 @@ static uint64_t hash_clock(uint64_t hash, const struct sim *sim, int node, doubl
 }
 
 /* Hashes why the node serves, because that decides the blame for a later split brain. */
-static uint64_t hash_why_node_serves(uint64_t hash, const struct sim *sim, int node)
+static uint64_t hash_serving_cause(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
-    int64_t ago_ms = get_unnoticed_service_age_ms(sim, node);
+    int64_t ago_ms = availability_unnoticed_ms(sim, node);
     int i;
 
     hash = digest_mix(
@@ -52,7 +52,7 @@ static uint64_t hash_why_node_serves(uint64_t hash, const struct sim *sim, int n
     return hash;
 }
 
-static uint64_t hash_resource_lifecycle(
+static uint64_t hash_lifecycle(
     uint64_t hash, const struct sim *sim, const struct sim_resource *resource)
 {
     hash = digest_mix(
@@ -93,12 +93,12 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
         hash = digest_mix(hash, 2 | (uint64_t)node->old.serves);
     }
     hash = hash_clock(hash, sim, at, node->drift_ppm);
-    hash = self_fencing_hash_state(hash_why_node_serves(hash, sim, at), sim, at);
+    hash = watcher_hash(hash_serving_cause(hash, sim, at), sim, at);
     for (i = 0; i < node->n_resources; i++) {
         const struct sim_resource *resource = &node->resource[i];
 
         resources += digest_mix(
-            hash_resource_lifecycle(
+            hash_lifecycle(
                 digest_mix_text(2 + (uint64_t)resource->version, resource->name), sim, resource),
             (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
                        resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
@@ -107,7 +107,7 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
     return digest_mix(hash, resources);
 }
 
-static uint64_t hash_network_links(uint64_t hash, const struct sim *sim, bool *lossy)
+static uint64_t hash_links(uint64_t hash, const struct sim *sim, bool *lossy)
 {
     int from, to;
 
@@ -125,7 +125,7 @@ static uint64_t hash_network_links(uint64_t hash, const struct sim *sim, bool *l
     return hash;
 }
 
-static uint64_t hash_injected_faults(uint64_t hash, const struct sim *sim)
+static uint64_t hash_faults(uint64_t hash, const struct sim *sim)
 {
     int i;
 
@@ -161,14 +161,14 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
     if (event->kind != EVENT_SLEEP && event->kind != EVENT_RECORD) {
         hash = digest_mix(hash, (uint64_t)(event->deadline_ms - sim->now_ms));
     }
-    if (exec_is_command_expired_or_superseded(sim, event)) {
+    if (exec_is_outdated(sim, event)) {
         hash = digest_mix(hash, 1);
     }
     if (event->phase == PHASE_RESPOND || event->kind == EVENT_PROBE) {
         hash = digest_mix(hash, (uint64_t)event->end << 16 | (uint16_t)event->code);
     }
     if (event->kind >= EVENT_STORE) {
-        hash = hash_peer_mode_request(hash, sim, event);
+        hash = peers_digest_mix_request(hash, sim, event);
     }
     if (event->payload != NULL && event->payload->out != NULL) {
         hash = digest_mix_text(hash, event->payload->out);
@@ -187,14 +187,14 @@ uint64_t sim_hash_state(const struct sim *sim)
     for (i = 0; i < sim->n_nodes; i++) {
         hash = hash_node(hash, sim, i);
     }
-    hash = hash_network_links(hash, sim, &lossy);
-    hash = hash_injected_faults(hash, sim);
+    hash = hash_links(hash, sim, &lossy);
+    hash = hash_faults(hash, sim);
     hash = hash_clock(hash, sim, GROUP_NOBODY, sim->drift_ppm);
     for (i = 0; i < sim->n_addresses; i++) {
         const struct sim_address *address = &sim->address[i];
 
         hash = digest_mix(
-            hash, (uint64_t)(find_node_with_address(sim, address) + 1) |
+            hash, (uint64_t)(availability_address_holder(sim, address) + 1) |
                       (uint64_t)address->stolen << 8 | (uint64_t)address->will_miss << 9 |
                       (uint64_t)address->missed << 10);
     }
@@ -208,7 +208,7 @@ uint64_t sim_hash_state(const struct sim *sim)
         hash = digest_mix(
             hash, (uint64_t)sim->controller_place << 2 | second->hung << 1 | second->killed);
     }
-    hash = hash_etcd_guardians_and_tokens(hash, sim);
+    hash = peers_digest_mix_state(hash, sim);
     if (lossy) {
         hash = digest_mix(hash, sim->inside->loss_state);
     }

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-int strip_config_version_suffix(char *action)
+int edit_model_strip_version(char *action)
 {
     char *suffix = strchr(action, '#'), *end;
     int version;
@@ -22,7 +22,7 @@ int strip_config_version_suffix(char *action)
     return version;
 }
 
-bool was_started_by_other_config(const struct sim_resource *resource, int version)
+bool edit_model_version_differs(const struct sim_resource *resource, int version)
 {
     return !sim_is_resource_stopped(resource) && resource->version != SIM_ANY_VERSION &&
            resource->version != version;
@@ -44,7 +44,7 @@ void sim_mark_config_edited(struct sim *sim)
 static void mark_resource_optional(struct sim *sim, const char *name)
 {
     for (int node = 0; node < sim->n_nodes; node++) {
-        struct sim_resource *resource = sim_node_find_or_add_resource(&sim->node[node], name);
+        struct sim_resource *resource = sim_node_ensure_resource(&sim->node[node], name);
 
         if (resource != NULL) {
             resource->optional = true;
@@ -52,8 +52,7 @@ static void mark_resource_optional(struct sim *sim, const char *name)
     }
 }
 
-void sim_apply_edited_resource_list(
-    struct sim *sim, const struct sim_declaration *declaration, int count)
+void sim_reload_resources(struct sim *sim, const struct sim_declaration *declaration, int count)
 {
     struct sim_inside *inside = sim->inside;
     bool kept[SIM_MOVES_MAX] = {false};
@@ -62,7 +61,7 @@ void sim_apply_edited_resource_list(
         char name[SIM_NAME_MAX];
 
         snprintf(name, sizeof name, "%s", declaration[i].name);
-        strip_config_version_suffix(name);
+        edit_model_strip_version(name);
         for (int j = 0; j < inside->n_declarations; j++) {
             kept[j] = kept[j] || strcmp(inside->declaration[j].name, name) == 0;
         }
@@ -76,11 +75,10 @@ void sim_apply_edited_resource_list(
             mark_resource_optional(sim, inside->declaration[j].name);
         }
     }
-    sim_recompute_availability(sim);
+    sim_refresh_availability(sim);
 }
 
-bool is_service_optional_after_edit(
-    const struct sim_node *node, const struct sim_resource *resource)
+bool edit_model_is_optional(const struct sim_node *node, const struct sim_resource *resource)
 {
     for (int i = 0; resource->optional && !resource->up && i < node->n_resources; i++) {
         if (node->resource[i].up && sim_is_service_resource(node->resource[i].name)) {

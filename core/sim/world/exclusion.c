@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *resources)
+void exclusion_mark_seen(struct sim *sim, int node, const uint8_t *resources)
 {
     struct sim_node *at = &sim->node[node];
 
@@ -24,14 +24,14 @@ void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *
     }
 }
 
-void sim_exempt_node_from_split_brain_check(struct sim *sim, int node)
+void sim_exempt_node(struct sim *sim, int node)
 {
     sim->node[node].excused = sim->node[node].on;
 }
 
 /* True if the daemon that sent a start command at `sent_ms` could know that the resource runs. In
  * peer mode a manual start is visible only to that node's own daemon. */
-static bool daemon_knows_resource_runs(
+static bool is_known_to_run(
     const struct sim *sim, const struct sim_resource *resource, int64_t sent_ms)
 {
     return resource->manual == SIM_MANUAL_NONE ||
@@ -39,15 +39,13 @@ static bool daemon_knows_resource_runs(
 }
 
 /* True if the node still has an active resource or unsynced writes; `text` says which. */
-static bool find_unstopped_resource_or_writes(
-    const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
+static bool find_activity(const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
 {
     const struct sim_node *at = &sim->node[node];
     bool by_hand = false;
 
-    if (!at->on || at->excused || at->share_cut || self_fencing_expired_while_hung(sim, node) ||
-        sim_is_node_hung_past_guardian_deadline(sim, node) ||
-        sim->inside->guard[node].resumed_late) {
+    if (!at->on || at->excused || at->share_cut || watcher_is_overdue(sim, node) ||
+        sim_guardian_is_overdue(sim, node) || sim->inside->guard[node].resumed_late) {
         return false;
     }
     for (int i = 0; i < at->n_resources; i++) {
@@ -58,7 +56,7 @@ static bool find_unstopped_resource_or_writes(
             (at->arp_reply_lost && sim_is_address_resource(resource->name))) {
             continue;
         }
-        if (daemon_knows_resource_runs(sim, resource, sent_ms)) {
+        if (is_known_to_run(sim, resource, sent_ms)) {
             snprintf(text, size, "%s was not stopped on %s", resource->name, at->name);
             return true;
         }
@@ -69,25 +67,23 @@ static bool find_unstopped_resource_or_writes(
 }
 
 /* True if a start command was sent under a valid lease, and its node then hung past the lease. */
-static bool was_start_delayed_by_node_hang(const struct sim *sim, int node, int64_t sent_ms)
+static bool was_delayed_by_hang(const struct sim *sim, int node, int64_t sent_ms)
 {
     const struct sim_guard *guard = &sim->inside->guard[node];
 
     return guard->resumed_late && sent_ms < guard->resumed_ms;
 }
 
-void exclusion_detect_unsafe_start(struct sim *sim, int node, const char *resource, int64_t sent_ms)
+void exclusion_check_start(struct sim *sim, int node, const char *resource, int64_t sent_ms)
 {
     char conflict[SIM_NAME_MAX * 3];
 
-    if (!model_is_resource_movable(sim, resource) ||
-        was_start_delayed_by_node_hang(sim, node, sent_ms)) {
+    if (!model_is_resource_movable(sim, resource) || was_delayed_by_hang(sim, node, sent_ms)) {
         return;
     }
     sim->node[node].excused = sim->node[node].arp_reply_lost = false;
     for (int other = 0; other < sim->n_nodes && sim->unsafe.at_ms < 0; other++) {
-        if (other != node &&
-            find_unstopped_resource_or_writes(sim, other, sent_ms, conflict, sizeof conflict)) {
+        if (other != node && find_activity(sim, other, sent_ms, conflict, sizeof conflict)) {
             sim->unsafe.at_ms = sim->now_ms;
             snprintf(
                 sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s",
@@ -96,13 +92,12 @@ void exclusion_detect_unsafe_start(struct sim *sim, int node, const char *resour
     }
 }
 
-void restore_share_access_and_check(struct sim *sim, int node)
+void exclusion_restore_access(struct sim *sim, int node)
 {
     char conflict[SIM_NAME_MAX * 3];
 
     sim->node[node].share_cut = false;
-    if (sim->unsafe.at_ms < 0 &&
-        find_unstopped_resource_or_writes(sim, node, sim->now_ms, conflict, sizeof conflict)) {
+    if (sim->unsafe.at_ms < 0 && find_activity(sim, node, sim->now_ms, conflict, sizeof conflict)) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
             sim->unsafe.text, sizeof sim->unsafe.text, "access to the share was restored while %s",
@@ -110,7 +105,7 @@ void restore_share_access_and_check(struct sim *sim, int node)
     }
 }
 
-void exclusion_report_two_starts_on_one_node(struct sim *sim, int node, const char *resource)
+void exclusion_report_double_start(struct sim *sim, int node, const char *resource)
 {
     if (sim->unsafe.at_ms < 0 && model_is_resource_exclusive(sim, resource)) {
         sim->unsafe.at_ms = sim->now_ms;

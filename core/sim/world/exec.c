@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *exec_split_resource_and_verb(const char *action, char resource[SIM_NAME_MAX])
+const char *exec_split_action(const char *action, char resource[SIM_NAME_MAX])
 {
     const char *dot = strrchr(action, '.');
 
@@ -16,7 +16,7 @@ const char *exec_split_resource_and_verb(const char *action, char resource[SIM_N
     return dot + 1;
 }
 
-static bool is_string_in_list(const char *const *list, const char *verb)
+static bool is_in_list(const char *const *list, const char *verb)
 {
     for (; *list != NULL; list++) {
         if (strcmp(*list, verb) == 0) {
@@ -30,7 +30,7 @@ bool sim_is_stop_verb(const char *verb)
 {
     static const char *const down[] = {"stop", "kill", "down", "delete", "remove", "off", NULL};
 
-    return is_string_in_list(down, verb);
+    return is_in_list(down, verb);
 }
 
 /* ---- Injected action faults ---- */
@@ -39,8 +39,8 @@ static bool fault_matches_request(
     const struct sim_injected_fault *injected, const struct event *event)
 {
     char wanted[SIM_NAME_MAX], resource[SIM_NAME_MAX];
-    const char *wanted_verb = exec_split_resource_and_verb(injected->effect, wanted);
-    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
+    const char *wanted_verb = exec_split_action(injected->effect, wanted);
+    const char *verb = exec_split_action(event->payload->action, resource);
 
     if (injected->node != GROUP_NOBODY && injected->node != event->node) {
         return false;
@@ -48,10 +48,10 @@ static bool fault_matches_request(
     if (wanted_verb == NULL || verb == NULL) {
         return strcmp(injected->effect, event->payload->action) == 0;
     }
-    return strcmp(wanted_verb, verb) == 0 && model_resource_name_matches(wanted, resource);
+    return strcmp(wanted_verb, verb) == 0 && model_resource_matches(wanted, resource);
 }
 
-struct exec_delays apply_injected_faults_to_request(struct sim *sim, struct event *event)
+struct exec_delays exec_apply_faults(struct sim *sim, struct event *event)
 {
     struct exec_delays delays = {0};
     int i = 0;
@@ -95,8 +95,8 @@ void exec_cancel_older_commands(struct sim *sim, int node, const char *resource,
         if (other->phase == PHASE_EXECUTE && other->effect &&
             (other->kind == EVENT_EXEC || other->kind == EVENT_PROBE) && other->node == node &&
             other->number < number && other->arrives_ms <= sim->now_ms &&
-            exec_split_resource_and_verb(other->payload->action, other_name) != NULL &&
-            model_resource_name_matches(resource, other_name)) {
+            exec_split_action(other->payload->action, other_name) != NULL &&
+            model_resource_matches(resource, other_name)) {
             other->effect = false;
             if (other->u.done == NULL) {
                 queue_free_event(sim, other);
@@ -106,16 +106,16 @@ void exec_cancel_older_commands(struct sim *sim, int node, const char *resource,
 }
 
 /* Applies a verb such as "start" to one resource. Returns false if the resource refuses. */
-static bool start_or_stop_resource(
+static bool apply_verb(
     struct sim *sim, const struct event *event, struct sim_resource *resource, const char *verb)
 {
     bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
     /* Only a command with a version suffix "#N" is affected by a configuration edit. */
     if (event->payload->version > 0 &&
-        was_started_by_other_config(resource, event->payload->version)) {
+        edit_model_version_differs(resource, event->payload->version)) {
         if (!sim_is_stop_verb(verb)) {
-            exclusion_report_two_starts_on_one_node(sim, event->node, resource->name);
+            exclusion_report_double_start(sim, event->node, resource->name);
         }
         return true;
     }
@@ -132,13 +132,13 @@ static bool start_or_stop_resource(
     if (was_stopped) {
         resource->version =
             event->payload->version > 0 ? event->payload->version : resource->version;
-        exclusion_detect_unsafe_start(sim, event->node, resource->name, event->began_ms);
+        exclusion_check_start(sim, event->node, resource->name, event->began_ms);
     }
     return true;
 }
 
 /* Applies a verb to all resources of the node that match `name`. */
-static void start_or_stop_matching_resources(
+static void apply_to_resources(
     struct sim *sim, struct event *event, const char *name, const char *verb)
 {
     struct sim_node *node = &sim->node[event->node];
@@ -147,16 +147,16 @@ static void start_or_stop_matching_resources(
     int i;
 
     for (i = 0; i < node->n_resources; i++) {
-        if (model_resource_name_matches(name, node->resource[i].name)) {
+        if (model_resource_matches(name, node->resource[i].name)) {
             found = true;
-            done = start_or_stop_resource(sim, event, &node->resource[i], verb) && done;
+            done = apply_verb(sim, event, &node->resource[i], verb) && done;
         }
     }
-    resource = found ? NULL : model_get_or_create_resource(sim, event->node, name);
+    resource = found ? NULL : model_ensure_resource(sim, event->node, name);
     if (resource != NULL) {
-        done = start_or_stop_resource(sim, event, resource, verb);
+        done = apply_verb(sim, event, resource, verb);
     }
-    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+    availability_refresh(sim, SERVE_BY_COMMAND);
     event->applied = done;
     if (!done) {
         event->end = END_REFUSES;
@@ -170,21 +170,21 @@ static void fence_node(struct sim *sim, struct event *event, int node)
         event->end = END_UNFENCED;
         event->code = 1;
     } else if (sim->fence == SIM_FENCE_LIES && node != GROUP_NOBODY) {
-        sim_exempt_node_from_split_brain_check(sim, node);
+        sim_exempt_node(sim, node);
     } else if (node != GROUP_NOBODY) {
         model_power_off_node(sim, node);
-        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+        availability_refresh(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
 }
 
 /* Handles an effect such as "server01.power.off", which the controller sends to a power switch.
  * Returns false for any other effect. */
-static bool apply_power_switch_command(
+static bool apply_power_command(
     struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     char name[SIM_NAME_MAX];
-    const char *what = exec_split_resource_and_verb(resource, name);
+    const char *what = exec_split_action(resource, name);
     int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY || strcmp(what, "power") != 0) {
@@ -194,7 +194,7 @@ static bool apply_power_switch_command(
         fence_node(sim, event, node);
     } else if (!sim->node[node].on) {
         model_boot_node(sim, node);
-        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+        availability_refresh(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
     return true;
@@ -202,11 +202,11 @@ static bool apply_power_switch_command(
 
 /* Handles an effect such as "server01.share_access.off", which the controller sends to the file
  * server. Returns false for any other effect. */
-static bool apply_file_server_access_command(
+static bool apply_access_command(
     struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     char name[SIM_NAME_MAX];
-    const char *what = exec_split_resource_and_verb(resource, name);
+    const char *what = exec_split_action(resource, name);
     int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY || strcmp(what, "share_access") != 0) {
@@ -218,29 +218,29 @@ static bool apply_file_server_access_command(
         return true;
     }
     if (!sim_is_stop_verb(verb)) {
-        restore_share_access_and_check(sim, node);
+        exclusion_restore_access(sim, node);
     } else if (sim->fence == SIM_FENCE_LIES) {
-        sim_exempt_node_from_split_brain_check(sim, node);
+        sim_exempt_node(sim, node);
     } else {
         sim->node[node].share_cut = true;
     }
-    update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
+    availability_refresh(sim, SERVE_BY_FAULT);
     event->applied = true;
     return true;
 }
 
 /* True if the host that executes the request can exchange packets with the node. */
-static bool can_executing_host_reach_node(struct sim *sim, const struct event *event, int node)
+static bool can_reach_node(struct sim *sim, const struct event *event, int node)
 {
     int64_t delay_ms = 0;
 
     return !model_is_host_unresponsive(sim, SIM_NODE + node) &&
-           model_send_with_retransmission(sim, event->to, SIM_NODE + node, &delay_ms) &&
-           model_send_with_retransmission(sim, SIM_NODE + node, event->to, &delay_ms);
+           model_send_reliably(sim, event->to, SIM_NODE + node, &delay_ms) &&
+           model_send_reliably(sim, SIM_NODE + node, event->to, &delay_ms);
 }
 
 /* Returns the node named at the start of a name such as "server01.address", or GROUP_NOBODY. */
-static int parse_leading_node_name(const struct sim *sim, const char *resource, const char **what)
+static int parse_node_prefix(const struct sim *sim, const char *resource, const char **what)
 {
     const char *dot = strchr(resource, '.');
     char name[SIM_NAME_MAX];
@@ -255,32 +255,32 @@ static int parse_leading_node_name(const struct sim *sim, const char *resource, 
 
 /* Handles an effect on another node, such as "server01.address.delete". The action fails if that
  * node is unreachable or refuses. Returns false if the effect names no node. */
-static bool apply_command_to_other_node(
+static bool apply_to_other_node(
     struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     const char *what = NULL;
-    int node = parse_leading_node_name(sim, resource, &what);
+    int node = parse_node_prefix(sim, resource, &what);
     int8_t from = event->node;
 
     if (node == GROUP_NOBODY) {
         return false;
     }
-    if (!can_executing_host_reach_node(sim, event, node)) {
+    if (!can_reach_node(sim, event, node)) {
         event->end = END_FAILS;
         event->code = 1;
         return true;
     }
     exec_cancel_older_commands(sim, node, what, event->number);
     event->node = (int8_t)node;
-    start_or_stop_matching_resources(sim, event, what, verb);
+    apply_to_resources(sim, event, what, verb);
     event->node = from;
     return true;
 }
 
-static void apply_state_changing_request(struct sim *sim, struct event *event)
+static void apply_effect(struct sim *sim, struct event *event)
 {
     char resource[SIM_NAME_MAX];
-    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
+    const char *verb = exec_split_action(event->payload->action, resource);
 
     event->effect = false;
     if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_DENIES) {
@@ -290,10 +290,10 @@ static void apply_state_changing_request(struct sim *sim, struct event *event)
     if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES || verb == NULL) {
         return;
     }
-    if (self_fencing_handle_request(sim, event) || replica_handle_drbd_request(sim, event) ||
-        apply_power_switch_command(sim, event, resource, verb) ||
-        apply_file_server_access_command(sim, event, resource, verb) ||
-        apply_command_to_other_node(sim, event, resource, verb) || event->node == GROUP_NOBODY) {
+    if (watcher_handle_request(sim, event) || replica_handle_request(sim, event) ||
+        apply_power_command(sim, event, resource, verb) ||
+        apply_access_command(sim, event, resource, verb) ||
+        apply_to_other_node(sim, event, resource, verb) || event->node == GROUP_NOBODY) {
         return;
     }
     /* "shutdown.prepare" has no effect: a simulated node always stops its resources at shutdown. */
@@ -301,19 +301,19 @@ static void apply_state_changing_request(struct sim *sim, struct event *event)
         return;
     }
     if (strcmp(event->payload->action, "share.sync") == 0) {
-        event->applied = lifecycle_flush_cached_writes(sim, event->node);
+        event->applied = lifecycle_flush_writes(sim, event->node);
         event->end = event->applied ? event->end : END_TIMEOUT;
-        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+        availability_refresh(sim, SERVE_BY_COMMAND);
         return;
     }
     exec_cancel_older_commands(sim, event->node, resource, event->number);
     if (strcmp(resource, "power") == 0 && sim_is_stop_verb(verb)) {
         model_power_off_node(sim, event->node);
-        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+        availability_refresh(sim, SERVE_BY_COMMAND);
         event->applied = true;
         return;
     }
-    start_or_stop_matching_resources(sim, event, resource, verb);
+    apply_to_resources(sim, event, resource, verb);
     if (event->injected == SIM_ACTION_DENIES && event->end == END_REFUSES) {
         event->end = END_FAILS;
     }
@@ -329,7 +329,7 @@ static bool is_resource_up(struct sim *sim, int node, const char *name)
     int i;
 
     for (i = 0; i < at->n_resources; i++) {
-        if (model_resource_name_matches(name, at->resource[i].name)) {
+        if (model_resource_matches(name, at->resource[i].name)) {
             found = true;
             up = up && at->resource[i].up;
         }
@@ -337,8 +337,8 @@ static bool is_resource_up(struct sim *sim, int node, const char *name)
     if (found) {
         return up;
     }
-    resource = model_get_or_create_resource(sim, node, name);
-    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+    resource = model_ensure_resource(sim, node, name);
+    availability_refresh(sim, SERVE_BY_COMMAND);
     return resource == NULL || resource->up;
 }
 
@@ -351,7 +351,7 @@ static bool is_resource_working(struct sim *sim, int node, const char *name)
     for (int i = 0; i < at->n_resources; i++) {
         const struct sim_resource *resource = &at->resource[i];
 
-        yes = yes && !(model_resource_name_matches(name, resource->name) &&
+        yes = yes && !(model_resource_matches(name, resource->name) &&
                        (resource->hung || resource->broken));
     }
     return yes;
@@ -361,8 +361,8 @@ static bool is_resource_working(struct sim *sim, int node, const char *name)
 static bool ping_gateway(struct sim *sim, struct event *event)
 {
     int64_t delay_ms = 0;
-    bool replied = model_send_with_retransmission(sim, event->to, SIM_GATEWAY, &delay_ms) &&
-                   model_send_with_retransmission(sim, SIM_GATEWAY, event->to, &delay_ms);
+    bool replied = model_send_reliably(sim, event->to, SIM_GATEWAY, &delay_ms) &&
+                   model_send_reliably(sim, SIM_GATEWAY, event->to, &delay_ms);
 
     event->late_ms += delay_ms;
     return replied && sim->now_ms + delay_ms <= event->deadline_ms;
@@ -374,7 +374,7 @@ static bool query_other_node(
     struct sim *sim, struct event *event, const char *resource, const char *verb, bool *yes)
 {
     const char *what = NULL;
-    int node = parse_leading_node_name(sim, resource, &what);
+    int node = parse_node_prefix(sim, resource, &what);
 
     if (node == GROUP_NOBODY) {
         return false;
@@ -388,7 +388,7 @@ static bool query_other_node(
     } else if (strcmp(what, "share_access") == 0) {
         *yes = !sim->node[node].share_cut;
         event->code = 3;
-    } else if (can_executing_host_reach_node(sim, event, node)) {
+    } else if (can_reach_node(sim, event, node)) {
         *yes = is_resource_up(sim, node, what);
         event->code = 3; /* exit code of the queried node: LSB "not running" */
     } else {
@@ -407,7 +407,7 @@ static bool is_address_stolen(const struct sim *sim, const char *resource)
 }
 
 /* True if another node answers ARP for the address. The check takes one second. */
-static bool other_node_answers_arp(struct sim *sim, struct event *event, const char *resource)
+static bool is_arp_answered(struct sim *sim, struct event *event, const char *resource)
 {
     bool has_reply = false;
 
@@ -416,7 +416,7 @@ static bool other_node_answers_arp(struct sim *sim, struct event *event, const c
 
         for (int j = 0; i != event->node && j < other->n_resources; j++) {
             if (other->resource[j].up && strcmp(other->resource[j].name, resource) == 0) {
-                bool answers = can_executing_host_reach_node(sim, event, i);
+                bool answers = can_reach_node(sim, event, i);
 
                 other->arp_reply_lost = !answers;
                 has_reply = has_reply || answers;
@@ -427,11 +427,11 @@ static bool other_node_answers_arp(struct sim *sim, struct event *event, const c
     return has_reply;
 }
 
-static void evaluate_node_state_query(struct sim *sim, struct event *event)
+static void evaluate_query(struct sim *sim, struct event *event)
 {
     static const char *const reversed[] = {"stopped", "down", "gone", "free", NULL};
     char resource[SIM_NAME_MAX];
-    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
+    const char *verb = exec_split_action(event->payload->action, resource);
     bool yes = true;
 
     if (strcmp(event->payload->action, "clock") == 0) {
@@ -440,11 +440,10 @@ static void evaluate_node_state_query(struct sim *sim, struct event *event)
         return;
     }
     if (strcmp(event->payload->action, "status") == 0 && event->node != GROUP_NOBODY) {
-        build_status_check_output(sim, event);
+        status_build_output(sim, event);
         return;
     }
-    if (verb == NULL || self_fencing_handle_request(sim, event) ||
-        replica_handle_drbd_request(sim, event)) {
+    if (verb == NULL || watcher_handle_request(sim, event) || replica_handle_request(sim, event)) {
         return;
     }
     if (query_other_node(sim, event, resource, verb, &yes)) {
@@ -453,14 +452,14 @@ static void evaluate_node_state_query(struct sim *sim, struct event *event)
         }
     } else if (sim_is_address_resource(resource) && strcmp(verb, "free") == 0) {
         yes = (sim->models_arp && event->node != GROUP_NOBODY &&
-               other_node_answers_arp(sim, event, resource)) ||
+               is_arp_answered(sim, event, resource)) ||
               is_address_stolen(sim, resource);
         event->code = 1;
     } else if (strcmp(resource, "gateway") == 0) {
         yes = ping_gateway(sim, event);
         event->code = 1;
     } else if (event->node != GROUP_NOBODY && strcmp(resource, "share") == 0) {
-        yes = model_is_file_share_usable(sim, event->node);
+        yes = model_is_share_usable(sim, event->node);
         event->code = 1;
     } else if (
         event->node != GROUP_NOBODY && strcmp(resource, "disk") == 0 && strcmp(verb, "ok") == 0) {
@@ -473,7 +472,7 @@ static void evaluate_node_state_query(struct sim *sim, struct event *event)
         yes = is_resource_up(sim, event->node, resource);
         event->code = 3; /* LSB exit code for "not running" */
     }
-    if (yes != is_string_in_list(reversed, verb)) {
+    if (yes != is_in_list(reversed, verb)) {
         event->code = 0;
     } else {
         event->end = END_NO;
@@ -487,11 +486,11 @@ static void run_address_request(struct sim *sim, struct event *event)
     char name[SIM_NAME_MAX] = "address";
     struct sim_resource *resource;
 
-    exec_split_resource_and_verb(event->payload->action, name);
-    resource = model_get_or_create_resource(sim, event->node, name);
+    exec_split_action(event->payload->action, name);
+    resource = model_ensure_resource(sim, event->node, name);
     event->code = -1; /* IP address requests have no exit code, as on real nodes */
     if (event->effect) {
-        apply_state_changing_request(sim, event);
+        apply_effect(sim, event);
         event->code = -1;
     } else if (resource == NULL || !resource->up) {
         event->end = END_ADDRESS_ABSENT;
@@ -502,7 +501,7 @@ static void run_address_request(struct sim *sim, struct event *event)
                 sim->address[i].missed &= strcmp(sim->address[i].resource, name) != 0;
             }
             resource->up_since_ms = sim->now_ms;
-            update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+            availability_refresh(sim, SERVE_BY_COMMAND);
         }
     }
 }
@@ -512,9 +511,9 @@ static void run_address_request(struct sim *sim, struct event *event)
 static void run_http_request(struct sim *sim, struct event *event, int16_t status)
 {
     if (event->effect) {
-        apply_state_changing_request(sim, event);
+        apply_effect(sim, event);
     } else {
-        evaluate_node_state_query(sim, event);
+        evaluate_query(sim, event);
     }
     if (event->end == END_DONE || event->end == END_CLOCK) {
         event->end = END_STATUS;
@@ -528,9 +527,9 @@ static void run_http_request(struct sim *sim, struct event *event, int16_t statu
 /* ---- Dispatch ---- */
 
 /* Returns false if the node rejects the command as outdated; else records its operation's time. */
-static bool accept_command_unless_late_or_superseded(struct sim *sim, const struct event *event)
+static bool admit_command(struct sim *sim, const struct event *event)
 {
-    if (exec_is_command_expired_or_superseded(sim, event)) {
+    if (exec_is_outdated(sim, event)) {
         return false;
     }
     if (event->node != GROUP_NOBODY &&
@@ -546,8 +545,7 @@ void exec_run_request(struct sim *sim, struct event *event)
 
     event->end = END_DONE;
     event->code = 0;
-    if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) &&
-        !accept_command_unless_late_or_superseded(sim, event)) {
+    if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) && !admit_command(sim, event)) {
         event->effect = false;
         event->end =
             event->starts && event->operation_ms < sim->node[event->node].newest_operation_ms
@@ -578,9 +576,9 @@ void exec_run_request(struct sim *sim, struct event *event)
             event->end = END_POWERED;
         }
     } else if (event->effect) {
-        apply_state_changing_request(sim, event);
+        apply_effect(sim, event);
     } else if (event->is_query) {
-        evaluate_node_state_query(sim, event);
+        evaluate_query(sim, event);
     }
 }
 
@@ -588,14 +586,14 @@ void exec_run_request(struct sim *sim, struct event *event)
 
 /* These functions model admit_request in node.sh, which checks a command before it runs. */
 
-void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event)
+void exec_set_expiry(const struct sim *sim, struct event *event)
 {
     if (event->effect && event->node != GROUP_NOBODY && event->to != event->from) {
         event->node_deadline_ms = event->deadline_ms - sim->node[event->node].suspended_ms;
     }
 }
 
-bool exec_is_command_expired_or_superseded(const struct sim *sim, const struct event *event)
+bool exec_is_outdated(const struct sim *sim, const struct event *event)
 {
     const struct sim_node *node;
     int64_t uptime_ms;
@@ -616,8 +614,7 @@ bool sim_has_orphaned_command(const struct sim *sim)
         const struct event *event = &sim->queue->event[i];
 
         if (event->phase == PHASE_EXECUTE && event->effect && event->u.done == NULL &&
-            event->node_deadline_ms != 0 && !event->parked &&
-            !exec_is_command_expired_or_superseded(sim, event)) {
+            event->node_deadline_ms != 0 && !event->parked && !exec_is_outdated(sim, event)) {
             return true;
         }
     }

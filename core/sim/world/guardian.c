@@ -15,7 +15,7 @@ static struct sim_guard *get_guardian(const struct sim *sim, int node)
     return &sim->inside->guard[node];
 }
 
-static void set_guardian_or_watchdog_timer(
+static void set_timer(
     struct sim *sim, uint64_t *timer, enum event_kind kind, int node, int64_t at_ms)
 {
     struct event *event = queue_find_event(sim, *timer);
@@ -36,7 +36,7 @@ static void set_guardian_or_watchdog_timer(
     queue_insert(sim, event, event->deadline_ms);
 }
 
-static void trace_guardian_event(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
+static void trace_event(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
 {
     enum group_outcome outcome = get_guardian(sim, node)->failed ? GROUP_FAIL : GROUP_OK;
 
@@ -48,7 +48,7 @@ static void trace_guardian_event(struct sim *sim, enum sim_trace_kind kind, int 
 
 /* Schedules the node's reset by the hardware watchdog, which is no longer fed. The reset comes no
  * later than the time by which the service must have stopped. */
-void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node)
+void sim_guardian_schedule_reset(struct sim *sim, int node)
 {
     const struct lease_times *times = &sim->inside->setup.times;
     struct sim_guard *guard = get_guardian(sim, node);
@@ -58,13 +58,12 @@ void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node)
         return;
     }
     if (guard->armed) {
-        last_ms = sim_daemon_clock_to_true_time(&sim->instance[1 + node], guard->until_ms);
+        last_ms = sim_daemon_to_true_ms(&sim->instance[1 + node], guard->until_ms);
         last_ms +=
             times->guardian_ms > times->watchdog_ms ? times->guardian_ms - times->watchdog_ms : 0;
         fed_ms = last_ms < fed_ms ? last_ms : fed_ms;
     }
-    set_guardian_or_watchdog_timer(
-        sim, &guard->watchdog, EVENT_WATCHDOG, node, fed_ms + times->watchdog_ms);
+    set_timer(sim, &guard->watchdog, EVENT_WATCHDOG, node, fed_ms + times->watchdog_ms);
 }
 
 /* ---- The guardian ---------------------------------------------------------------------------- */
@@ -78,7 +77,7 @@ static void disarm_guardian(struct sim *sim, int node)
 }
 
 /* Stops or kills one resource. Returns false if it still has a process or job. */
-static bool stop_or_kill_resource(
+static bool stop_resource(
     struct sim *sim, int node, struct sim_resource *resource, int version, bool kill)
 {
     bool is_address = sim_is_address_resource(resource->name);
@@ -91,7 +90,7 @@ static bool stop_or_kill_resource(
     if (resource->outside && !sim_is_resource_stopped(resource)) {
         return !get_guardian(sim, node)->checks_ports;
     }
-    if (sim_is_resource_stopped(resource) || was_started_by_other_config(resource, version)) {
+    if (sim_is_resource_stopped(resource) || edit_model_version_differs(resource, version)) {
         return true;
     }
     if (is_address || (kill && !resource->survives_kill)) {
@@ -104,7 +103,7 @@ static bool stop_or_kill_resource(
 
 /* Runs the guardian's stop commands. Returns false if a resource still runs. A normal stop gives up
  * at the first such resource; a kill goes on to the others. */
-static bool run_guardian_stop_commands(struct sim *sim, int node)
+static bool run_stop_list(struct sim *sim, int node)
 {
     const struct sim_guard *guard = get_guardian(sim, node);
     struct sim_node *at = &sim->node[node];
@@ -112,16 +111,16 @@ static bool run_guardian_stop_commands(struct sim *sim, int node)
 
     sim->inside->starts[node] = false;
     for (int i = 0; i < guard->n_stops && (stopped || guard->kills); i++) {
-        stopped = stop_or_kill_resource(
+        stopped = stop_resource(
                       sim, node, &at->resource[guard->stop[i]], guard->version[i], guard->kills) &&
                   stopped;
     }
-    stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_flush_cached_writes(sim, node));
-    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+    stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_flush_writes(sim, node));
+    availability_refresh(sim, SERVE_BY_COMMAND);
     return stopped;
 }
 
-static void finish_guardian_stop_attempt(struct sim *sim, int node, bool stopped)
+static void finish_stop_attempt(struct sim *sim, int node, bool stopped)
 {
     struct sim_guard *guard = get_guardian(sim, node);
     bool is_first = !guard->failed;
@@ -129,23 +128,22 @@ static void finish_guardian_stop_attempt(struct sim *sim, int node, bool stopped
     if (stopped) {
         queue_stop_timer(sim, &guard->watchdog);
     } else if (sim->inside->setup.times.watchdog_ms > 0) {
-        sim_guardian_schedule_watchdog_reset(sim, node);
+        sim_guardian_schedule_reset(sim, node);
     } else {
-        sim_exempt_node_from_split_brain_check(sim, node);
+        sim_exempt_node(sim, node);
     }
     disarm_guardian(sim, node);
     if (!stopped) {
         guard->failed = guard->kills = true;
-        set_guardian_or_watchdog_timer(
-            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + STOP_LIST_RETRY_MS);
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + STOP_LIST_RETRY_MS);
     }
     if (is_first) {
-        trace_guardian_event(sim, SIM_TRACE_GUARD, node, false);
+        trace_event(sim, SIM_TRACE_GUARD, node, false);
     }
 }
 
 /* Handles the guardian's timer: begins the service stop, or runs its next stop or kill attempt. */
-static void advance_guardian_service_stop(struct sim *sim, struct event *event)
+static void advance_stop(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
     struct sim_guard *guard = get_guardian(sim, node);
@@ -156,35 +154,33 @@ static void advance_guardian_service_stop(struct sim *sim, struct event *event)
         event->parked = true;
     } else if (!guard->firing && !guard->failed) {
         guard->firing = true;
-        trace_guardian_event(sim, SIM_TRACE_GUARD, node, true);
-        set_guardian_or_watchdog_timer(
-            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + stop_ms);
-    } else if (run_guardian_stop_commands(sim, node)) {
-        finish_guardian_stop_attempt(sim, node, true);
+        trace_event(sim, SIM_TRACE_GUARD, node, true);
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + stop_ms);
+    } else if (run_stop_list(sim, node)) {
+        finish_stop_attempt(sim, node, true);
     } else if (guard->kills) {
-        finish_guardian_stop_attempt(sim, node, false);
+        finish_stop_attempt(sim, node, false);
     } else {
         guard->kills = true;
-        set_guardian_or_watchdog_timer(
-            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + guard_ms - stop_ms);
+        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + guard_ms - stop_ms);
     }
 }
 
 void sim_guardian_on_timer(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_GUARDIAN) {
-        advance_guardian_service_stop(sim, event);
+        advance_stop(sim, event);
     } else {
         int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
 
         queue_stop_timer(sim, &get_guardian(sim, node)->watchdog);
         model_power_off_node(sim, node);
-        update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
-        trace_guardian_event(sim, SIM_TRACE_RESET, node, false);
+        availability_refresh(sim, SERVE_BY_FAULT);
+        trace_event(sim, SIM_TRACE_RESET, node, false);
     }
 }
 
-bool sim_is_node_hung_past_guardian_deadline(const struct sim *sim, int node)
+bool sim_guardian_is_overdue(const struct sim *sim, int node)
 {
     const struct sim_guard *guard = get_guardian(sim, node);
     const struct event *event =
@@ -200,12 +196,12 @@ void sim_guardian_kill(struct sim *sim, int node)
 
     if (guard->running && (guard->armed || guard->failed)) {
         guard->saved = true;
-        sim_guardian_schedule_watchdog_reset(sim, node);
+        sim_guardian_schedule_reset(sim, node);
     }
     disarm_guardian(sim, node);
     guard->running = false;
     guard->killed = true;
-    update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
+    availability_refresh(sim, SERVE_BY_FAULT);
 }
 
 bool sim_guardian_is_dead(const struct sim *sim, int node)
@@ -213,18 +209,18 @@ bool sim_guardian_is_dead(const struct sim *sim, int node)
     return sim->peers && get_guardian(sim, node)->killed;
 }
 
-void sim_guardian_on_node_resume(struct sim *sim, int node)
+void sim_guardian_on_resume(struct sim *sim, int node)
 {
     struct sim_guard *guard = get_guardian(sim, node);
 
-    guard->resumed_late = guard->resumed_late || sim_is_node_hung_past_guardian_deadline(sim, node);
+    guard->resumed_late = guard->resumed_late || sim_guardian_is_overdue(sim, node);
     guard->resumed_ms = sim->now_ms;
     if (guard->running && !guard->failed) {
         queue_stop_timer(sim, &guard->watchdog);
     }
 }
 
-void sim_guardian_on_node_power_off(struct sim *sim, int node)
+void sim_guardian_on_power_off(struct sim *sim, int node)
 {
     struct sim_guard *guard = get_guardian(sim, node);
 
@@ -233,7 +229,7 @@ void sim_guardian_on_node_power_off(struct sim *sim, int node)
     guard->running = guard->saved = false;
 }
 
-void sim_guardian_on_node_boot(struct sim *sim, int node)
+void sim_guardian_on_boot(struct sim *sim, int node)
 {
     get_guardian(sim, node)->running = sim->inside->setup.guardian;
     get_guardian(sim, node)->killed = false;
@@ -241,23 +237,23 @@ void sim_guardian_on_node_boot(struct sim *sim, int node)
 
 /* ---- Requests from the daemon ---- */
 
-static void set_guardian_stop_commands(struct sim *sim, int node, const char *list)
+static void set_stop_list(struct sim *sim, int node, const char *list)
 {
     struct sim_guard *guard = get_guardian(sim, node);
     struct stop_list_line line;
 
-    guard->syncs = stop_list_has_header_key(list, "share");
-    guard->checks_ports = stop_list_has_header_key(list, "ports");
+    guard->syncs = stop_list_has_key(list, "share");
+    guard->checks_ports = stop_list_has_key(list, "ports");
     guard->n_stops = 0;
-    while (guard->n_stops < SIM_RESOURCES_MAX && stop_list_read_header_line(&list, &line)) {
+    while (guard->n_stops < SIM_RESOURCES_MAX && stop_list_read_header(&list, &line)) {
         bool is_resource = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;
         const struct sim_resource *resource = NULL;
         char name[SIM_NAME_MAX];
 
         if (is_resource) {
             text_copy(name, sizeof name, line.value);
-            guard->version[guard->n_stops] = (uint8_t)strip_config_version_suffix(name);
-            resource = model_get_or_create_resource(sim, node, name);
+            guard->version[guard->n_stops] = (uint8_t)edit_model_strip_version(name);
+            resource = model_ensure_resource(sim, node, name);
         }
         if (resource != NULL) {
             guard->stop[guard->n_stops++] = (uint8_t)(resource - sim->node[node].resource);
@@ -273,28 +269,28 @@ void sim_guardian_start_request(
     event->to = event->from;
     queue_alloc_payload(event, "");
     if (event->instance == 0 || !sim->inside->setup.guardian) {
-        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "no guardian is configured");
+        sim_response_end_with_text(sim, event, END_UNKNOWN_TEXT, "no guardian is configured");
         return;
     }
     event->node = (int8_t)(event->instance - 1);
     if (request->u.guard.op == WORLD_GUARD_ARM && !get_guardian(sim, event->node)->firing) {
-        set_guardian_stop_commands(sim, event->node, request->u.guard.stop_list);
+        set_stop_list(sim, event->node, request->u.guard.stop_list);
     }
     event->value = request->u.guard.until_ms;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
-    sim_schedule_request_execution(sim, event, sim->now_ms + GUARD_REQUEST_MS);
+    sim_schedule_request(sim, event, sim->now_ms + GUARD_REQUEST_MS);
 }
 
 static void arm_guardian(struct sim *sim, uint64_t number, int node, int64_t until_ms)
 {
     struct sim_guard *guard = get_guardian(sim, node);
-    int64_t true_ms = sim_daemon_clock_to_true_time(&sim->instance[1 + node], until_ms);
+    int64_t true_ms = sim_daemon_to_true_ms(&sim->instance[1 + node], until_ms);
 
     guard->armed = true;
     guard->killed = guard->kills = guard->failed = false;
     queue_stop_timer(sim, &guard->watchdog);
     guard->until_ms = until_ms;
-    set_guardian_or_watchdog_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
+    set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
     if (true_ms <= sim->now_ms) {
         sim_response_set_result(
             queue_find_event(sim, number), END_FAIL_TEXT,
@@ -341,7 +337,7 @@ void sim_guardian_handle_request(struct sim *sim, struct event *event)
 
 /* ---- The fencing token of a grant ------------------------------------------------------------ */
 
-void sim_read_or_write_fencing_token(struct sim *sim, struct event *event)
+void sim_handle_token_request(struct sim *sim, struct event *event)
 {
     struct world_fencing_token *stored = &sim->node[event->node].fencing_token,
                                *wanted = &event->payload->fencing_token;

@@ -7,24 +7,24 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct sim_instance *sim_daemon_from_io_interface(struct world *world)
+static struct sim_instance *get_instance(struct world *world)
 {
     return (struct sim_instance *)world;
 }
 
-static int get_simulated_daemon_node(const struct sim_instance *instance)
+static int daemon_node(const struct sim_instance *instance)
 {
     return instance->place < SIM_NODE ? GROUP_NOBODY : instance->place - SIM_NODE;
 }
 
-int sim_daemon_get_host(const struct sim_instance *instance)
+int sim_daemon_host(const struct sim_instance *instance)
 {
-    return model_resolve_controller_host(instance->sim, instance->place);
+    return model_resolve_host(instance->sim, instance->place);
 }
 
 bool sim_daemon_disk_is_full(const struct sim_instance *instance)
 {
-    int place = sim_daemon_get_host(instance);
+    int place = sim_daemon_host(instance);
 
     return instance->disk_full ||
            (place >= SIM_NODE && instance->sim->node[place - SIM_NODE].disk_full);
@@ -34,47 +34,43 @@ bool sim_daemon_disk_is_full(const struct sim_instance *instance)
 
 static int64_t sim_world_now_ms(struct world *world)
 {
-    const struct sim_instance *instance = sim_daemon_from_io_interface(world);
+    const struct sim_instance *instance = get_instance(world);
 
     return instance->place < SIM_NODE
                ? instance->sim->now_ms
-               : model_node_monotonic_ms(
-                     instance->sim, get_simulated_daemon_node(instance), instance->sim->now_ms);
+               : model_monotonic_ms(instance->sim, daemon_node(instance), instance->sim->now_ms);
 }
 
 /* Returns the first simulation time at which the node's drifting clock shows `local_ms`. */
-static int64_t node_clock_to_true_time(const struct sim *sim, int node, int64_t local_ms)
+static int64_t to_true_ms(const struct sim *sim, int node, int64_t local_ms)
 {
     const struct sim_node *at = &sim->node[node];
     int64_t then_ms = at->clock_at_ms + at->clock_ms - at->jumped_ms, true_ms;
 
     true_ms =
         at->clock_at_ms + (int64_t)ceil((double)(local_ms - then_ms) / (1 + at->drift_ppm / 1e6));
-    while (model_node_monotonic_ms(sim, node, true_ms) < local_ms) {
+    while (model_monotonic_ms(sim, node, true_ms) < local_ms) {
         true_ms++;
     }
-    while (model_node_monotonic_ms(sim, node, true_ms - 1) >= local_ms) {
+    while (model_monotonic_ms(sim, node, true_ms - 1) >= local_ms) {
         true_ms--;
     }
     return true_ms;
 }
 
-int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64_t local_ms)
+int64_t sim_daemon_to_true_ms(const struct sim_instance *instance, int64_t local_ms)
 {
-    return instance->place < SIM_NODE
-               ? local_ms
-               : node_clock_to_true_time(
-                     instance->sim, get_simulated_daemon_node(instance), local_ms);
+    return instance->place < SIM_NODE ? local_ms
+                                      : to_true_ms(instance->sim, daemon_node(instance), local_ms);
 }
 
-static bool is_request_scheduled_to_time_out(const struct event *event)
+static bool will_time_out(const struct event *event)
 {
     return event->phase != PHASE_EXECUTE && event->heap_at >= 0 && event->kind != EVENT_RECORD &&
            event->at_ms == event->deadline_ms;
 }
 
-void sim_reschedule_timers_after_clock_change(
-    struct sim *sim, int node, const struct sim_node *before)
+void sim_reschedule_timers(struct sim *sim, int node, const struct sim_node *before)
 {
     struct sim_node after = sim->node[node];
     int i;
@@ -89,10 +85,10 @@ void sim_reschedule_timers_after_clock_change(
             continue;
         }
         sim->node[node] = *before;
-        local_ms = model_node_monotonic_ms(sim, node, event->deadline_ms);
+        local_ms = model_monotonic_ms(sim, node, event->deadline_ms);
         sim->node[node] = after;
-        ends = is_request_scheduled_to_time_out(event);
-        event->deadline_ms = node_clock_to_true_time(sim, node, local_ms);
+        ends = will_time_out(event);
+        event->deadline_ms = to_true_ms(sim, node, local_ms);
         if (ends) {
             queue_unschedule(sim, event);
             queue_insert(
@@ -103,27 +99,25 @@ void sim_reschedule_timers_after_clock_change(
 
 static int64_t sim_world_wall_ms(struct world *world)
 {
-    return model_wall_ms(
-        sim_daemon_from_io_interface(world)->sim,
-        get_simulated_daemon_node(sim_daemon_from_io_interface(world)));
+    return model_wall_ms(get_instance(world)->sim, daemon_node(get_instance(world)));
 }
 
-static uint64_t sim_world_random_number(struct world *world)
+static uint64_t sim_world_random(struct world *world)
 {
-    return sim_random(&sim_daemon_from_io_interface(world)->sim->random_state);
+    return sim_random(&get_instance(world)->sim->random_state);
 }
 
 /* ---- Requests ---- */
 
-static uint64_t sim_world_start_request(
+static uint64_t sim_world_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct sim_instance *instance = sim_daemon_from_io_interface(world);
+    struct sim_instance *instance = get_instance(world);
 
     if (instance->killed) { /* this is the first request of the killed daemon's successor */
-        sim_update_availability_counters(instance->sim);
+        sim_update_counters(instance->sim);
         if (instance->place >= SIM_NODE && !sim_daemon_is_suspended(instance)) {
-            extend_detection_grace_by_downtime(instance->sim, instance);
+            availability_extend_grace(instance->sim, instance);
         }
         instance->killed = false;
     }
@@ -132,9 +126,9 @@ static uint64_t sim_world_start_request(
 
 /* Cancels a request. A command already sent to another node still takes effect; a local one is
  * killed. */
-static void sim_world_cancel_request(struct world *world, uint64_t request)
+static void sim_world_cancel(struct world *world, uint64_t request)
 {
-    struct sim *sim = sim_daemon_from_io_interface(world)->sim;
+    struct sim *sim = get_instance(world)->sim;
     struct event *event = queue_find_event(sim, request);
 
     if (event == NULL || event->kind == EVENT_RECORD) {
@@ -148,7 +142,7 @@ static void sim_world_cancel_request(struct world *world, uint64_t request)
 }
 
 /* Copies journal records and their start_record strings into one block for memory_free. */
-static struct group_record *copy_journal_records(const struct group_record *records, int count)
+static struct group_record *copy_records(const struct group_record *records, int count)
 {
     size_t size = (size_t)count * sizeof records[0];
     struct group_record *copy;
@@ -172,11 +166,11 @@ static struct group_record *copy_journal_records(const struct group_record *reco
 
 /* ---- Journal and log ---- */
 
-static void sim_world_write_journal_records(
+static void sim_world_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
-    struct sim_instance *instance = sim_daemon_from_io_interface(world);
+    struct sim_instance *instance = get_instance(world);
     struct sim *sim = instance->sim;
     struct event *event = queue_new_event(sim);
 
@@ -193,19 +187,19 @@ static void sim_world_write_journal_records(
     event->payload->n_records = count;
     event->payload->seq = records[count - 1].seq;
     if (sim->on_trace != NULL && !event->lost) {
-        event->payload->record = copy_journal_records(records, count);
+        event->payload->record = copy_records(records, count);
     }
     queue_insert(sim, event, sim->now_ms + (event->lost ? 0 : sim->record_ms));
 }
 
-static void sim_world_trace_probe_result(
+static void sim_world_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
-    struct sim *sim = sim_daemon_from_io_interface(world)->sim;
+    struct sim *sim = get_instance(world)->sim;
     struct sim_trace trace = {
         .kind = SIM_TRACE_OBSERVED,
-        .place = sim_daemon_from_io_interface(world)->place,
+        .place = get_instance(world)->place,
         .node = names_find(NODES_OF(sim), node),
         .probe = probe,
         .outcome = outcome,
@@ -217,7 +211,7 @@ static void sim_world_trace_probe_result(
 }
 
 /* Appends a log line with a timestamp to sim->trace. */
-static void append_log_line_to_trace(struct sim *sim, int place, const struct world_log *log)
+static void trace_log_line(struct sim *sim, int place, const struct world_log *log)
 {
     char line[1200];
     size_t wanted;
@@ -235,14 +229,14 @@ static void append_log_line_to_trace(struct sim *sim, int place, const struct wo
         (double)sim->now_ms / 1000, line);
 }
 
-static void sim_world_log_line(struct world *world, const struct world_log *line)
+static void sim_world_log(struct world *world, const struct world_log *line)
 {
-    const struct sim_instance *instance = sim_daemon_from_io_interface(world);
+    const struct sim_instance *instance = get_instance(world);
     struct sim *sim = instance->sim;
     struct sim_trace trace = {.kind = SIM_TRACE_LOG, .place = instance->place, .log = line};
 
     if (sim->trace_on && line->level >= sim->trace_level) {
-        append_log_line_to_trace(sim, instance->place, line);
+        trace_log_line(sim, instance->place, line);
     }
     trace.node = names_find(NODES_OF(sim), line->node);
     sim_emit_trace(sim, &trace);
@@ -251,12 +245,12 @@ static void sim_world_log_line(struct world *world, const struct world_log *line
 static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
     .wall_ms = sim_world_wall_ms,
-    .random = sim_world_random_number,
-    .start = sim_world_start_request,
-    .cancel = sim_world_cancel_request,
-    .record = sim_world_write_journal_records,
-    .observe = sim_world_trace_probe_result,
-    .log = sim_world_log_line,
+    .random = sim_world_random,
+    .start = sim_world_start,
+    .cancel = sim_world_cancel,
+    .record = sim_world_record,
+    .observe = sim_world_observe,
+    .log = sim_world_log,
 };
 
 /* ---- Startup, suspension and death of a daemon ---- */
@@ -273,15 +267,15 @@ void sim_daemons_init(struct sim *sim)
     sim->instance[SIM_INSTANCES - 1].place = SIM_CONTROLLER2;
 }
 
-static struct sim_instance *find_simulated_daemon(const struct sim *sim, int place)
+static struct sim_instance *find_daemon(const struct sim *sim, int place)
 {
     assert(place < SIM_NODE || (sim->peers && place < SIM_NODE + sim->n_nodes));
     return &((struct sim *)sim)->instance[sim_daemon_index(place)];
 }
 
-struct world *sim_daemon_io_interface(struct sim *sim, int place)
+struct world *sim_daemon_world(struct sim *sim, int place)
 {
-    return &find_simulated_daemon(sim, place)->world;
+    return &find_daemon(sim, place)->world;
 }
 
 uint32_t sim_machine_boot_id(const struct sim *sim, int place)
@@ -292,11 +286,11 @@ uint32_t sim_machine_boot_id(const struct sim *sim, int place)
 
 bool sim_is_daemon_hung(const struct sim *sim, int place)
 {
-    const struct sim_instance *instance = find_simulated_daemon(sim, place);
+    const struct sim_instance *instance = find_daemon(sim, place);
 
     return sim_daemon_is_suspended(instance) ||
-           (sim_daemon_get_host(instance) >= SIM_NODE &&
-            sim->node[sim_daemon_get_host(instance) - SIM_NODE].hung);
+           (sim_daemon_host(instance) >= SIM_NODE &&
+            sim->node[sim_daemon_host(instance) - SIM_NODE].hung);
 }
 
 void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool stopped)
@@ -306,11 +300,11 @@ void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool sto
 
     if (waited && !hung && !stopped) {
         if (!instance->sim->peers || !instance->killed) {
-            extend_detection_grace_by_downtime(instance->sim, instance);
+            availability_extend_grace(instance->sim, instance);
         }
         instance->hung = instance->stopped = false;
-        sim_resume_requests_after_hang(instance->sim, instance, GROUP_NOBODY);
-        sim_store_retry_etcd_requests(instance->sim);
+        sim_resume_requests(instance->sim, instance, GROUP_NOBODY);
+        sim_store_retry_requests(instance->sim);
         return;
     }
     instance->hung = hung;
@@ -320,7 +314,7 @@ void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool sto
     }
 }
 
-void sim_abort_pending_journal_writes(struct sim *sim, int place)
+void sim_abort_journal_writes(struct sim *sim, int place)
 {
     int i;
 
@@ -331,13 +325,12 @@ void sim_abort_pending_journal_writes(struct sim *sim, int place)
             event->instance == sim_daemon_index(place)) {
             event->lost = !event->applied;
             queue_unschedule(sim, event);
-            sim_response_finish_journal_write(sim, event);
+            sim_response_finish_write(sim, event);
         }
     }
 }
 
-static void commit_or_drop_journal_write(
-    struct sim_instance *instance, struct event *event, bool keep)
+static void end_journal_write(struct sim_instance *instance, struct event *event, bool keep)
 {
     struct sim *sim = instance->sim;
 
@@ -348,14 +341,14 @@ static void commit_or_drop_journal_write(
     event->applied = !event->lost;
     event->deferred = false;
     if (event->applied) {
-        sim_response_trace_durable_records(instance, event->payload);
+        sim_response_trace_records(instance, event->payload);
     }
     queue_unschedule(sim, event);
     queue_insert(sim, event, sim->now_ms);
 }
 
 /* Returns the daemon's oldest request whose number is greater than `number`, or NULL. */
-static struct event *find_next_request_of_daemon(struct sim_instance *instance, uint64_t number)
+static struct event *find_next_request(struct sim_instance *instance, uint64_t number)
 {
     struct sim *sim = instance->sim;
     struct event *next = NULL;
@@ -365,7 +358,7 @@ static struct event *find_next_request_of_daemon(struct sim_instance *instance, 
         struct event *event = &sim->queue->event[i];
 
         if (event->phase != PHASE_FREE && sim_daemon_for_event(sim, event) == instance &&
-            !queue_is_lease_or_guardian_timer(event) && event->number > number &&
+            !queue_is_internal_timer(event) && event->number > number &&
             (next == NULL || event->number < next->number)) {
             next = event;
         }
@@ -375,21 +368,21 @@ static struct event *find_next_request_of_daemon(struct sim_instance *instance, 
 
 void sim_kill_daemon(struct sim *sim, int place, bool keep_records)
 {
-    struct sim_instance *instance = find_simulated_daemon(sim, place);
+    struct sim_instance *instance = find_daemon(sim, place);
     struct event *event;
     uint64_t number = 0;
 
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
     if (sim->peers && !instance->killed && !sim_daemon_is_suspended(instance)) {
         instance->away_ms = sim->now_ms;
     }
     instance->killed = true;
     instance->stopped = false; /* a restarted daemon does not inherit the suspension */
-    discard_consent_requests_to_daemon(sim, instance);
-    while ((event = find_next_request_of_daemon(instance, number)) != NULL) {
+    sim_consent_discard_requests(sim, instance);
+    while ((event = find_next_request(instance, number)) != NULL) {
         number = event->number;
         if (event->kind == EVENT_RECORD) {
-            commit_or_drop_journal_write(instance, event, keep_records);
+            end_journal_write(instance, event, keep_records);
         } else if (event->phase == PHASE_EXECUTE && event->effect && !event->deferred) {
             event->u.done = NULL; /* the command keeps running after its daemon is killed */
         } else {

@@ -65,7 +65,7 @@ enum event_phase {
     PHASE_WAIT, /* the request waits for another event or holds a connection, until its timeout */
 };
 
-/* How a request ends. format_result_detail derives the result's text from this value. */
+/* How a request ends. format_detail derives the result's text from this value. */
 enum event_end {
     END_DONE = 0,
     END_ANSWERED,
@@ -185,7 +185,7 @@ struct event *queue_first_event(const struct sim *sim); /* returns NULL if no ev
 struct event_payload *queue_alloc_payload(struct event *event, const char *action);
 void queue_free_payload(struct event *event);
 /* True for an internal timer, which belongs to no daemon and survives a daemon's death. */
-static inline bool queue_is_lease_or_guardian_timer(const struct event *event)
+static inline bool queue_is_internal_timer(const struct event *event)
 {
     return event->kind >= EVENT_EXPIRE;
 }
@@ -193,26 +193,25 @@ static inline bool queue_is_lease_or_guardian_timer(const struct event *event)
 /* ---- edit_model.c ------------------------------------------------------------------------ */
 
 /* Removes the version suffix "#N" from `action` and returns N; 0 if there is none. */
-int strip_config_version_suffix(char *action);
+int edit_model_strip_version(char *action);
 /* True if commands of another configuration version than `version` have started the resource. */
-bool was_started_by_other_config(const struct sim_resource *resource, int version);
+bool edit_model_version_differs(const struct sim_resource *resource, int version);
 /* True if a configuration edit has added or removed this stopped service, and another service runs
  * on the node. The node then still counts as serving. */
-bool is_service_optional_after_edit(
-    const struct sim_node *node, const struct sim_resource *resource);
+bool edit_model_is_optional(const struct sim_node *node, const struct sim_resource *resource);
 
 /* ---- replica.c --------------------------------------------------------------------------- */
 
 /* True if the resource name denotes a replicated disk. */
-bool replica_is_resource_a_drbd_disk(const char *resource);
+bool replica_is_disk(const char *resource);
 /* True if this DRBD primary has suspended its writes to wait for its fence-peer handler. */
-bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource);
+bool replica_is_suspended(const struct sim *sim, const struct sim_resource *resource);
 /* True if DRBD refuses to promote this resource, or first waits for its fence-peer handler. */
-bool drbd_refuses_or_delays_promotion(struct sim *sim, struct sim_resource *resource);
+bool replica_blocks_promotion(struct sim *sim, struct sim_resource *resource);
 /* Connects the DRBD copies if their nodes can reach each other. */
-void replica_update_drbd_connections(struct sim *sim);
+void replica_update_connections(struct sim *sim);
 /* Handles a request about a DRBD copy. Returns false for any other request. */
-bool replica_handle_drbd_request(struct sim *sim, struct event *event);
+bool replica_handle_request(struct sim *sim, struct event *event);
 
 /* ---- model.c ----------------------------------------------------------------------------- */
 
@@ -264,10 +263,10 @@ struct sim_inside {
     char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* names of the policy's state-changing commands */
     int n_declarations;
     struct sim_declaration declaration[SIM_MOVES_MAX];
-    int64_t lifecycle_ms;              /* time when lifecycle_run_due_jobs must run next */
-    bool starts[SIM_NODES_MAX];        /* the nodes that serve at the start */
-    bool several;                      /* more than one node served when the simulation began */
-    bool had_resources[SIM_NODES_MAX]; /* last result of are_required_resources_up for each node */
+    int64_t lifecycle_ms;                  /* time when lifecycle_run_due_jobs must run next */
+    bool starts[SIM_NODES_MAX];            /* the nodes that serve at the start */
+    bool several;                          /* more than one node served when the simulation began */
+    bool had_resources[SIM_NODES_MAX];     /* last result of has_required_resources for each node */
     enum serve_cause cause[SIM_NODES_MAX]; /* why each node began to serve */
     int64_t cause_ms[SIM_NODES_MAX];
     /* enum serve_blame for each pair of serving nodes */
@@ -287,51 +286,51 @@ int model_find_address(const struct sim *sim, const char *ip, size_t len);
 bool model_is_resource_movable(const struct sim *sim, const char *resource);
 bool model_is_resource_exclusive(const struct sim *sim, const char *resource);
 /* True if `name` matches the resource; "service" and "address" match all of their kind. */
-bool model_resource_name_matches(const char *name, const char *resource);
+bool model_resource_matches(const char *name, const char *resource);
 /* Returns the node's resource of that name, and creates it in its default state if necessary.
  * Returns NULL if the node has too many resources. */
-struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, const char *name);
+struct sim_resource *model_ensure_resource(struct sim *sim, int node, const char *name);
 /* Sets a resource up or down, and ends its job. */
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up);
 void model_power_off_node(struct sim *sim, int node);
 void model_boot_node(struct sim *sim, int node);
 /* model_replace_machine gives the node's name to a freshly booted machine;
- * model_undo_machine_replacement gives it back to the old one. */
+ * model_restore_machine gives it back to the old one. */
 void model_replace_machine(struct sim *sim, int node);
-void model_undo_machine_replacement(struct sim *sim, int node);
+void model_restore_machine(struct sim *sim, int node);
 /* Maps SIM_CONTROLLER to the node on which the controller runs, if any; else returns `place`. */
-int model_resolve_controller_host(const struct sim *sim, int place);
+int model_resolve_host(const struct sim *sim, int place);
 /* Returns a node's monotonic clock at a given simulation time. It drifts, but never jumps. */
-int64_t model_node_monotonic_ms(const struct sim *sim, int node, int64_t true_ms);
+int64_t model_monotonic_ms(const struct sim *sim, int node, int64_t true_ms);
 /* True if the host `place` is a node that is off or hung. */
 bool model_is_host_unresponsive(const struct sim *sim, int place);
 /* True if the network link between two hosts is cut in neither direction. */
 bool model_is_link_up(const struct sim *sim, int a, int b);
-bool model_is_file_share_usable(const struct sim *sim, int node);
+bool model_is_share_usable(const struct sim *sim, int node);
 /* Returns the wall clock of a node, or of the controller for GROUP_NOBODY. */
 int64_t model_wall_ms(const struct sim *sim, int node);
 /* Simulates sending a packet with retransmission, and adds the latency to `*delay_ms`. Returns
  * false if the link is cut. Draws random numbers if the link is lossy. */
-bool model_send_with_retransmission(struct sim *sim, int from, int to, int64_t *delay_ms);
-/* Like model_send_with_retransmission, but a lost packet is not resent. */
+bool model_send_reliably(struct sim *sim, int from, int to, int64_t *delay_ms);
+/* Like model_send_reliably, but a lost packet is not resent. */
 bool model_send_datagram(struct sim *sim, int from, int to, int64_t *delay_ms);
 
 /* ---- availability.c ---- */
 
 /* Recomputes which nodes serve and updates the counters. Call it after each change of the model. */
-void update_serving_nodes_and_outage(struct sim *sim, enum serve_cause cause);
+void availability_refresh(struct sim *sim, enum serve_cause cause);
 /* Returns how long the daemon has had to notice a service that it did not start: one started
  * manually, or one of several at the start. Returns -1 if there is none, or SIM_NOTICE_MS has
  * passed. */
-int64_t get_unnoticed_service_age_ms(const struct sim *sim, int node);
+int64_t availability_unnoticed_ms(const struct sim *sim, int node);
 /* Call when a daemon resumes: its downtime does not count as time to notice a manual start. */
-void extend_detection_grace_by_downtime(struct sim *sim, const struct sim_instance *instance);
+void availability_extend_grace(struct sim *sim, const struct sim_instance *instance);
 /* Returns the number of replaced machines (SIM_REPLACE) that still serve. */
-int count_replaced_machines_serving(const struct sim *sim);
+int availability_count_replaced(const struct sim *sim);
 /* Returns the node that added this floating address last and still has it, or GROUP_NOBODY. */
-int find_node_with_address(const struct sim *sim, const struct sim_address *address);
+int availability_address_holder(const struct sim *sim, const struct sim_address *address);
 /* Returns the node that clients reach at this floating address, or GROUP_NOBODY. */
-int find_node_reached_via_floating_ip(const struct sim *sim, const struct sim_address *address);
+int availability_route_address(const struct sim *sim, const struct sim_address *address);
 
 /* ---- instance.c ------------------------------------------------------------------------------ */
 
@@ -347,7 +346,7 @@ static inline int sim_daemon_index(int place)
                                      : SIM_INSTANCES - 1;
 }
 /* Returns the daemon that is responsible for the node. */
-static inline const struct sim_instance *sim_daemon_managing_node(const struct sim *sim, int node)
+static inline const struct sim_instance *sim_daemon_for_node(const struct sim *sim, int node)
 {
     return &sim->instance[sim->peers ? 1 + node : sim_daemon_index(sim->controller_place)];
 }
@@ -356,23 +355,22 @@ static inline bool sim_daemon_is_suspended(const struct sim_instance *instance)
     return instance->hung || instance->stopped;
 }
 /* Returns the host from which the daemon's requests originate. */
-int sim_daemon_get_host(const struct sim_instance *instance);
+int sim_daemon_host(const struct sim_instance *instance);
 bool sim_daemon_disk_is_full(
     const struct sim_instance *instance); /* true if the journal's or the node's disk is full */
 /* Converts a time on the daemon's drifting clock to simulation time. */
-int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64_t local_ms);
+int64_t sim_daemon_to_true_ms(const struct sim_instance *instance, int64_t local_ms);
 /* Sets whether the daemon's machine hangs, and whether the daemon is suspended by a signal. */
 void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool stopped);
 /* Reschedules the deadlines of a node's daemon after a clock change; `before` has the old clock. */
-void sim_reschedule_timers_after_clock_change(
-    struct sim *sim, int node, const struct sim_node *before);
+void sim_reschedule_timers(struct sim *sim, int node, const struct sim_node *before);
 
 /* ---- sim_request.c ---- */
 
 /* True for a long poll: an etcd watch, a wait for peers or a held connection. Not traced. */
 bool sim_request_is_long_poll(const struct event *event);
 /* Closes the connections to those services of a running node that have stopped. */
-void close_connections_to_dead_services(struct sim *sim, int node);
+void sim_request_close_connections(struct sim *sim, int node);
 /* Starts a request, and returns its number. */
 uint64_t sim_request_start(
     struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
@@ -384,8 +382,7 @@ uint64_t sim_request_start(
 bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow);
 /* Returns the result of connecting to a service's port on a running node: END_ANSWERED, END_REFUSED
  * or END_NO_RESPONSE. With `connect_only`, a hung service also counts as answering. */
-enum event_end simulate_connect_to_service_port(
-    const struct sim *sim, int node, int port, bool connect_only);
+enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only);
 /* Returns the service that listens on the port, or NULL. */
 const struct sim_resource *ports_find_listener(const struct sim *sim, int node, int port);
 
@@ -395,83 +392,81 @@ const struct sim_resource *ports_find_listener(const struct sim *sim, int node, 
 bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *resource);
 bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *resource, bool kill);
 /* Flushes the node's cached writes to the share. Returns false if the share is unreachable. */
-bool lifecycle_flush_cached_writes(struct sim *sim, int node);
-void lifecycle_begin_node_shutdown(struct sim *sim, int node);
+bool lifecycle_flush_writes(struct sim *sim, int node);
+void lifecycle_begin_shutdown(struct sim *sim, int node);
 /* Shortens a node's shutdown, once a status check has seen that its resources have stopped. */
 void lifecycle_shorten_shutdown(struct sim *sim, int node);
 /* Applies a life cycle fault to a resource, or lifts such faults. */
-void apply_systemd_unit_fault(
+void lifecycle_apply_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault);
 /* Recomputes which nodes have unflushed writes, and when the next systemd job or shutdown ends. */
-void lifecycle_update_next_job_time(struct sim *sim);
+void lifecycle_update(struct sim *sim);
 /* Finishes the systemd jobs and node shutdowns that are due. */
 void lifecycle_run_due_jobs(struct sim *sim);
 
 /* ---- watcher.c --------------------------------------------------------------------------- */
 
-/* Updates a node's self-fencing state. Returns when self_fencing_handle_timer is due. */
-int64_t self_fencing_renew_or_schedule_stop(struct sim *sim, int node);
-void self_fencing_handle_timer(struct sim *sim, int node);
+/* Updates a node's self-fencing state. Returns when watcher_handle_timer is due. */
+int64_t watcher_update(struct sim *sim, int node);
+void watcher_handle_timer(struct sim *sim, int node);
 /* Handles a self-fencing request (lua/fences/watcher.lua). Returns false for any other request. */
-bool self_fencing_handle_request(struct sim *sim, struct event *event);
+bool watcher_handle_request(struct sim *sim, struct event *event);
 /* True if all resources of the node are stopped, and its writes can be flushed to the share. */
-bool self_fencing_may_disarm(const struct sim *sim, int node);
-void self_fencing_disarm(struct sim_watcher *w);
+bool watcher_may_disarm(const struct sim *sim, int node);
+void watcher_disarm(struct sim_watcher *w);
 /* True if the node hangs, and its self-fencing lease has expired meanwhile. */
-bool self_fencing_expired_while_hung(const struct sim *sim, int node);
+bool watcher_is_overdue(const struct sim *sim, int node);
 /* Handles an expired self-fencing lease: resets the node, or on Windows kills its resources. */
-void self_fencing_on_lease_expiry(struct sim *sim, int node);
-void inject_self_fencing_watcher_hang(struct sim *sim, int node);
+void watcher_handle_expiry(struct sim *sim, int node);
+void watcher_hang(struct sim *sim, int node);
 /* Records that a response tells the controller that the node's self-fencing is not armed. */
-void self_fencing_mark_seen_disarmed(struct sim *sim, int node);
-uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node);
+void watcher_mark_seen_disarmed(struct sim *sim, int node);
+uint64_t watcher_hash(uint64_t hash, const struct sim *sim, int node);
 
 /* ---- status.c, exclusion.c --------------------------------------------------------------- */
 
 /* Sets the output of a status check. */
-void build_status_check_output(struct sim *sim, struct event *event);
+void status_build_output(struct sim *sim, struct event *event);
 
 /* Records a violation: after a configuration edit, a resource was started twice on one node. */
-void exclusion_report_two_starts_on_one_node(struct sim *sim, int node, const char *resource);
+void exclusion_report_double_start(struct sim *sim, int node, const char *resource);
 
 /* Restores the node's access to the share; records a violation if the node could still write. */
-void restore_share_access_and_check(struct sim *sim, int node);
+void exclusion_restore_access(struct sim *sim, int node);
 /* Marks the manual starts in the bitmap `resources` as reported to the daemon by a status check. */
-void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *resources);
+void exclusion_mark_seen(struct sim *sim, int node, const uint8_t *resources);
 /* Checks that a start command sent at `sent_ms` risks no split brain; else sets `sim->unsafe`. */
-void exclusion_detect_unsafe_start(
-    struct sim *sim, int node, const char *resource, int64_t sent_ms);
+void exclusion_check_start(struct sim *sim, int node, const char *resource, int64_t sent_ms);
 
 /* ---- sim_response.c ---- */
 
 /* Schedules the request to execute at `at_ms`; it times out if that is after its deadline. */
-void sim_schedule_request_execution(struct sim *sim, struct event *event, int64_t at_ms);
+void sim_schedule_request(struct sim *sim, struct event *event, int64_t at_ms);
 /* Schedules a duplicate of the request, without a callback, for `at_ms`. Returns the new address of
  * the original event. */
-struct event *sim_schedule_duplicate_request(struct sim *sim, struct event *event, int64_t at_ms);
+struct event *sim_schedule_duplicate(struct sim *sim, struct event *event, int64_t at_ms);
 /* Sets the result and its detail text. `end` is END_OK_TEXT, END_FAIL_TEXT or END_UNKNOWN_TEXT. */
 void sim_response_set_result(struct event *event, enum event_end end, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Sends the response back to the host that made the request. */
 void sim_response_send(struct sim *sim, struct event *event);
 /* Ends the request immediately, without using the network. */
-void sim_end_request_now(struct sim *sim, struct event *event, enum event_end end);
+void sim_response_end(struct sim *sim, struct event *event, enum event_end end);
 /* Ends the request immediately, with `text` as the result's detail. */
-void sim_end_request_now_with_text(
+void sim_response_end_with_text(
     struct sim *sim, struct event *event, enum event_end end, const char *text);
 /* Ends the request at its deadline, with the result `end`. */
-void sim_end_request_at_deadline(struct sim *sim, struct event *event, enum event_end end);
+void sim_response_end_at_deadline(struct sim *sim, struct event *event, enum event_end end);
 /* Handles an event that has become due, according to its kind and phase. */
-void sim_dispatch_due_event(struct sim *sim, struct event *event);
+void sim_dispatch_event(struct sim *sim, struct event *event);
 /* Counts and traces the records of a journal write that has become durable. */
-void sim_response_trace_durable_records(
-    struct sim_instance *instance, const struct event_payload *payload);
+void sim_response_trace_records(struct sim_instance *instance, const struct event_payload *payload);
 /* Completes a journal write, successfully or not, and calls its callback. */
-void sim_response_finish_journal_write(struct sim *sim, struct event *event);
+void sim_response_finish_write(struct sim *sim, struct event *event);
 /* Reschedules the events held up by a daemon's hang or, if `instance` is NULL, by a node's hang. */
-void sim_resume_requests_after_hang(struct sim *sim, const struct sim_instance *instance, int node);
+void sim_resume_requests(struct sim *sim, const struct sim_instance *instance, int node);
 /* Returns the next due request for which a caller waits, or NULL. */
-struct event *sim_find_next_due_request(struct sim *sim);
+struct event *sim_next_request(struct sim *sim);
 void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms);
 
 /* ---- exec.c ------------------------------------------------------------------------------ */
@@ -481,10 +476,10 @@ struct exec_delays {
     int64_t duplicate_ms;        /* delay of a duplicate of the request; 0: no duplicate */
 };
 /* Applies the injected command faults that match the request, and returns their delays. */
-struct exec_delays apply_injected_faults_to_request(struct sim *sim, struct event *event);
+struct exec_delays exec_apply_faults(struct sim *sim, struct event *event);
 /* Splits an action such as "service:postfix.start": copies the resource name to `resource` and
  * returns the verb, or NULL if there is no dot. */
-const char *exec_split_resource_and_verb(const char *action, char resource[SIM_NAME_MAX]);
+const char *exec_split_action(const char *action, char resource[SIM_NAME_MAX]);
 /* Executes a request on its node: changes the simulated state, or answers its query. */
 void exec_run_request(struct sim *sim, struct event *event);
 /* Cancels the running commands on that resource of the node that are older than `number`. */
@@ -493,9 +488,9 @@ void exec_cancel_older_commands(struct sim *sim, int node, const char *resource,
 /* ---- exec.c: deadlines and ordering of commands ---- */
 
 /* Sets the deadline, in the node's uptime, after which the node rejects the command. */
-void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event);
+void exec_set_expiry(const struct sim *sim, struct event *event);
 /* True if the node would now reject the command as expired or superseded. */
-bool exec_is_command_expired_or_superseded(const struct sim *sim, const struct event *event);
+bool exec_is_outdated(const struct sim *sim, const struct event *event);
 
 /* ---- store.c ------------------------------------------------------------------------------- */
 
@@ -521,7 +516,7 @@ struct sim_store {
     int n_members, on_node[SIM_NODES_MAX]; /* etcd members in total, and on each node */
     struct store_content now;
     struct store_content backup; /* etcd's content before ownership was last granted */
-    int owner;                   /* cached active node, for sim_store_get_group_owner */
+    int owner;                   /* cached active node, for sim_store_owner */
     int64_t epoch;
 };
 
@@ -529,12 +524,12 @@ void sim_store_free(struct sim *sim);
 struct store_lease *sim_store_find_lease(
     const struct store_content *content, int64_t id); /* returns NULL if the lease does not exist */
 /* Send a request to the simulated etcd; execute one that has arrived; expire a lease. */
-void sim_store_start_etcd_request(
+void sim_store_start_request(
     struct sim *sim, struct event *event, const struct world_request *request);
-void sim_store_execute_etcd_request(struct sim *sim, struct event *event);
+void sim_store_execute_request(struct sim *sim, struct event *event);
 void sim_store_expire_lease(struct sim *sim, struct event *event);
 /* Retries the waiting etcd requests, after a link or a daemon has recovered. */
-void sim_store_retry_etcd_requests(struct sim *sim);
+void sim_store_retry_requests(struct sim *sim);
 /* Recomputes whether a majority of etcd's members is running. Invalidates event pointers. */
 void sim_store_update_quorum(struct sim *sim);
 /* Applies a fault that disables, restores or rolls back the simulated etcd. */
@@ -554,7 +549,7 @@ void sim_consent_start_request(
 void sim_consent_receive_request(struct sim *sim, struct event *event);
 void sim_consent_on_timeout(struct sim *sim, struct event *event);
 /* Discards the requests of other peers that wait for a daemon which has been killed. */
-void discard_consent_requests_to_daemon(struct sim *sim, const struct sim_instance *instance);
+void sim_consent_discard_requests(struct sim *sim, const struct sim_instance *instance);
 
 /* ---- guardian.c ---------------------------------------------------------------------------- */
 
@@ -563,34 +558,34 @@ void sim_guardian_start_request(
 void sim_guardian_handle_request(struct sim *sim, struct event *event);
 void sim_guardian_on_timer(struct sim *sim, struct event *event); /* also the watchdog's timer */
 void sim_guardian_kill(struct sim *sim, int node);
-void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node);
-void sim_guardian_on_node_resume(struct sim *sim, int node);
-void sim_guardian_on_node_power_off(struct sim *sim, int node);
-void sim_guardian_on_node_boot(struct sim *sim, int node);
+void sim_guardian_schedule_reset(struct sim *sim, int node);
+void sim_guardian_on_resume(struct sim *sim, int node);
+void sim_guardian_on_power_off(struct sim *sim, int node);
+void sim_guardian_on_boot(struct sim *sim, int node);
 /* True if the time at which the guardian must stop the service has passed while its node hangs. */
-bool sim_is_node_hung_past_guardian_deadline(const struct sim *sim, int node);
+bool sim_guardian_is_overdue(const struct sim *sim, int node);
 
-void sim_read_or_write_fencing_token(struct sim *sim, struct event *event);
+void sim_handle_token_request(struct sim *sim, struct event *event);
 
 /* ---- fault/ ---- */
 
 /* Resolves a fault's `what` to the full name of a resource on the fault's node. */
-void fault_resolve_resource_name(
+void fault_resolve_resource(
     const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX]);
 
 /* True if the node has a resource that matches the name. */
-bool node_has_matching_resource(const struct sim_node *node, const char *resource);
+bool fault_targets_has_resource(const struct sim_node *node, const char *resource);
 /* Returns the i-th resource name that the policy declares, or NULL after the last. Names may
  * repeat. `name` is a buffer for the result. */
-const char *get_nth_declared_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
+const char *fault_targets_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
 /* Creates on the node every service that the policy acts on. */
-void create_policy_services_on_node(struct sim *sim, int node);
+void fault_targets_create_services(struct sim *sim, int node);
 /* Checks the resource name in a fault. `where` begins the error message: "server01 has". */
-enum baton_err validate_fault_resource_name(
+enum baton_err fault_targets_check_resource(
     const struct sim *sim, const char *where, const char *resource, struct baton_error *error);
-enum baton_err validate_fault_floating_ip(
+enum baton_err fault_targets_check_address(
     const struct sim *sim, const char *ip, struct baton_error *error);
-bool fault_targets_is_declared_command(const struct sim *sim, const char *effect);
+bool fault_targets_has_command(const struct sim *sim, const char *effect);
 void fault_apply(struct sim *sim, const struct sim_fault *fault);
 
 /* ---- digest.c, peers_digest.c ---- */
@@ -599,8 +594,8 @@ uint64_t digest_mix(uint64_t hash, uint64_t value);
 uint64_t digest_mix_text(uint64_t hash, const char *text);
 uint64_t digest_mix_double(uint64_t hash, double value);
 /* Mixes the state of etcd, the guardians and the fencing tokens into `hash`. */
-uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim);
+uint64_t peers_digest_mix_state(uint64_t hash, const struct sim *sim);
 /* Mixes the payload of a request to etcd, a peer or the guardian into `hash`. */
-uint64_t hash_peer_mode_request(uint64_t hash, const struct sim *sim, const struct event *event);
+uint64_t peers_digest_mix_request(uint64_t hash, const struct sim *sim, const struct event *event);
 
 #endif

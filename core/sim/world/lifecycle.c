@@ -15,37 +15,36 @@ bool sim_is_resource_stopped(const struct sim_resource *resource)
 
 /* ---- Jobs -------------------------------------------------------------------------------- */
 
-static void begin_systemd_job(
-    struct sim *sim, struct sim_resource *resource, enum sim_job job, int64_t ms)
+static void begin_job(struct sim *sim, struct sim_resource *resource, enum sim_job job, int64_t ms)
 {
     resource->job = job;
     resource->job_ms = sim->now_ms + ms;
 }
 
 /* Executes a systemd start job; the resource's processes exist from now on. */
-static void run_systemd_start_job(struct sim *sim, int node, struct sim_resource *resource)
+static void run_start_job(struct sim *sim, int node, struct sim_resource *resource)
 {
-    if (drbd_refuses_or_delays_promotion(sim, resource)) {
+    if (replica_blocks_promotion(sim, resource)) {
         resource->job = resource->job == SIM_JOB_STARTING ? resource->job : SIM_JOB_NONE;
     } else if (resource->loops) {
-        begin_systemd_job(sim, resource, SIM_JOB_LOOPING, 0);
+        begin_job(sim, resource, SIM_JOB_LOOPING, 0);
     } else if (resource->start_ms > 0) {
-        begin_systemd_job(sim, resource, SIM_JOB_STARTING, resource->start_ms);
+        begin_job(sim, resource, SIM_JOB_STARTING, resource->start_ms);
     } else {
         model_set_resource_state(sim, node, resource, true);
     }
 }
 
-static void finish_systemd_job(struct sim *sim, int node, struct sim_resource *resource)
+static void finish_job(struct sim *sim, int node, struct sim_resource *resource)
 {
     if (resource->job == SIM_JOB_QUEUED) {
-        run_systemd_start_job(sim, node, resource);
+        run_start_job(sim, node, resource);
     } else {
         model_set_resource_state(sim, node, resource, resource->job == SIM_JOB_STARTING);
     }
     if (resource->auto_restart && resource->up) {
         resource->auto_restart = false;
-        update_serving_nodes_and_outage(sim, SERVE_BY_FAULT);
+        availability_refresh(sim, SERVE_BY_FAULT);
     }
 }
 
@@ -75,9 +74,9 @@ bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *re
     }
     resource->crashed = false;
     if (wait_ms > 0) {
-        begin_systemd_job(sim, resource, SIM_JOB_QUEUED, wait_ms);
+        begin_job(sim, resource, SIM_JOB_QUEUED, wait_ms);
     } else {
-        run_systemd_start_job(sim, node, resource);
+        run_start_job(sim, node, resource);
     }
     return true;
 }
@@ -100,12 +99,12 @@ bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *res
     }
     model_set_resource_state(sim, node, resource, false);
     if (has_processes && !kill && resource->stop_ms > 0) {
-        begin_systemd_job(sim, resource, SIM_JOB_STOPPING, resource->stop_ms);
+        begin_job(sim, resource, SIM_JOB_STOPPING, resource->stop_ms);
     }
     return true;
 }
 
-bool lifecycle_flush_cached_writes(struct sim *sim, int node)
+bool lifecycle_flush_writes(struct sim *sim, int node)
 {
     if (sim->node[node].share_cut || !model_is_link_up(sim, SIM_NODE + node, SIM_SHARE)) {
         return false;
@@ -116,7 +115,7 @@ bool lifecycle_flush_cached_writes(struct sim *sim, int node)
 
 /* ---- Faults ------------------------------------------------------------------------------ */
 
-void apply_systemd_unit_fault(
+void lifecycle_apply_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
     switch (fault->kind) {
@@ -144,12 +143,12 @@ void apply_systemd_unit_fault(
             resource->job == SIM_JOB_STARTING) {
             resource->auto_restart = resource->auto_restart || resource->up;
             model_set_resource_state(sim, node, resource, false);
-            run_systemd_start_job(sim, node, resource);
+            run_start_job(sim, node, resource);
         }
         break;
     case SIM_RUN_OUTSIDE_UNIT:
         model_set_resource_state(sim, node, resource, false);
-        update_serving_nodes_and_outage(sim, SERVE_BY_MANUAL_START);
+        availability_refresh(sim, SERVE_BY_MANUAL_START);
         model_set_resource_state(sim, node, resource, true);
         resource->outside = true;
         resource->manual = SIM_MANUAL_UNSEEN;
@@ -162,7 +161,7 @@ void apply_systemd_unit_fault(
     case SIM_RECOVER_SERVICE:
         resource->loops = false;
         if (resource->job == SIM_JOB_LOOPING) {
-            run_systemd_start_job(sim, node, resource);
+            run_start_job(sim, node, resource);
         }
         break;
     case SIM_ALLOW_START_STOP:
@@ -178,7 +177,7 @@ void apply_systemd_unit_fault(
 
 /* Stops the resources of a node that shuts down, and returns at one that is still stopping.
  * Schedules the power-off once all have stopped. */
-static void advance_node_shutdown(struct sim *sim, int node)
+static void advance_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
@@ -192,22 +191,22 @@ static void advance_node_shutdown(struct sim *sim, int node)
             }
         }
     }
-    if (self_fencing_may_disarm(sim, node)) {
-        self_fencing_disarm(&at->watcher);
+    if (watcher_may_disarm(sim, node)) {
+        watcher_disarm(&at->watcher);
     }
     /* A Windows node's shutdown does not wait for the controller to see that it has stopped. */
-    at->stopped_at_shutdown = lifecycle_flush_cached_writes(sim, node) && at->system != SIM_WINDOWS;
+    at->stopped_at_shutdown = lifecycle_flush_writes(sim, node) && at->system != SIM_WINDOWS;
     at->off_ms = sim->now_ms + (at->system == SIM_WINDOWS ? 1 : SHUTDOWN_WAIT_MS);
 }
 
-void lifecycle_begin_node_shutdown(struct sim *sim, int node)
+void lifecycle_begin_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
     if (at->on && !at->hung && !at->shuts_down) {
         at->shuts_down = true;
         at->off_ms = GROUP_NEVER_MS;
-        advance_node_shutdown(sim, node);
+        advance_shutdown(sim, node);
     }
 }
 
@@ -217,32 +216,32 @@ void lifecycle_shorten_shutdown(struct sim *sim, int node)
 
     if (at->stopped_at_shutdown && at->off_ms > sim->now_ms + FETCHED_WAIT_MS) {
         at->off_ms = sim->now_ms + FETCHED_WAIT_MS;
-        lifecycle_update_next_job_time(sim);
+        lifecycle_update(sim);
     }
 }
 
 /* ---- Time -------------------------------------------------------------------------------- */
 
-static bool has_systemd_job_with_end_time(const struct sim_resource *resource)
+static bool has_timed_job(const struct sim_resource *resource)
 {
     return resource->job != SIM_JOB_NONE && resource->job != SIM_JOB_LOOPING;
 }
 
-static bool is_writing_to_file_share(const struct sim *sim, const struct sim_resource *resource)
+static bool writes_to_share(const struct sim *sim, const struct sim_resource *resource)
 {
     return !sim_is_resource_stopped(resource) && resource->job != SIM_JOB_QUEUED &&
            sim_is_service_resource(resource->name) &&
            model_is_resource_movable(sim, resource->name);
 }
 
-void lifecycle_update_next_job_time(struct sim *sim)
+void lifecycle_update(struct sim *sim)
 {
     int64_t due_ms = GROUP_NEVER_MS;
 
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_node *at = &sim->node[node];
         bool caches = sim->has_share && at->delays_writes;
-        int64_t watcher_ms = self_fencing_renew_or_schedule_stop(sim, node);
+        int64_t watcher_ms = watcher_update(sim, node);
 
         due_ms = watcher_ms < due_ms ? watcher_ms : due_ms;
 
@@ -256,10 +255,9 @@ void lifecycle_update_next_job_time(struct sim *sim)
         for (int i = 0; i < at->n_resources; i++) {
             const struct sim_resource *resource = &at->resource[i];
 
-            at->dirty = at->dirty || (caches && is_writing_to_file_share(sim, resource));
-            due_ms = has_systemd_job_with_end_time(resource) && resource->job_ms < due_ms
-                         ? resource->job_ms
-                         : due_ms;
+            at->dirty = at->dirty || (caches && writes_to_share(sim, resource));
+            due_ms =
+                has_timed_job(resource) && resource->job_ms < due_ms ? resource->job_ms : due_ms;
         }
         due_ms = at->shuts_down && at->off_ms < due_ms ? at->off_ms : due_ms;
     }
@@ -279,14 +277,13 @@ void lifecycle_run_due_jobs(struct sim *sim)
             continue;
         }
         for (int i = 0; i < at->n_resources; i++) {
-            if (has_systemd_job_with_end_time(&at->resource[i]) &&
-                at->resource[i].job_ms <= sim->now_ms) {
-                finish_systemd_job(sim, node, &at->resource[i]);
+            if (has_timed_job(&at->resource[i]) && at->resource[i].job_ms <= sim->now_ms) {
+                finish_job(sim, node, &at->resource[i]);
             }
         }
-        self_fencing_handle_timer(sim, node);
+        watcher_handle_timer(sim, node);
         if (at->shuts_down && at->off_ms == GROUP_NEVER_MS) {
-            advance_node_shutdown(sim, node);
+            advance_shutdown(sim, node);
         } else if (at->shuts_down && at->off_ms <= sim->now_ms) {
             bool reboots = at->reboots;
 
@@ -294,5 +291,5 @@ void lifecycle_run_due_jobs(struct sim *sim)
             at->reboots = reboots;
         }
     }
-    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+    availability_refresh(sim, SERVE_BY_COMMAND);
 }

@@ -19,7 +19,7 @@ const char *sim_host_name(const struct sim *sim, int place)
     return place >= 0 && place < SIM_NODE ? sim_place_name[place] : "nowhere";
 }
 
-int model_resolve_controller_host(const struct sim *sim, int place)
+int model_resolve_host(const struct sim *sim, int place)
 {
     return place == SIM_CONTROLLER && sim->home != GROUP_NOBODY ? SIM_NODE + sim->home : place;
 }
@@ -56,7 +56,7 @@ bool model_send_datagram(struct sim *sim, int from, int to, int64_t *delay_ms)
 }
 
 /* A lost packet is resent after 1 s, then 2 s, 4 s and so on (RFC 6298). */
-bool model_send_with_retransmission(struct sim *sim, int from, int to, int64_t *delay_ms)
+bool model_send_reliably(struct sim *sim, int from, int to, int64_t *delay_ms)
 {
     const struct sim_link *link = &sim->link[from][to];
     int64_t again_ms = 1000;
@@ -128,7 +128,7 @@ bool sim_is_service_resource(const char *resource)
            (resource[7] == '\0' || resource[7] == ':');
 }
 
-bool model_resource_name_matches(const char *name, const char *resource)
+bool model_resource_matches(const char *name, const char *resource)
 {
     return strcmp(name, resource) == 0 ||
            (strcmp(name, "service") == 0 && sim_is_service_resource(resource)) ||
@@ -148,7 +148,7 @@ static struct sim_resource *find_resource(struct sim_node *node, const char *nam
     return i >= 0 ? &node->resource[i] : NULL;
 }
 
-struct sim_resource *sim_node_find_or_add_resource(struct sim_node *node, const char *name)
+struct sim_resource *sim_node_ensure_resource(struct sim_node *node, const char *name)
 {
     struct sim_resource *resource = find_resource(node, name);
 
@@ -168,7 +168,7 @@ bool model_is_resource_movable(const struct sim *sim, const char *resource)
         return true;
     }
     for (i = 0; i < sim->inside->n_moves; i++) {
-        if (model_resource_name_matches(sim->inside->moves[i], resource)) {
+        if (model_resource_matches(sim->inside->moves[i], resource)) {
             return true;
         }
     }
@@ -185,8 +185,7 @@ void sim_declare_resource(struct sim *sim, const char *resource, int port, bool 
         snprintf(declaration->name, sizeof declaration->name, "%s", resource);
         declaration->port = port;
         declaration->exclusive = exclusive;
-        sim->has_replica =
-            sim->has_replica || (sim->n_nodes == 2 && replica_is_resource_a_drbd_disk(resource));
+        sim->has_replica = sim->has_replica || (sim->n_nodes == 2 && replica_is_disk(resource));
     }
 }
 
@@ -197,7 +196,7 @@ bool model_is_resource_exclusive(const struct sim *sim, const char *resource)
     return i < 0 || sim->inside->declaration[i].exclusive;
 }
 
-struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, const char *name)
+struct sim_resource *model_ensure_resource(struct sim *sim, int node, const char *name)
 {
     struct sim_node *at = &sim->node[node];
     struct sim_resource *resource = find_resource(at, name), *nameless;
@@ -211,7 +210,7 @@ struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, con
         snprintf(nameless->name, sizeof nameless->name, "%s", name);
         return nameless;
     }
-    resource = sim_node_find_or_add_resource(at, name);
+    resource = sim_node_ensure_resource(at, name);
     if (resource != NULL) {
         /* A new resource is up if it runs on every node, or if this node serves since the start. */
         resource->up =
@@ -229,13 +228,13 @@ void sim_add_movable_resource(struct sim *sim, const char *resource)
         snprintf(inside->moves[inside->n_moves++], SIM_NAME_MAX, "%s", resource);
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        struct sim_resource *created = sim_node_find_or_add_resource(&sim->node[i], resource);
+        struct sim_resource *created = sim_node_ensure_resource(&sim->node[i], resource);
 
         if (created != NULL) {
             created->up = inside->starts[i];
         }
     }
-    update_serving_nodes_and_outage(sim, SERVE_BY_START);
+    availability_refresh(sim, SERVE_BY_START);
 }
 
 void sim_set_initially_active(struct sim *sim, int node)
@@ -257,7 +256,7 @@ void sim_set_initially_active(struct sim *sim, int node)
             at->resource[i].manual = SIM_MANUAL_UNSEEN;
         }
     }
-    update_serving_nodes_and_outage(sim, SERVE_BY_START);
+    availability_refresh(sim, SERVE_BY_START);
 }
 
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up)
@@ -290,7 +289,7 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
                      .kind = SIM_TRACE_CHANGE, .node = node, .resource = resource->name, .up = up});
     }
     if (closes_connections && sim->node[node].on && sim_is_service_resource(resource->name)) {
-        close_connections_to_dead_services(sim, node);
+        sim_request_close_connections(sim, node);
     }
 }
 
@@ -321,18 +320,18 @@ void model_power_off_node(struct sim *sim, int node)
     at->arp_reply_lost = false;
     at->newest_operation_ms = 0;
     at->watcher.stopping = false;
-    self_fencing_disarm(&at->watcher);
+    watcher_disarm(&at->watcher);
     sim->inside->starts[node] = false;
     for (i = 0; i < at->n_resources; i++) {
         model_set_resource_state(sim, node, &at->resource[i], false);
     }
     discard_node_commands(sim, node);
-    sim_guardian_on_node_power_off(sim, node);
+    sim_guardian_on_power_off(sim, node);
     for (i = 0; i <= sim->n_nodes; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
         /* A daemon on the powered-off node is dead, and no longer counts as hung. */
-        if (sim_daemon_get_host(instance) == SIM_NODE + node) {
+        if (sim_daemon_host(instance) == SIM_NODE + node) {
             instance->hung = instance->stopped = false;
         }
     }
@@ -346,7 +345,7 @@ void model_boot_node(struct sim *sim, int node)
     at->on = true;
     at->hung = at->reboots = false;
     at->boots++;
-    sim_guardian_on_node_boot(sim, node);
+    sim_guardian_on_boot(sim, node);
     for (i = 0; i < at->n_resources; i++) {
         struct sim_resource *resource = &at->resource[i];
 
@@ -373,7 +372,7 @@ void model_replace_machine(struct sim *sim, int node)
     model_boot_node(sim, node);
 }
 
-void model_undo_machine_replacement(struct sim *sim, int node)
+void model_restore_machine(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
@@ -390,7 +389,7 @@ void model_undo_machine_replacement(struct sim *sim, int node)
     memset(&at->old, 0, sizeof at->old);
 }
 
-bool model_is_file_share_usable(const struct sim *sim, int node)
+bool model_is_share_usable(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     int i;
@@ -404,7 +403,7 @@ bool model_is_file_share_usable(const struct sim *sim, int node)
            model_is_link_up(sim, SIM_NODE + node, SIM_SHARE);
 }
 
-int64_t model_node_monotonic_ms(const struct sim *sim, int node, int64_t true_ms)
+int64_t model_monotonic_ms(const struct sim *sim, int node, int64_t true_ms)
 {
     const struct sim_node *at = &sim->node[node];
 

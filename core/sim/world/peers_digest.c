@@ -29,10 +29,10 @@ static uint64_t hash_peer_status(uint64_t hash, const struct group_member *membe
 /* Hashes an etcd value, without random numbers, ever-growing counters and human-readable texts. */
 static uint64_t hash_etcd_value(struct kv_value *value)
 {
-    const struct kv_owner *ownership = kv_value_get_if_kind(value, KV_OWNER);
-    const struct kv_command *wanted = kv_value_get_if_kind(value, KV_COMMAND);
-    const struct lease_answer *answer = kv_value_get_if_kind(value, KV_ANSWER);
-    const struct kv_pause *pause = kv_value_get_if_kind(value, KV_PAUSE);
+    const struct kv_owner *ownership = kv_value_get(value, KV_OWNER);
+    const struct kv_command *wanted = kv_value_get(value, KV_COMMAND);
+    const struct lease_answer *answer = kv_value_get(value, KV_ANSWER);
+    const struct kv_pause *pause = kv_value_get(value, KV_PAUSE);
     uint64_t hash;
 
     if (value == NULL || value->digest != 0) {
@@ -49,7 +49,7 @@ static uint64_t hash_etcd_value(struct kv_value *value)
     } else if (answer != NULL || pause != NULL) {
         hash = digest_mix(hash, answer != NULL ? answer->refused : pause->paused);
     } else if (value->kind == KV_MEMBER) {
-        hash = hash_peer_status(hash, kv_value_get_if_kind(value, KV_MEMBER));
+        hash = hash_peer_status(hash, kv_value_get(value, KV_MEMBER));
     } else {
         hash = digest_mix_text(hash, value->bytes);
     }
@@ -57,7 +57,7 @@ static uint64_t hash_etcd_value(struct kv_value *value)
 }
 
 /* Returns a value that stands for an etcd lease in the state hash: its creator and time left. */
-uint64_t sim_lease_to_hash_input(const void *arg, int64_t id)
+uint64_t sim_canonical_lease(const void *arg, int64_t id)
 {
     const struct sim *sim = arg;
     const struct store_lease *lease = sim_store_find_lease(&sim->store->now, id);
@@ -71,7 +71,7 @@ uint64_t sim_lease_to_hash_input(const void *arg, int64_t id)
 }
 
 /* Returns a value that stands for an etcd revision in the state hash: the keys changed since. */
-uint64_t sim_etcd_revision_to_hash_input(const void *arg, int64_t revision)
+uint64_t sim_canonical_revision(const void *arg, int64_t revision)
 {
     const struct store_content *now = &((const struct sim *)arg)->store->now;
     uint64_t name = 2;
@@ -85,11 +85,10 @@ uint64_t sim_etcd_revision_to_hash_input(const void *arg, int64_t revision)
     return name;
 }
 
-static uint64_t hash_key_value_pair(
-    uint64_t hash, const struct sim *sim, const struct kv_pair *pair)
+static uint64_t hash_etcd_pair(uint64_t hash, const struct sim *sim, const struct kv_pair *pair)
 {
     hash = digest_mix(digest_mix_text(hash, pair->key), hash_etcd_value(pair->value));
-    return digest_mix(hash, sim_lease_to_hash_input(sim, pair->lease));
+    return digest_mix(hash, sim_canonical_lease(sim, pair->lease));
 }
 
 /* Hashes etcd's keys and leases, and its backup without the peers' status keys. */
@@ -100,18 +99,18 @@ static uint64_t hash_etcd_content(uint64_t hash, const struct sim *sim)
 
     for (int i = 0; i < store->now.n_pairs; i++) {
         if (store->now.pair[i]->value != NULL) {
-            hash = hash_key_value_pair(hash, sim, store->now.pair[i]);
+            hash = hash_etcd_pair(hash, sim, store->now.pair[i]);
         }
     }
     for (int i = 0; i < store->backup.n_pairs; i++) {
         const struct kv_pair *pair = store->backup.pair[i];
 
         if (pair->value != NULL && pair->value->kind != KV_MEMBER) {
-            hash = hash_key_value_pair(hash, sim, pair);
+            hash = hash_etcd_pair(hash, sim, pair);
         }
     }
     for (int i = 0; i < store->now.n_leases; i++) {
-        leases += digest_mix(5, sim_lease_to_hash_input(sim, store->now.lease[i].id));
+        leases += digest_mix(5, sim_canonical_lease(sim, store->now.lease[i].id));
     }
     return digest_mix(hash, leases);
 }
@@ -122,7 +121,7 @@ static uint64_t hash_etcd_request(
     const struct kv_answer *answer = &payload->answer;
 
     hash = digest_mix(
-        hash, sim_lease_to_hash_input(sim, payload->call->lease) << 1 | payload->call->keys_only);
+        hash, sim_canonical_lease(sim, payload->call->lease) << 1 | payload->call->keys_only);
     for (int i = 0; i < payload->call->n_steps; i++) {
         const struct kv_step *step = &payload->call->step[i];
         bool of_lease = step->op == KV_IF_LEASE || step->op == KV_PUT || step->op == KV_REBIND;
@@ -130,15 +129,14 @@ static uint64_t hash_etcd_request(
         hash =
             digest_mix(digest_mix_text(hash, step->key), hash_etcd_value(step->value) + step->op);
         hash = digest_mix(
-            hash, (of_lease ? sim_lease_to_hash_input
-                            : sim_etcd_revision_to_hash_input)(sim, step->number));
+            hash, (of_lease ? sim_canonical_lease : sim_canonical_revision)(sim, step->number));
     }
-    hash = digest_mix(hash, sim_etcd_revision_to_hash_input(sim, answer->revision));
+    hash = digest_mix(hash, sim_canonical_revision(sim, answer->revision));
     hash = digest_mix(
         hash, (uint64_t)answer->ttl_s << 3 | (answer->term == sim->store->term) << 2 |
                   answer->done << 1 | answer->no_lease);
     for (int i = 0; i < answer->n_pairs; i++) {
-        hash = hash_key_value_pair(hash, sim, answer->pair[i]);
+        hash = hash_etcd_pair(hash, sim, answer->pair[i]);
     }
     return hash;
 }
@@ -157,7 +155,7 @@ static uint64_t hash_fencing_token(
                : digest_mix(hash, (uint64_t)fencing_token->epoch << 8 | (uint64_t)i);
 }
 
-uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim)
+uint64_t peers_digest_mix_state(uint64_t hash, const struct sim *sim)
 {
     int i;
 
@@ -176,7 +174,7 @@ uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim)
                       (uint64_t)guard->killed << 8 | (uint64_t)guard->kills << 9 |
                       (uint64_t)guard->failed << 10 | (uint64_t)guard->saved << 11);
         if (guard->saved) { /* no timer holds the deadline that the next guardian will read */
-            int64_t left_ms = guard->until_ms - model_node_monotonic_ms(sim, i, sim->now_ms);
+            int64_t left_ms = guard->until_ms - model_monotonic_ms(sim, i, sim->now_ms);
 
             hash = digest_mix(hash, left_ms > 0 ? (uint64_t)left_ms : 0);
         }
@@ -184,17 +182,17 @@ uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim)
     return hash_etcd_content(hash, sim);
 }
 
-uint64_t hash_peer_mode_request(uint64_t hash, const struct sim *sim, const struct event *event)
+uint64_t peers_digest_mix_request(uint64_t hash, const struct sim *sim, const struct event *event)
 {
     const struct event_payload *payload = event->payload;
 
     if (event->kind == EVENT_EXPIRE) {
-        return digest_mix(hash, sim_lease_to_hash_input(sim, event->value));
+        return digest_mix(hash, sim_canonical_lease(sim, event->value));
     }
     if (event->kind == EVENT_GUARD) {
         hash = digest_mix(
-            hash, (uint64_t)(event->value -
-                             model_node_monotonic_ms(sim, event->instance - 1, sim->now_ms)));
+            hash,
+            (uint64_t)(event->value - model_monotonic_ms(sim, event->instance - 1, sim->now_ms)));
     }
     if (payload == NULL) {
         return hash;

@@ -52,7 +52,7 @@ static bool is_service_named(const char *resource, const char *name)
     return strncmp(resource, name, len) == 0 && strchr("@.", resource[len]) != NULL;
 }
 
-static bool is_known_port_of_service(const struct sim *sim, const char *resource, int port)
+static bool is_known_port(const struct sim *sim, const char *resource, int port)
 {
     size_t i;
     int j;
@@ -75,20 +75,19 @@ static bool is_known_port_of_service(const struct sim *sim, const char *resource
 }
 
 /* True if one of the node's services, or one that the policy acts on, is known to use the port. */
-static bool is_port_used_by_any_service(
-    const struct sim *sim, const struct sim_node *node, int port)
+static bool is_port_used(const struct sim *sim, const struct sim_node *node, int port)
 {
     char name[SIM_NAME_MAX];
     const char *resource;
     int i;
 
     for (i = 0; i < node->n_resources; i++) {
-        if (is_known_port_of_service(sim, node->resource[i].name, port)) {
+        if (is_known_port(sim, node->resource[i].name, port)) {
             return true;
         }
     }
-    for (i = 0; (resource = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
-        if (is_known_port_of_service(sim, resource, port)) {
+    for (i = 0; (resource = fault_targets_resource_name(sim, i, name)) != NULL; i++) {
+        if (is_known_port(sim, resource, port)) {
             return true;
         }
     }
@@ -97,11 +96,11 @@ static bool is_port_used_by_any_service(
 
 /* True if the port depends on this service. The unnamed "service" stands for all services, and a
  * port without a known owner depends on every service. */
-static bool is_port_served_by_service(
+static bool serves_port(
     const struct sim *sim, const struct sim_node *node, const char *resource, int port)
 {
-    return strcmp(resource, "service") == 0 || is_known_port_of_service(sim, resource, port) ||
-           !is_port_used_by_any_service(sim, node, port);
+    return strcmp(resource, "service") == 0 || is_known_port(sim, resource, port) ||
+           !is_port_used(sim, node, port);
 }
 
 bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow)
@@ -115,7 +114,7 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
         const struct sim_resource *resource = &at->resource[i];
 
         if ((resource->slow || resource->broken) && sim_is_service_resource(resource->name) &&
-            is_port_served_by_service(sim, at, resource->name, port)) {
+            serves_port(sim, at, resource->name, port)) {
             *slow |= resource->slow;
             broken |= resource->broken;
         }
@@ -123,8 +122,7 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
     return broken;
 }
 
-enum event_end simulate_connect_to_service_port(
-    const struct sim *sim, int node, int port, bool connect_only)
+enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only)
 {
     const struct sim_node *at = &sim->node[node];
     enum event_end end = END_ANSWERED;
@@ -135,8 +133,7 @@ enum event_end simulate_connect_to_service_port(
 
         if (!sim_is_service_resource(resource->name) ||
             (resource->up && (!resource->hung || connect_only)) ||
-            is_service_optional_after_edit(at, resource) ||
-            !is_port_served_by_service(sim, at, resource->name, port)) {
+            edit_model_is_optional(at, resource) || !serves_port(sim, at, resource->name, port)) {
             continue;
         }
         if (!resource->up) {
@@ -155,7 +152,7 @@ const struct sim_resource *ports_find_listener(const struct sim *sim, int node, 
         const struct sim_resource *resource = &at->resource[i];
 
         if (resource->up && sim_is_service_resource(resource->name) &&
-            is_port_served_by_service(sim, at, resource->name, port)) {
+            serves_port(sim, at, resource->name, port)) {
             return resource;
         }
     }

@@ -177,6 +177,6 @@ struct event_payload *queue_alloc_payload(struct event *event, const char *actio
 {
     event->payload = memory_calloc(1, sizeof *event->payload);
     snprintf(event->payload->action, sizeof event->payload->action, "%s", action);
-    event->payload->version = strip_config_version_suffix(event->payload->action);
+    event->payload->version = edit_model_strip_version(event->payload->action);
     return event->payload;
 }

@@ -24,7 +24,7 @@ enum {
     DOUBTED = 1 << 5,       /* the controller saw the other node wait in its fence handler */
 };
 
-bool replica_is_resource_a_drbd_disk(const char *resource)
+bool replica_is_disk(const char *resource)
 {
     return strncmp(resource, PRIMARY, strlen(PRIMARY)) == 0;
 }
@@ -36,42 +36,41 @@ static bool are_replicas_connected(const struct sim *sim)
            model_is_link_up(sim, SIM_NODE, SIM_NODE + 1);
 }
 
-static bool is_drbd_promotion_pending(const struct sim_resource *resource)
+static bool is_promotion_pending(const struct sim_resource *resource)
 {
     return resource->job == SIM_JOB_STARTING && (resource->copy & PROMOTING) != 0;
 }
 
-bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource)
+bool replica_is_suspended(const struct sim *sim, const struct sim_resource *resource)
 {
     return sim->has_replica && resource->up && (resource->copy & PEER_OUTDATED) == 0 &&
-           replica_is_resource_a_drbd_disk(resource->name) && !are_replicas_connected(sim);
+           replica_is_disk(resource->name) && !are_replicas_connected(sim);
 }
 
-bool sim_is_drbd_copy_current(const struct sim_resource *resource)
+bool sim_is_replica_current(const struct sim_resource *resource)
 {
     return (resource->copy & ~(PEER_OUTDATED | PROMOTING)) == 0;
 }
 
-void replica_update_drbd_connections(struct sim *sim)
+void replica_update_connections(struct sim *sim)
 {
     for (int node = 0; sim->has_replica && node < sim->n_nodes; node++) {
         for (int i = 0; i < sim->node[node].n_resources; i++) {
             struct sim_resource *resource = &sim->node[node].resource[i];
 
             if (are_replicas_connected(sim)) {
-                resource->job = is_drbd_promotion_pending(resource) ? SIM_JOB_NONE : resource->job;
+                resource->job = is_promotion_pending(resource) ? SIM_JOB_NONE : resource->job;
                 resource->copy &= DOUBTED;
             } else if (
                 !sim->node[node].on && (resource->copy & PEER_OUTDATED) == 0 &&
-                replica_is_resource_a_drbd_disk(resource->name)) {
+                replica_is_disk(resource->name)) {
                 resource->copy |= CONSISTENT;
             }
         }
     }
 }
 
-static void report_if_stale_drbd_promotion(
-    struct sim *sim, int node, const struct sim_resource *resource)
+static void check_promotion(struct sim *sim, int node, const struct sim_resource *resource)
 {
     if ((resource->copy & STALE) != 0 && sim->unsafe.at_ms < 0) {
         sim->unsafe.at_ms = sim->now_ms;
@@ -81,11 +80,10 @@ static void report_if_stale_drbd_promotion(
     }
 }
 
-bool drbd_refuses_or_delays_promotion(struct sim *sim, struct sim_resource *resource)
+bool replica_blocks_promotion(struct sim *sim, struct sim_resource *resource)
 {
     resource->copy &= (uint8_t)~PROMOTING;
-    if (!sim->has_replica || !replica_is_resource_a_drbd_disk(resource->name) ||
-        are_replicas_connected(sim)) {
+    if (!sim->has_replica || !replica_is_disk(resource->name) || are_replicas_connected(sim)) {
         return false;
     }
     if ((resource->copy & (OUTDATED | CONSISTENT | PEER_OUTDATED)) == 0) {
@@ -97,12 +95,12 @@ bool drbd_refuses_or_delays_promotion(struct sim *sim, struct sim_resource *reso
 }
 
 /* Formats the state of a DRBD copy as scripts/drbd/copy.sh prints it. */
-static void format_drbd_copy_state(
+static void format_state(
     struct sim *sim, struct event *event, const struct sim_resource *resource,
     struct sim_resource *peer)
 {
-    bool is_suspended = replica_are_writes_suspended(sim, resource);
-    bool waits = is_suspended || is_drbd_promotion_pending(resource);
+    bool is_suspended = replica_is_suspended(sim, resource);
+    bool waits = is_suspended || is_promotion_pending(resource);
 
     if (waits) {
         peer->copy |= DOUBTED;
@@ -121,23 +119,23 @@ static void format_drbd_copy_state(
         waits ? HANDLER_PID : 0);
 }
 
-static void finish_drbd_fence_peer_handler(
+static void finish_fence_handler(
     struct sim *sim, int node, struct sim_resource *resource, struct sim_resource *peer)
 {
-    if (is_drbd_promotion_pending(resource)) {
-        report_if_stale_drbd_promotion(sim, node, resource);
+    if (is_promotion_pending(resource)) {
+        check_promotion(sim, node, resource);
         model_set_resource_state(sim, node, resource, true);
     }
-    if (replica_are_writes_suspended(sim, resource)) {
+    if (replica_is_suspended(sim, resource)) {
         resource->copy |= PEER_OUTDATED;
         peer->copy |= STALE;
     }
 }
 
-bool replica_handle_drbd_request(struct sim *sim, struct event *event)
+bool replica_handle_request(struct sim *sim, struct event *event)
 {
     char copy[SIM_NAME_MAX], name[2 * SIM_NAME_MAX];
-    const char *verb = exec_split_resource_and_verb(event->payload->action, copy);
+    const char *verb = exec_split_action(event->payload->action, copy);
     struct sim_resource *resource, *peer;
 
     if (!sim->has_replica || event->node == GROUP_NOBODY ||
@@ -145,23 +143,23 @@ bool replica_handle_drbd_request(struct sim *sim, struct event *event)
         return false;
     }
     snprintf(name, sizeof name, PRIMARY "%s", copy + strlen(COPY));
-    resource = model_get_or_create_resource(sim, event->node, name);
-    peer = model_get_or_create_resource(sim, 1 - event->node, name);
+    resource = model_ensure_resource(sim, event->node, name);
+    peer = model_ensure_resource(sim, 1 - event->node, name);
     if (resource == NULL || peer == NULL) {
         return false;
     }
     if (strcmp(verb, "state") == 0) {
-        format_drbd_copy_state(sim, event, resource, peer);
+        format_state(sim, event, resource, peer);
         return true;
     }
     if (strcmp(verb, "release") == 0) {
-        finish_drbd_fence_peer_handler(sim, event->node, resource, peer);
-    } else if (strcmp(verb, "refuse") == 0 && is_drbd_promotion_pending(resource)) {
+        finish_fence_handler(sim, event->node, resource, peer);
+    } else if (strcmp(verb, "refuse") == 0 && is_promotion_pending(resource)) {
         resource->job = SIM_JOB_NONE;
     } else if (strcmp(verb, "outdate") == 0 && !resource->up && !are_replicas_connected(sim)) {
         resource->copy |= OUTDATED;
     }
     event->applied = true;
-    update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+    availability_refresh(sim, SERVE_BY_COMMAND);
     return true;
 }

@@ -36,7 +36,7 @@ void sim_free(struct sim *sim)
         return;
     }
     for (int i = 0; i < SIM_INSTANCES; i++) {
-        sim_abort_pending_journal_writes(sim, sim->instance[i].place);
+        sim_abort_journal_writes(sim, sim->instance[i].place);
     }
     sim_store_free(sim);
     queue_destroy(sim);
@@ -67,7 +67,7 @@ int64_t sim_next_event_ms(const struct sim *sim)
                                                                      : sim->inside->lifecycle_ms;
 }
 
-bool sim_has_pending_job_or_shutdown(const struct sim *sim)
+bool sim_has_pending_job(const struct sim *sim)
 {
     return sim->inside->lifecycle_ms != GROUP_NEVER_MS;
 }
@@ -76,8 +76,7 @@ bool sim_step(struct sim *sim, int64_t until_ms)
 {
     int64_t due_ms = sim_next_event_ms(sim);
 
-    if ((queue_first_event(sim) == NULL && !sim_has_pending_job_or_shutdown(sim)) ||
-        due_ms > until_ms) {
+    if ((queue_first_event(sim) == NULL && !sim_has_pending_job(sim)) || due_ms > until_ms) {
         return false;
     }
     sim->steps++;
@@ -87,10 +86,10 @@ bool sim_step(struct sim *sim, int64_t until_ms)
     } else {
         sim->stuck++;
     }
-    if (sim_has_pending_job_or_shutdown(sim) && due_ms == sim->inside->lifecycle_ms) {
+    if (sim_has_pending_job(sim) && due_ms == sim->inside->lifecycle_ms) {
         lifecycle_run_due_jobs(sim);
     } else {
-        sim_dispatch_due_event(sim, queue_first_event(sim));
+        sim_dispatch_event(sim, queue_first_event(sim));
     }
     sim_store_update_quorum(sim); /* a fence or a watchdog may have switched a node off */
     return true;
@@ -104,5 +103,5 @@ void sim_run_until(struct sim *sim, int64_t until_ms)
         sim->now_ms = until_ms;
         sim->stuck = 0;
     }
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
 }

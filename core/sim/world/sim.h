@@ -28,7 +28,7 @@
  * its services run (hung ones too: they may resume). The *client* is served if it gets a timely
  * response at every address; any other time counts as outage.
  *
- * In peer mode each node has a daemon with its own world (`sim_daemon_io_interface`), whose
+ * In peer mode each node has a daemon with its own world (`sim_daemon_world`), whose
  * requests originate from that node and whose clock drifts with the node's. Each daemon can hang or
  * be killed separately. The lease store is a place with an exact clock; a call to it may also take
  * effect although its response is lost. Requests between peers use the links between their nodes.
@@ -203,7 +203,7 @@ struct sim_fault_definition {
 };
 const struct sim_fault_definition *sim_fault_definition(enum sim_fault_kind kind);
 /* True if the fault is possible only in peer mode. */
-bool sim_fault_requires_peer_mode(enum sim_fault_kind kind);
+bool sim_fault_needs_peers(enum sim_fault_kind kind);
 /* True if the fault affects etcd, which a pool of controllers also uses. */
 bool sim_fault_affects_etcd(enum sim_fault_kind kind);
 
@@ -251,7 +251,7 @@ struct sim_resource {
 /* True if the resource has neither a process nor a job. */
 bool sim_is_resource_stopped(const struct sim_resource *resource);
 /* False for a replicated disk whose copy on this node is stale, or may be stale. */
-bool sim_is_drbd_copy_current(const struct sim_resource *resource);
+bool sim_is_replica_current(const struct sim_resource *resource);
 
 struct sim_declaration { /* a resource's port and exclusivity, as the policy declares them */
     char name[SIM_NAME_MAX];
@@ -418,7 +418,7 @@ struct sim {
     enum sim_fault_kind fence; /* whether fencing works, fails or falsely reports success */
     sim_trace_fn *on_trace;    /* callback for trace events; may be NULL */
     void *on_trace_arg;
-    struct { /* availability counters; sim_update_availability_counters brings them up to date */
+    struct {         /* availability counters; sim_update_counters brings them up to date */
         int running; /* number of nodes that serve now */
         bool client; /* the client is served now */
         int64_t since_ms;
@@ -463,10 +463,10 @@ bool sim_is_service_resource(const char *resource);
 bool sim_is_stop_verb(const char *verb);
 
 /* Returns the node's resource of that name, and creates it (down) if necessary; NULL if there are
- * too many. After changing the resource, call sim_recompute_availability. */
-struct sim_resource *sim_node_find_or_add_resource(struct sim_node *node, const char *name);
+ * too many. After changing the resource, call sim_refresh_availability. */
+struct sim_resource *sim_node_ensure_resource(struct sim_node *node, const char *name);
 /* Recomputes which nodes serve, after the caller has changed the model directly. */
-void sim_recompute_availability(struct sim *sim);
+void sim_refresh_availability(struct sim *sim);
 
 /* Declares a resource that a policy's start brings up ("address", "service:postfix"): it is up on
  * the active node, and down after a boot. All other resources are up on every node that is on. Call
@@ -478,15 +478,14 @@ void sim_declare_resource(struct sim *sim, const char *resource, int port, bool 
 /* Marks the configuration as edited: later requests may use changed resource commands. */
 void sim_mark_config_edited(struct sim *sim);
 /* Applies the resource list of a reloaded policy. New resources are down on all nodes. */
-void sim_apply_edited_resource_list(
-    struct sim *sim, const struct sim_declaration *declaration, int count);
+void sim_reload_resources(struct sim *sim, const struct sim_declaration *declaration, int count);
 /* Records that a person or a fence has reported the node as stopped. Resources that run on the node
  * are not blamed on Baton, until the node boots or Baton starts a resource on it. */
-void sim_exempt_node_from_split_brain_check(struct sim *sim, int node);
+void sim_exempt_node(struct sim *sim, int node);
 /* Registers the name of a policy command ("service.start"), so that faults may refer to it. */
-void sim_declare_command_name(struct sim *sim, const char *effect);
+void sim_declare_command(struct sim *sim, const char *effect);
 /* True if a resource is down on the node that the policy requires but can't start. */
-bool sim_is_required_resource_down(const struct sim *sim, int node);
+bool sim_is_requirement_down(const struct sim *sim, int node);
 /* Makes the node serve at the start of the simulation. May be called for several nodes. */
 void sim_set_initially_active(struct sim *sim, int node);
 
@@ -501,11 +500,11 @@ void sim_enable_peer_mode(struct sim *sim, const struct sim_peers *peers);
 /* Gives etcd `total` members, of which `on_node[i]` run on node i. etcd is unavailable without a
  * majority, and to any host that is cut off from the majority. By default no member runs on a
  * node. */
-void sim_set_etcd_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX]);
+void sim_store_set_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX]);
 /* Returns the I/O interface of the daemon on host SIM_CONTROLLER, SIM_CONTROLLER2 or, in peer mode,
  * SIM_NODE + i. Its requests originate from that host. A peer acts only on its own node, and uses
  * that node's clock. */
-struct world *sim_daemon_io_interface(struct sim *sim, int place);
+struct world *sim_daemon_world(struct sim *sim, int place);
 /* Returns a non-zero ID that differs for each simulated host and for each boot of that host. */
 uint32_t sim_machine_boot_id(const struct sim *sim, int place);
 /* True if the daemon at `place` does not respond because it or its machine hangs. */
@@ -520,7 +519,7 @@ const char *sim_host_name(const struct sim *sim, int place);
 enum baton_err sim_inject_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error);
 /* Formats a fault in scenario syntax: `cut("controller", "server01", { one_way = true })`. */
-void sim_fault_format_as_lua(
+void sim_fault_format(
     const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
 /* Formats a fault as a sentence: "the link from controller to server01 is cut". */
 void sim_fault_describe(
@@ -534,20 +533,20 @@ bool sim_step(struct sim *sim, int64_t until_ms);
 /* Handles all events that are due by `until_ms`, and then advances the clock to that time. */
 void sim_run_until(struct sim *sim, int64_t until_ms);
 
-/* sim_update_availability_counters brings the availability counters up to the current time.
+/* sim_update_counters brings the availability counters up to the current time.
  * sim_reset_outage_counters also zeroes the outage, so that startup is not counted. */
-void sim_update_availability_counters(struct sim *sim);
+void sim_update_counters(struct sim *sim);
 void sim_reset_outage_counters(struct sim *sim);
 /* True if the node really serves according to the model, whatever the daemons believe. */
 bool sim_is_node_serving(const struct sim *sim, int node);
 /* True if a command is in transit that its node would still execute, although no caller waits. */
 bool sim_has_orphaned_command(const struct sim *sim);
 /* True while a node works on a systemd job or shuts down. */
-bool sim_has_pending_job_or_shutdown(const struct sim *sim);
+bool sim_has_pending_job(const struct sim *sim);
 /* Saves etcd's content for SIM_ROLL_BACK_STORE. In peer mode each ownership grant also does so. */
-void sim_back_up_etcd_content(struct sim *sim);
+void sim_store_back_up(struct sim *sim);
 /* True if the host `place` can't reach a majority of etcd's members. */
-bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place);
+bool sim_store_is_cut_off(const struct sim *sim, int place);
 /* Returns the simulated etcd's revision, which increases with each change of a key. */
 int64_t sim_store_revision(const struct sim *sim);
 /* True if the simulated etcd responds to no client. */
@@ -557,7 +556,7 @@ bool sim_store_is_unavailable(const struct sim *sim);
 bool sim_guardian_is_dead(const struct sim *sim, int node);
 /* Peer mode: returns the node that etcd records as the owner, regardless of reachability;
  * GROUP_NOBODY if there is none. Stores the current epoch in `*epoch` unless that is NULL. */
-int sim_store_get_group_owner(const struct sim *sim, int64_t *epoch);
+int sim_store_owner(const struct sim *sim, int64_t *epoch);
 
 /* Kills the daemon at `place`, so that its pending requests get no response. Commands in transit
  * still take effect on the nodes. Pending journal records are lost, or become durable if
@@ -566,14 +565,14 @@ int sim_store_get_group_owner(const struct sim *sim, int64_t *epoch);
  * callback of a lost record is called with an error at the next step or by sim_free. */
 void sim_kill_daemon(struct sim *sim, int place, bool keep_records);
 /* Calls the callbacks of the killed daemon's pending journal writes now. */
-void sim_abort_pending_journal_writes(struct sim *sim, int place);
+void sim_abort_journal_writes(struct sim *sim, int place);
 
 /* Returns a hash of the model without the absolute time: nodes, links, active faults, and pending
  * events with their remaining time. Worlds that will behave alike have equal hashes. */
 uint64_t sim_hash_state(const struct sim *sim);
 /* Map an etcd lease ID or revision to a canonical value for the state hash. `arg` is the sim. */
-uint64_t sim_lease_to_hash_input(const void *arg, int64_t lease);
-uint64_t sim_etcd_revision_to_hash_input(const void *arg, int64_t revision);
+uint64_t sim_canonical_lease(const void *arg, int64_t lease);
+uint64_t sim_canonical_revision(const void *arg, int64_t revision);
 
 /* Returns the next number of the splitmix64 generator (Steele, Lea, Flood). */
 uint64_t sim_random(uint64_t *state);

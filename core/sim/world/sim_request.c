@@ -9,7 +9,7 @@
 /* ---- Probes -------------------------------------------------------------------------------- */
 
 /* Returns the host with this name or IP address; SIM_NOWHERE for a floating IP that no node has. */
-static int find_simulated_host(const struct sim *sim, const char *host, size_t len)
+static int find_host(const struct sim *sim, const char *host, size_t len)
 {
     int i;
 
@@ -23,11 +23,11 @@ static int find_simulated_host(const struct sim *sim, const char *host, size_t l
     }
     i = model_find_address(sim, host, len);
     if (i >= 0) {
-        i = find_node_reached_via_floating_ip(sim, &sim->address[i]);
+        i = availability_route_address(sim, &sim->address[i]);
         if (i != GROUP_NOBODY) {
             return SIM_NODE + i;
         }
-        return count_replaced_machines_serving(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
+        return availability_count_replaced(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
     }
     return SIM_GATEWAY;
 }
@@ -41,12 +41,10 @@ static bool is_login_port(const struct sim *sim, int port)
 
 /* Returns the result of connecting to a node's port. With `connect_only` the probe needs only the
  * TCP handshake, which also succeeds for a hung service. */
-static enum event_end get_port_connect_result(
-    const struct sim *sim, int place, int port, bool connect_only)
+static enum event_end connect_result(const struct sim *sim, int place, int port, bool connect_only)
 {
-    return is_login_port(sim, port)
-               ? END_ANSWERED
-               : simulate_connect_to_service_port(sim, place - SIM_NODE, port, connect_only);
+    return is_login_port(sim, port) ? END_ANSWERED
+                                    : ports_connect(sim, place - SIM_NODE, port, connect_only);
 }
 
 enum depth { /* how much a probe requires of the service */
@@ -55,29 +53,28 @@ enum depth { /* how much a probe requires of the service */
     WANTS_WORK, /* the probe needs real work, such as accepting a recipient or rendering a page */
 };
 
-static void start_probe_of_host_and_port(
+static void start_port_probe(
     struct sim *sim, struct event *event, const char *host, size_t len, int port, enum depth depth,
     int64_t response_timeout_ms)
 {
     bool connect_only = depth == WANTS_CONNECTION;
     int64_t delay_ms = sim->probe_ms;
-    int place = find_simulated_host(sim, host, len);
+    int place = find_host(sim, host, len);
 
     event->kind = EVENT_PROBE;
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_host_unresponsive(sim, place) ||
-        !model_send_with_retransmission(sim, event->from, place, &delay_ms)) {
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        !model_send_reliably(sim, event->from, place, &delay_ms)) {
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
-    event->end =
-        (uint8_t)(place >= SIM_NODE ? get_port_connect_result(sim, place, port, connect_only)
-                                    : END_ANSWERED);
+    event->end = (uint8_t)(place >= SIM_NODE ? connect_result(sim, place, port, connect_only)
+                                             : END_ANSWERED);
     if (event->end != END_ANSWERED) {
         event->effect = event->is_query = false;
     } else if (event->effect && sim->n_injected > 0) {
-        struct exec_delays delays = apply_injected_faults_to_request(sim, event);
+        struct exec_delays delays = exec_apply_faults(sim, event);
 
         delay_ms += delays.transit_ms + delays.work_ms;
     }
@@ -104,9 +101,9 @@ static void start_probe_of_host_and_port(
         if (event->deadline_ms < event->began_ms + response_timeout_ms) {
             event->deadline_ms = event->began_ms + response_timeout_ms;
         }
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
-        sim_schedule_request_execution(sim, event, sim->now_ms + delay_ms);
+        sim_schedule_request(sim, event, sim->now_ms + delay_ms);
     }
 }
 
@@ -120,7 +117,7 @@ static void start_tcp_probe(
 
     event->keeps_open = request->u.tcp.stay_connected;
     event->value = event->keeps_open ? port : 0;
-    start_probe_of_host_and_port(
+    start_port_probe(
         sim, event, host, strlen(host), port,
         (expect == NULL && request->u.tcp.send == NULL) || event->keeps_open ? WANTS_CONNECTION
                                                                              : WANTS_GREETING,
@@ -131,7 +128,7 @@ static void start_tcp_probe(
 static void start_ping(struct sim *sim, struct event *event, const char *host)
 {
     int64_t span_ms = event->deadline_ms - sim->now_ms;
-    int place = find_simulated_host(sim, host, strlen(host)), i;
+    int place = find_host(sim, host, strlen(host)), i;
 
     event->kind = EVENT_PROBE;
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
@@ -148,20 +145,20 @@ static void start_ping(struct sim *sim, struct event *event, const char *host)
             return;
         }
     }
-    sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+    sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
 }
 
 /* Returns the state of the resource or port that a probe's held-open connection monitors. */
-static enum event_end get_watched_port_or_process_state(struct sim *sim, const struct event *event)
+static enum event_end watched_state(struct sim *sim, const struct event *event)
 {
     char name[SIM_NAME_MAX];
     const struct sim_resource *resource;
 
     if (event->payload == NULL || event->payload->action[0] == '\0') {
-        return get_port_connect_result(sim, event->to, (int)event->value, true);
+        return connect_result(sim, event->to, (int)event->value, true);
     }
-    resource = exec_split_resource_and_verb(event->payload->action, name) != NULL
-                   ? model_get_or_create_resource(sim, event->node, name)
+    resource = exec_split_action(event->payload->action, name) != NULL
+                   ? model_ensure_resource(sim, event->node, name)
                    : NULL;
     return resource == NULL || resource->up ? END_ANSWERED : END_REFUSED;
 }
@@ -179,14 +176,14 @@ static void start_process_watch(
     event->value = request->u.process.port;
     queue_alloc_payload(event, query != NULL ? query : "");
     if (event->node == GROUP_NOBODY || (query == NULL && event->value == 0)) {
-        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown process");
+        sim_response_end_with_text(sim, event, END_UNKNOWN_TEXT, "unknown process");
         return;
     }
-    event->end = (uint8_t)get_watched_port_or_process_state(sim, event);
-    sim_schedule_request_execution(sim, event, sim->now_ms);
+    event->end = (uint8_t)watched_state(sim, event);
+    sim_schedule_request(sim, event, sim->now_ms);
 }
 
-void close_connections_to_dead_services(struct sim *sim, int node)
+void sim_request_close_connections(struct sim *sim, int node)
 {
     int i;
 
@@ -198,10 +195,10 @@ void close_connections_to_dead_services(struct sim *sim, int node)
             continue; /* a hung daemon gets the result when it resumes */
         }
         if (event->accepted && event->node == node && event->end == END_NO_RESPONSE) {
-            enum event_end end = get_port_connect_result(sim, event->to, (int)event->value, false);
+            enum event_end end = connect_result(sim, event->to, (int)event->value, false);
 
             if (end != END_NO_RESPONSE &&
-                model_send_with_retransmission(sim, event->to, event->from, &transit_ms)) {
+                model_send_reliably(sim, event->to, event->from, &transit_ms)) {
                 event->end = (uint8_t)end;
                 queue_unschedule(sim, event);
                 queue_insert(sim, event, sim->now_ms + transit_ms);
@@ -209,14 +206,14 @@ void close_connections_to_dead_services(struct sim *sim, int node)
             continue;
         }
         if (!event->keeps_open || event->node != node || event->end != END_ANSWERED ||
-            get_watched_port_or_process_state(sim, event) == END_ANSWERED) {
+            watched_state(sim, event) == END_ANSWERED) {
             continue;
         }
         if (event->phase == PHASE_EXECUTE) {
             event->end = END_REFUSED;
         } else if (
             event->phase == PHASE_WAIT &&
-            model_send_with_retransmission(sim, event->to, event->from, &transit_ms)) {
+            model_send_reliably(sim, event->to, event->from, &transit_ms)) {
             event->end = END_CLOSED;
             event->phase = PHASE_RESPOND;
             queue_unschedule(sim, event);
@@ -251,7 +248,7 @@ static void start_http_request(
 {
     const char *query = request->u.http.query, *effect = request->u.http.effect, *host;
     int port, status = request->u.http.expect > 0 ? request->u.http.expect : 200;
-    uint64_t number = event->number; /* start_probe_of_host_and_port may move the event in memory */
+    uint64_t number = event->number; /* start_port_probe may move the event in memory */
     size_t len;
 
     host = parse_url_host(request->u.http.url, &len, &port);
@@ -266,8 +263,7 @@ static void start_http_request(
         memory_replace_string(&event->payload->text, request->u.http.match);
     }
     event->code = (int16_t)status;
-    start_probe_of_host_and_port(
-        sim, event, host, len, port, WANTS_WORK, request->response_timeout_ms);
+    start_port_probe(sim, event, host, len, port, WANTS_WORK, request->response_timeout_ms);
     event = queue_find_event(sim, number);
     if (event->end == END_BROKEN) {
         event->end = END_ANSWERED; /* a broken service responds with status 500 */
@@ -282,7 +278,7 @@ static void start_http_request(
 
 /* ---- Commands, addresses, hooks -------------------------------------------------------------- */
 
-static void send_request_to_node(struct sim *sim, struct event *event, const char *node)
+static void send_to_node(struct sim *sim, struct event *event, const char *node)
 {
     int64_t transit_ms = 0, work_ms = sim->exec_ms,
             timeout_limit_ms = event->deadline_ms - event->began_ms;
@@ -293,36 +289,36 @@ static void send_request_to_node(struct sim *sim, struct event *event, const cha
     event->to = (int8_t)(event->node == GROUP_NOBODY ? event->from : SIM_NODE + event->node);
     if (instance->place >= SIM_NODE && event->to != event->from) {
         event->effect = false;
-        sim_end_request_now(sim, event, END_OTHER_NODE);
+        sim_response_end(sim, event, END_OTHER_NODE);
         return;
     }
     if (model_is_host_unresponsive(sim, event->to) ||
-        !model_send_with_retransmission(sim, event->from, event->to, &transit_ms) ||
+        !model_send_reliably(sim, event->from, event->to, &transit_ms) ||
         transit_ms > timeout_limit_ms ||
         (event->node != GROUP_NOBODY && sim->node[event->node].disk_hangs)) {
         event->effect = false;
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
     if (event->node != GROUP_NOBODY && event->to != event->from && sim->node[event->node].locked) {
         event->effect = event->is_query = false;
-        sim_end_request_now(sim, event, END_LOGIN_DENIED);
+        sim_response_end(sim, event, END_LOGIN_DENIED);
         return;
     }
     if (event->effect && sim->n_injected > 0) {
-        delays = apply_injected_faults_to_request(sim, event);
+        delays = exec_apply_faults(sim, event);
     }
     work_ms += delays.work_ms;
     /* timeout(1) kills a command that is too slow */
     event->effect = event->effect && work_ms <= timeout_limit_ms;
     event->arrives_ms = sim->now_ms + transit_ms + delays.transit_ms;
-    exec_set_command_expiry_on_node(sim, event);
+    exec_set_expiry(sim, event);
     if (event->effect && delays.duplicate_ms > 0 && event->to != event->from) {
         event->arrives_ms += delays.duplicate_ms;
-        event = sim_schedule_duplicate_request(sim, event, event->arrives_ms + work_ms);
+        event = sim_schedule_duplicate(sim, event, event->arrives_ms + work_ms);
         event->arrives_ms -= delays.duplicate_ms;
     }
-    sim_schedule_request_execution(sim, event, event->arrives_ms + work_ms);
+    sim_schedule_request(sim, event, event->arrives_ms + work_ms);
 }
 
 /* Guesses from a program's name which operating system it is for. */
@@ -340,7 +336,7 @@ static enum sim_system guess_program_os(const char *program)
     return suffix != NULL && strcmp(suffix, ".exe") == 0 ? SIM_WINDOWS : SIM_ANY_SYSTEM;
 }
 
-static bool is_program_for_other_os(const struct sim *sim, const struct world_request *request)
+static bool is_foreign_program(const struct sim *sim, const struct world_request *request)
 {
     int node = names_find(NODES_OF(sim), request->u.exec.node);
     enum sim_system system;
@@ -358,7 +354,7 @@ static void start_exec_request(
     const char *effect = request->u.exec.effect, *query = request->u.exec.query;
 
     event->kind = EVENT_EXEC;
-    event->foreign = is_program_for_other_os(sim, request);
+    event->foreign = is_foreign_program(sim, request);
     if (query != NULL && strncmp(query, "status:", 7) == 0) {
         memory_replace_string(&queue_alloc_payload(event, "status")->text, query + 7);
         event->is_query = true;
@@ -372,7 +368,7 @@ static void start_exec_request(
         event->is_query = query != NULL;
         event->effect = query == NULL;
     }
-    send_request_to_node(sim, event, request->u.exec.node);
+    send_to_node(sim, event, request->u.exec.node);
 }
 
 static void start_address_request(
@@ -395,7 +391,7 @@ static void start_address_request(
     queue_alloc_payload(event, action);
     event->payload->text = memory_calloc(1, len);
     snprintf(event->payload->text, len, "%.*s %s", (int)strcspn(address, "/"), address, interface);
-    send_request_to_node(sim, event, request->u.address.node);
+    send_to_node(sim, event, request->u.address.node);
 }
 
 static void start_hook(struct sim *sim, struct event *event, const struct world_request *request)
@@ -417,10 +413,10 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
             event->node = (int8_t)names_find(NODES_OF(sim), request->u.hook.fact[i].value);
         }
     }
-    sim_schedule_request_execution(sim, event, sim->now_ms + sim->exec_ms);
+    sim_schedule_request(sim, event, sim->now_ms + sim->exec_ms);
 }
 
-static void start_fencing_token_request(
+static void start_token_request(
     struct sim *sim, struct event *event, const struct world_request *request)
 {
     bool writes = request->u.fencing_token.op == WORLD_FENCING_TOKEN_WRITE;
@@ -435,10 +431,10 @@ static void start_fencing_token_request(
     }
     if (names_find(NODES_OF(sim), request->u.fencing_token.node) == GROUP_NOBODY) {
         event->effect = false;
-        sim_end_request_now_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
+        sim_response_end_with_text(sim, event, END_UNKNOWN_TEXT, "unknown node name");
         return;
     }
-    send_request_to_node(sim, event, request->u.fencing_token.node);
+    send_to_node(sim, event, request->u.fencing_token.node);
 }
 
 bool sim_request_is_long_poll(const struct event *event)
@@ -471,9 +467,9 @@ uint64_t sim_request_start(
     event->u.done = done;
     event->arg = arg;
     event->instance = (int8_t)(instance - sim->instance);
-    event->from = (int8_t)sim_daemon_get_host(instance);
-    event->deadline_ms = sim_daemon_clock_to_true_time(
-        instance, world_now_ms(&instance->world) + request->timeout_ms);
+    event->from = (int8_t)sim_daemon_host(instance);
+    event->deadline_ms =
+        sim_daemon_to_true_ms(instance, world_now_ms(&instance->world) + request->timeout_ms);
     event->code = -1;
     event->operation_ms = request->operation_ms;
     event->starts = request->starts;
@@ -490,12 +486,12 @@ uint64_t sim_request_start(
         start_ping(sim, event, request->u.ping.host);
         break;
     case WORLD_SSH: /* sshd also responds if it refuses logins */
-        start_probe_of_host_and_port(
+        start_port_probe(
             sim, event, request->u.ssh.node, strlen(request->u.ssh.node), SIM_SSH_PORT,
             WANTS_GREETING, request->response_timeout_ms);
         break;
     case WORLD_MAIL:
-        start_probe_of_host_and_port(
+        start_port_probe(
             sim, event, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port,
             request->u.mail.proto == WORLD_SMTP ? WANTS_WORK : WANTS_GREETING,
             request->response_timeout_ms);
@@ -513,7 +509,7 @@ uint64_t sim_request_start(
         start_hook(sim, event, request);
         break;
     case WORLD_STORE:
-        sim_store_start_etcd_request(sim, event, request);
+        sim_store_start_request(sim, event, request);
         break;
     case WORLD_PEER:
         sim_consent_start_request(sim, event, request);
@@ -522,7 +518,7 @@ uint64_t sim_request_start(
         sim_guardian_start_request(sim, event, request);
         break;
     case WORLD_FENCING_TOKEN:
-        start_fencing_token_request(sim, event, request);
+        start_token_request(sim, event, request);
         break;
     case WORLD_PROCESS:
         start_process_watch(sim, event, request);
@@ -531,7 +527,7 @@ uint64_t sim_request_start(
     case WORLD_POOL:
         event->kind = EVENT_EXEC;
         queue_alloc_payload(event, "");
-        sim_end_request_now_with_text(
+        sim_response_end_with_text(
             sim, event, END_UNKNOWN_TEXT,
             "lease requests can't be simulated without a lease store client");
         break;

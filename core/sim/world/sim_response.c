@@ -12,7 +12,7 @@
 
 /* ---- Results ---- */
 
-static enum world_outcome get_event_outcome(const struct event *event)
+static enum world_outcome event_outcome(const struct event *event)
 {
     switch ((enum event_end)event->end) {
     case END_DONE:
@@ -37,7 +37,7 @@ static enum world_outcome get_event_outcome(const struct event *event)
     }
 }
 
-static void format_address_request_result(const struct event *event, char *text, size_t size)
+static void format_address_result(const struct event *event, char *text, size_t size)
 {
     static const char *const verb[] = {"added to", "removed from", "is on", "announced on"};
     const char *both, *where;
@@ -51,7 +51,7 @@ static void format_address_request_result(const struct event *event, char *text,
 }
 
 /* Returns the detail text of the result: a constant, or a string formatted into `text`. */
-static const char *format_result_detail(
+static const char *format_detail(
     const struct sim *sim, const struct event *event, char *text, size_t size)
 {
     const char *action = event->payload != NULL ? event->payload->action : "";
@@ -61,7 +61,7 @@ static const char *format_result_detail(
     switch ((enum event_end)event->end) {
     case END_DONE:
         if (event->kind == EVENT_ADDRESS) {
-            format_address_request_result(event, text, size);
+            format_address_result(event, text, size);
             return text;
         }
         return event->kind == EVENT_SLEEP ? "slept" : "done";
@@ -116,7 +116,7 @@ static const char *format_result_detail(
         snprintf(text, size, "%s: no", action);
         break;
     case END_REFUSES:
-        exec_split_resource_and_verb(action, resource);
+        exec_split_action(action, resource);
         snprintf(text, size, "%s refuses", resource);
         break;
     case END_FAILS:
@@ -124,7 +124,7 @@ static const char *format_result_detail(
         break;
     case END_ADDRESS_PRESENT:
     case END_ADDRESS_ABSENT:
-        format_address_request_result(event, text, size);
+        format_address_result(event, text, size);
         break;
     }
     return text;
@@ -146,7 +146,7 @@ static void trace_response(
     sim_emit_trace(sim, &trace);
 }
 
-static void fill_peer_mode_result(
+static void fill_peer_result(
     const struct event *event, struct world_result *result, struct world_question *question)
 {
     if (event->kind == EVENT_STORE) {
@@ -178,7 +178,7 @@ static const char *get_http_body(const struct event *event)
 }
 
 /* Frees the event, and passes its result to the request's callback, if there is one. */
-static void free_request_and_call_callback(struct sim *sim, struct event *ending)
+static void complete_request(struct sim *sim, struct event *ending)
 {
     struct event event = *ending;
     struct world_result result = {.out = "", .err = ""};
@@ -188,10 +188,10 @@ static void free_request_and_call_callback(struct sim *sim, struct event *ending
     ending->payload = NULL;
     queue_free_event(sim, ending);
     if (event.u.done != NULL) {
-        result.outcome = get_event_outcome(&event);
+        result.outcome = event_outcome(&event);
         result.code = event.code;
         result.refused = event.end == END_REFUSED;
-        result.detail = format_result_detail(sim, &event, text, sizeof text);
+        result.detail = format_detail(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;
         if (event.end == END_CLOCK) {
             result.out = out;
@@ -201,9 +201,9 @@ static void free_request_and_call_callback(struct sim *sim, struct event *ending
         } else if (event.end == END_DONE && event.payload != NULL && event.payload->out != NULL) {
             result.out = event.payload->out;
             result.out_len = strlen(result.out);
-            exclusion_mark_manual_start_seen(sim, event.node, event.payload->reported);
+            exclusion_mark_seen(sim, event.node, event.payload->reported);
         } else if (event.kind >= EVENT_STORE) {
-            fill_peer_mode_result(&event, &result, &question);
+            fill_peer_result(&event, &result, &question);
         } else if (event.kind == EVENT_PROBE) {
             result.out = get_http_body(&event);
             result.out_len = strlen(result.out);
@@ -231,18 +231,18 @@ void sim_response_set_result(struct event *event, enum event_end end, const char
 
 /* ---- Delivery ---- */
 
-void sim_end_request_now(struct sim *sim, struct event *event, enum event_end end)
+void sim_response_end(struct sim *sim, struct event *event, enum event_end end)
 {
     event->end = (uint8_t)end;
     event->phase = PHASE_RESPOND;
     queue_insert(sim, event, sim->now_ms);
 }
 
-void sim_end_request_now_with_text(
+void sim_response_end_with_text(
     struct sim *sim, struct event *event, enum event_end end, const char *text)
 {
     sim_response_set_result(event, end, "%s", text);
-    sim_end_request_now(sim, event, end);
+    sim_response_end(sim, event, end);
 }
 
 /* True if the request uses an ssh connection, which is closed when its keepalives get no reply. */
@@ -253,7 +253,7 @@ static bool uses_ssh_keepalive(const struct sim *sim, const struct event *event)
            !sim->node[event->to - SIM_NODE].disk_hangs;
 }
 
-void sim_end_request_at_deadline(struct sim *sim, struct event *event, enum event_end end)
+void sim_response_end_at_deadline(struct sim *sim, struct event *event, enum event_end end)
 {
     if (event->u.done == NULL) {
         queue_free_event(sim, event);
@@ -273,8 +273,7 @@ void sim_end_request_at_deadline(struct sim *sim, struct event *event, enum even
 
 /* Moves a request's execution into a new event without a callback, so that it still changes the
  * node after the caller has given up. */
-static void detach_command_from_caller(
-    struct sim *sim, struct event **event, int64_t at_ms, bool parked)
+static void detach_command(struct sim *sim, struct event **event, int64_t at_ms, bool parked)
 {
     uint64_t number = (*event)->number;
     struct event *rest = queue_new_event(sim), *old = queue_find_event(sim, number);
@@ -295,15 +294,15 @@ static void detach_command_from_caller(
     *event = old;
 }
 
-struct event *sim_schedule_duplicate_request(struct sim *sim, struct event *event, int64_t at_ms)
+struct event *sim_schedule_duplicate(struct sim *sim, struct event *event, int64_t at_ms)
 {
     event->phase = PHASE_EXECUTE;
-    detach_command_from_caller(sim, &event, at_ms, false);
+    detach_command(sim, &event, at_ms, false);
     event->effect = true;
     return event;
 }
 
-void sim_schedule_request_execution(struct sim *sim, struct event *event, int64_t at_ms)
+void sim_schedule_request(struct sim *sim, struct event *event, int64_t at_ms)
 {
     event->phase = PHASE_EXECUTE;
     if (at_ms <= event->deadline_ms) {
@@ -314,10 +313,10 @@ void sim_schedule_request_execution(struct sim *sim, struct event *event, int64_
     if (event->effect && event->from != event->to &&
         (event->kind == EVENT_EXEC || event->kind == EVENT_ADDRESS || event->kind == EVENT_STORE ||
          event->kind == EVENT_PROBE)) {
-        detach_command_from_caller(sim, &event, at_ms, false);
+        detach_command(sim, &event, at_ms, false);
     }
     event->effect = false;
-    sim_end_request_at_deadline(sim, event, END_TIMEOUT);
+    sim_response_end_at_deadline(sim, event, END_TIMEOUT);
 }
 
 void sim_response_send(struct sim *sim, struct event *event)
@@ -326,31 +325,31 @@ void sim_response_send(struct sim *sim, struct event *event)
 
     if (event->u.done == NULL) {
         queue_free_event(sim, event);
-    } else if (!model_send_with_retransmission(sim, event->to, event->from, &delay_ms)) {
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+    } else if (!model_send_reliably(sim, event->to, event->from, &delay_ms)) {
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
     } else if (delay_ms == 0 && sim_daemon_is_suspended(sim_daemon_for_event(sim, event))) {
         event->phase = PHASE_RESPOND;
         event->deferred = true;
     } else if (delay_ms == 0) {
-        free_request_and_call_callback(sim, event);
+        complete_request(sim, event);
     } else if (sim->now_ms + delay_ms > event->deadline_ms) {
-        sim_end_request_at_deadline(sim, event, END_TIMEOUT);
+        sim_response_end_at_deadline(sim, event, END_TIMEOUT);
     } else {
         event->phase = PHASE_RESPOND;
         queue_insert(sim, event, sim->now_ms + delay_ms);
     }
 }
 
-static void execute_peer_mode_request(struct sim *sim, struct event *event)
+static void execute_peer_request(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_STORE) {
-        sim_store_execute_etcd_request(sim, event);
+        sim_store_execute_request(sim, event);
     } else if (event->kind == EVENT_PEER) {
         sim_consent_receive_request(sim, event);
     } else if (event->kind == EVENT_GUARD) {
         sim_guardian_handle_request(sim, event);
     } else {
-        sim_read_or_write_fencing_token(sim, event);
+        sim_handle_token_request(sim, event);
         sim_response_send(sim, event);
     }
 }
@@ -358,9 +357,9 @@ static void execute_peer_mode_request(struct sim *sim, struct event *event)
 static void handle_wait_timeout(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_PROBE) {
-        free_request_and_call_callback(sim, event);
+        complete_request(sim, event);
     } else if (event->kind == EVENT_STORE) {
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
     } else {
         sim_consent_on_timeout(sim, event);
     }
@@ -376,30 +375,30 @@ static void execute_request(struct sim *sim, struct event *event)
             return;
         }
         if (hung && event->effect) {
-            detach_command_from_caller(sim, &event, 0, true);
+            detach_command(sim, &event, 0, true);
         }
         event->effect = false;
-        sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+        sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
         return;
     }
     if (event->kind >= EVENT_STORE) {
-        execute_peer_mode_request(sim, event);
+        execute_peer_request(sim, event);
         return;
     }
     if (event->kind != EVENT_PROBE || event->effect || event->is_query) {
         exec_run_request(sim, event);
         /* The command may have powered off its own node, which then can't respond. */
         if (model_is_host_unresponsive(sim, event->to)) {
-            sim_end_request_at_deadline(sim, event, END_NO_RESPONSE);
+            sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
             return;
         }
         if (event->end == END_TIMEOUT) { /* the command hangs */
-            sim_end_request_at_deadline(sim, event, END_TIMEOUT);
+            sim_response_end_at_deadline(sim, event, END_TIMEOUT);
             return;
         }
         if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE &&
             event->code != 3) { /* exit code 3: a power switch did answer, so reply now */
-            sim_end_request_at_deadline(sim, event, END_NO);
+            sim_response_end_at_deadline(sim, event, END_NO);
             return;
         }
     }
@@ -411,7 +410,7 @@ static void execute_request(struct sim *sim, struct event *event)
     sim_response_send(sim, event);
 }
 
-void sim_dispatch_due_event(struct sim *sim, struct event *event)
+void sim_dispatch_event(struct sim *sim, struct event *event)
 {
     const struct sim_instance *instance = sim_daemon_for_event(sim, event);
     /* A local command hangs with the daemon's machine, but not if only the daemon is suspended. */
@@ -421,25 +420,24 @@ void sim_dispatch_due_event(struct sim *sim, struct event *event)
     queue_unschedule(sim, event);
     if (event->kind == EVENT_EXPIRE) {
         sim_store_expire_lease(sim, event);
-    } else if (queue_is_lease_or_guardian_timer(event)) {
+    } else if (queue_is_internal_timer(event)) {
         sim_guardian_on_timer(sim, event);
     } else if (deferred && (event->u.done != NULL || event->kind == EVENT_RECORD)) {
         event->deferred = true;
     } else if (event->kind == EVENT_RECORD) {
-        sim_response_finish_journal_write(sim, event);
+        sim_response_finish_write(sim, event);
     } else if (event->phase == PHASE_EXECUTE) {
         execute_request(sim, event);
     } else if (event->phase == PHASE_WAIT) {
         handle_wait_timeout(sim, event);
     } else {
-        free_request_and_call_callback(sim, event);
+        complete_request(sim, event);
     }
 }
 
 /* ---- Journal writes ---- */
 
-void sim_response_trace_durable_records(
-    struct sim_instance *instance, const struct event_payload *payload)
+void sim_response_trace_records(struct sim_instance *instance, const struct event_payload *payload)
 {
     struct sim_trace trace = {
         .kind = SIM_TRACE_RECORD, .place = instance->place, .node = GROUP_NOBODY};
@@ -450,7 +448,7 @@ void sim_response_trace_durable_records(
     sim_emit_trace(instance->sim, &trace);
 }
 
-void sim_response_finish_journal_write(struct sim *sim, struct event *event)
+void sim_response_finish_write(struct sim *sim, struct event *event)
 {
     struct event finished = *event;
     struct baton_error error = {BATON_IO, ""};
@@ -463,7 +461,7 @@ void sim_response_finish_journal_write(struct sim *sim, struct event *event)
     } else if (!finished.applied && sim_daemon_disk_is_full(instance)) {
         snprintf(error.text, sizeof error.text, "the journal: no space left on device");
     } else if (!finished.applied) {
-        sim_response_trace_durable_records(instance, finished.payload);
+        sim_response_trace_records(instance, finished.payload);
     }
     finished.u.recorded(finished.arg, finished.payload->seq, error.text[0] != '\0' ? &error : NULL);
     queue_free_payload(&finished);
@@ -472,7 +470,7 @@ void sim_response_finish_journal_write(struct sim *sim, struct event *event)
 /* ---- Resuming and postponing requests ---- */
 
 /* Returns the earliest event held up by the daemon's hang or, if it is NULL, by the node's hang. */
-static struct event *find_first_suspended_event(
+static struct event *find_suspended_event(
     struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *first = NULL;
@@ -493,17 +491,17 @@ static struct event *find_first_suspended_event(
     return first;
 }
 
-void sim_resume_requests_after_hang(struct sim *sim, const struct sim_instance *instance, int node)
+void sim_resume_requests(struct sim *sim, const struct sim_instance *instance, int node)
 {
     struct event *event;
 
-    while ((event = find_first_suspended_event(sim, instance, node)) != NULL) {
+    while ((event = find_suspended_event(sim, instance, node)) != NULL) {
         event->deferred = event->parked = false;
         queue_insert(sim, event, sim->now_ms);
     }
 }
 
-struct event *sim_find_next_due_request(struct sim *sim)
+struct event *sim_next_request(struct sim *sim)
 {
     struct sim_queue *queue = sim->queue;
     const struct due *earliest = NULL;
@@ -535,7 +533,7 @@ void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms)
     if (event->at_ms + ms <= event->deadline_ms) {
         queue_insert(sim, event, event->at_ms + ms);
     } else {
-        sim_end_request_at_deadline(
+        sim_response_end_at_deadline(
             sim, event, event->end == END_NO_RESPONSE ? END_NO_RESPONSE : END_TIMEOUT);
     }
 }

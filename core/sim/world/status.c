@@ -19,7 +19,7 @@ static void format_port_status(struct sim *sim, int node, int port, char *text, 
         snprintf(text, size, "stopped: nobody listens");
         return;
     }
-    model_get_or_create_resource(sim, node, resource->name)->port_checked = true;
+    model_ensure_resource(sim, node, resource->name)->port_checked = true;
     if (resource->outside) {
         snprintf(
             text, size, "running: pid 4711 (%s)",
@@ -57,30 +57,28 @@ static void format_resource_status(
 
 /* Returns the resource that a status check names. If the name matches several, as "address" may,
  * the first one that is not stopped represents all. */
-static const struct sim_resource *find_resource_for_status_check(
-    struct sim *sim, int node, const char *item)
+static const struct sim_resource *find_resource(struct sim *sim, int node, const char *item)
 {
     const struct sim_node *at = &sim->node[node];
     const struct sim_resource *found = NULL;
 
     for (int i = 0; i < at->n_resources; i++) {
-        if (model_resource_name_matches(item, at->resource[i].name) &&
+        if (model_resource_matches(item, at->resource[i].name) &&
             (found == NULL || sim_is_resource_stopped(found))) {
             found = &at->resource[i];
         }
     }
     if (found == NULL) {
-        found = model_get_or_create_resource(sim, node, item);
-        update_serving_nodes_and_outage(sim, SERVE_BY_COMMAND);
+        found = model_ensure_resource(sim, node, item);
+        availability_refresh(sim, SERVE_BY_COMMAND);
     }
     return found;
 }
 
-static void format_status_output_line(
-    struct sim *sim, struct event *event, char *item, char *text, size_t size)
+static void format_line(struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     struct sim_node *at = &sim->node[event->node];
-    int version = strip_config_version_suffix(item);
+    int version = edit_model_strip_version(item);
     const struct sim_resource *resource, *seen = NULL;
 
     if (strncmp(item, "port:", 5) == 0) {
@@ -94,15 +92,15 @@ static void format_status_output_line(
         if (at->watcher.grant != 0) {
             snprintf(grant, sizeof grant, " grant=%lld", (long long)at->watcher.grant);
         } else {
-            self_fencing_mark_seen_disarmed(sim, event->node);
+            watcher_mark_seen_disarmed(sim, event->node);
         }
         snprintf(
             text, size, "%s%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", grant,
             at->boots);
         lifecycle_shorten_shutdown(sim, event->node);
-    } else if ((resource = find_resource_for_status_check(sim, event->node, item)) == NULL) {
+    } else if ((resource = find_resource(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many resources");
-    } else if (was_started_by_other_config(resource, version)) {
+    } else if (edit_model_version_differs(resource, version)) {
         snprintf(text, size, "stopped: inactive");
     } else {
         format_resource_status(sim, resource, text, size);
@@ -115,7 +113,7 @@ static void format_status_output_line(
     }
 }
 
-void build_status_check_output(struct sim *sim, struct event *event)
+void status_build_output(struct sim *sim, struct event *event)
 {
     const char *items = event->payload->text;
     size_t size = LINE_MAX_BYTES, used = 0;
@@ -130,7 +128,7 @@ void build_status_check_output(struct sim *sim, struct event *event)
         char item[SIM_NAME_MAX], line[LINE_MAX_BYTES - 16];
 
         snprintf(item, sizeof item, "%.*s", (int)len, items);
-        format_status_output_line(sim, event, item, line, sizeof line);
+        format_line(sim, event, item, line, sizeof line);
         used += (size_t)snprintf(out + used, size - used, "%d %s\n", number, line);
         items += len + (items[len] == ',');
     }

@@ -26,7 +26,7 @@ static int find_key_index(const struct store_content *content, const char *key)
 }
 
 /* Returns the key-value pair with that key, or NULL if the key is absent or deleted. */
-static struct kv_pair *find_key_value_pair(const struct store_content *content, const char *key)
+static struct kv_pair *find_pair(const struct store_content *content, const char *key)
 {
     int at = find_key_index(content, key);
     struct kv_pair *pair = at < content->n_pairs ? content->pair[at] : NULL;
@@ -35,7 +35,7 @@ static struct kv_pair *find_key_value_pair(const struct store_content *content, 
 }
 
 /* Sets a key, or deletes it if `value` is NULL. */
-static void put_or_delete_etcd_key(
+static void write_key(
     struct store_content *content, const char *key, struct kv_value *value, int64_t lease,
     int64_t revision)
 {
@@ -58,7 +58,7 @@ static void put_or_delete_etcd_key(
     content->revision = revision;
 }
 
-static void clear_store_content(struct store_content *content)
+static void clear_content(struct store_content *content)
 {
     for (int i = 0; i < content->n_pairs; i++) {
         kv_pair_unref(content->pair[i]);
@@ -69,9 +69,9 @@ static void clear_store_content(struct store_content *content)
 }
 
 /* Copies the simulated etcd's keys and leases. The copied leases have no expiry timers. */
-static void copy_store_content(struct store_content *to, const struct store_content *from)
+static void copy_content(struct store_content *to, const struct store_content *from)
 {
-    clear_store_content(to);
+    clear_content(to);
     *to = *from;
     to->pair = memory_calloc((size_t)from->n_pairs + 1, sizeof(struct kv_pair *));
     to->lease = memory_calloc((size_t)from->n_leases + 1, sizeof from->lease[0]);
@@ -139,7 +139,7 @@ static void remove_lease(struct sim *sim, struct store_lease *lease)
 
     for (int i = 0; i < now->n_pairs; i++) {
         if (now->pair[i]->lease == lease->id) {
-            put_or_delete_etcd_key(now, now->pair[i]->key, NULL, 0, revision);
+            write_key(now, now->pair[i]->key, NULL, 0, revision);
         }
     }
     queue_stop_timer(sim, &lease->timer);
@@ -148,10 +148,9 @@ static void remove_lease(struct sim *sim, struct store_lease *lease)
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-static bool is_transaction_condition_true(
-    const struct store_content *now, const struct kv_step *step)
+static bool condition_holds(const struct store_content *now, const struct kv_step *step)
 {
-    const struct kv_pair *pair = find_key_value_pair(now, step->key);
+    const struct kv_pair *pair = find_pair(now, step->key);
 
     switch (step->op) {
     case KV_IF_ABSENT:
@@ -168,7 +167,7 @@ static bool is_transaction_condition_true(
     }
 }
 
-static void read_etcd_key_or_prefix(
+static void read_keys(
     const struct store_content *now, const struct kv_step *step, struct kv_answer *answer)
 {
     for (int i = find_key_index(now, step->key); i < now->n_pairs; i++) {
@@ -179,25 +178,25 @@ static void read_etcd_key_or_prefix(
         }
         if (now->pair[i]->value != NULL) {
             now->pair[i]->refs++;
-            kv_answer_append_pair(answer, now->pair[i]);
+            kv_answer_add_pair(answer, now->pair[i]);
         }
     }
 }
 
-static void apply_transaction_step(
+static void apply_step(
     struct store_content *now, const struct kv_step *step, int64_t revision,
     struct kv_answer *answer)
 {
     const struct kv_pair *pair;
 
     if (step->op == KV_PUT) {
-        put_or_delete_etcd_key(now, step->key, step->value, step->number, revision);
+        write_key(now, step->key, step->value, step->number, revision);
     } else if (step->op >= KV_GET) {
-        read_etcd_key_or_prefix(now, step, answer);
-    } else if ((pair = find_key_value_pair(now, step->key)) != NULL) {
+        read_keys(now, step, answer);
+    } else if ((pair = find_pair(now, step->key)) != NULL) {
         bool rebinds = step->op == KV_REBIND;
 
-        put_or_delete_etcd_key(
+        write_key(
             now, step->key, rebinds ? pair->value : NULL, rebinds ? step->number : 0, revision);
     }
 }
@@ -211,34 +210,34 @@ static void run_transaction(
 
     for (step = call->step; step < end; step++) {
         if (step->op < KV_PUT) {
-            holds = holds && is_transaction_condition_true(&store->now, step);
+            holds = holds && condition_holds(&store->now, step);
         } else if (step->op <= KV_REBIND) {
             no_lease =
                 no_lease || (step->number != 0 && !sim_store_find_lease(&store->now, step->number));
-            grants = grants || kv_value_get_if_kind(step->value, KV_OWNER) != NULL;
+            grants = grants || kv_value_get(step->value, KV_OWNER) != NULL;
         }
     }
     answer->no_lease = holds && no_lease;
     answer->done = holds && !no_lease;
     if (answer->done && grants) {
-        copy_store_content(&store->backup, &store->now);
+        copy_content(&store->backup, &store->now);
     }
     for (step = call->step; step < end && !answer->no_lease; step++) {
         if (step->op >= KV_PUT && (step->op != KV_ELSE_GET_ALL) == holds) {
-            apply_transaction_step(&store->now, step, revision, answer);
+            apply_step(&store->now, step, revision, answer);
         }
     }
 }
 
 /* Executes a request on the simulated etcd and fills in `answer`. Invalidates event pointers. */
-static void execute_etcd_request(
+static void execute_request(
     struct sim *sim, const struct kv_call *call, int instance, struct kv_answer *answer)
 {
     struct sim_store *store = sim->store;
     struct store_lease *lease = sim_store_find_lease(&store->now, call->lease);
 
     if (call->kind == KV_READ) {
-        read_etcd_key_or_prefix(&store->now, &call->step[0], answer);
+        read_keys(&store->now, &call->step[0], answer);
     } else if (call->kind == KV_TRANSACTION) {
         run_transaction(store, call, answer);
     } else if (call->kind == KV_GRANT && lease == NULL) {
@@ -255,8 +254,7 @@ static void execute_etcd_request(
 
 /* ---- Network transport ---- */
 
-static bool have_watched_keys_changed(
-    const struct store_content *now, const struct kv_step *watched)
+static bool have_keys_changed(const struct store_content *now, const struct kv_step *watched)
 {
     for (int i = find_key_index(now, watched->key);
          i < now->n_pairs && kv_strip_prefix(now->pair[i]->key, watched->key) != NULL; i++) {
@@ -268,7 +266,7 @@ static bool have_watched_keys_changed(
 }
 
 /* Queues an unanswered etcd request, which is resent as soon as possible, until its deadline. */
-static void queue_etcd_request_for_retry(struct sim *sim, struct event *event)
+static void queue_retry(struct sim *sim, struct event *event)
 {
     event->effect = false;
     if (event->u.done == NULL) {
@@ -280,25 +278,25 @@ static void queue_etcd_request_for_retry(struct sim *sim, struct event *event)
 }
 
 /* Sends a queued etcd request, or answers a watch, if possible now. Invalidates event pointers. */
-static void dispatch_queued_etcd_request(struct sim *sim, struct event *event)
+static void dispatch_request(struct sim *sim, struct event *event)
 {
     const struct kv_call *call = event->payload->call;
     int64_t transit_ms = call->kind == KV_WATCH ? 0 : sim->probe_ms;
 
-    if (sim_store_is_cut_off_from_quorum(sim, event->from)) {
+    if (sim_store_is_cut_off(sim, event->from)) {
         return;
     }
     if (call->kind != KV_WATCH) {
         if (!sim_daemon_is_suspended(sim_daemon_for_event(sim, event)) &&
-            model_send_with_retransmission(sim, event->from, SIM_STORE, &transit_ms)) {
+            model_send_reliably(sim, event->from, SIM_STORE, &transit_ms)) {
             event->effect = kv_call_is_write(call);
             queue_unschedule(sim, event);
-            sim_schedule_request_execution(sim, event, sim->now_ms + transit_ms);
+            sim_schedule_request(sim, event, sim->now_ms + transit_ms);
         }
     } else if (
-        have_watched_keys_changed(&sim->store->now, &call->step[0]) &&
+        have_keys_changed(&sim->store->now, &call->step[0]) &&
         model_is_link_up(sim, event->from, SIM_STORE) &&
-        model_send_with_retransmission(sim, SIM_STORE, event->from, &transit_ms) &&
+        model_send_reliably(sim, SIM_STORE, event->from, &transit_ms) &&
         sim->now_ms + transit_ms <= event->deadline_ms) {
         event->end = END_ANSWERED;
         event->phase = PHASE_RESPOND;
@@ -307,20 +305,20 @@ static void dispatch_queued_etcd_request(struct sim *sim, struct event *event)
     }
 }
 
-void sim_store_retry_etcd_requests(struct sim *sim)
+void sim_store_retry_requests(struct sim *sim)
 {
     for (int i = 0; !sim->store->lost && i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
         if (event->phase == PHASE_WAIT && event->kind == EVENT_STORE &&
             model_is_link_up(sim, event->from, SIM_STORE)) {
-            dispatch_queued_etcd_request(sim, event);
+            dispatch_request(sim, event);
         }
     }
 }
 
 /* Updates the cached active node and epoch, and wakes the waiting etcd requests. */
-static void refresh_owner_and_retry_requests(struct sim *sim)
+static void propagate_change(struct sim *sim)
 {
     struct sim_store *store = sim->store;
 
@@ -328,9 +326,8 @@ static void refresh_owner_and_retry_requests(struct sim *sim)
     store->epoch = 0;
     for (int i = 0; i < store->now.n_pairs; i++) {
         const struct kv_pair *pair = store->now.pair[i];
-        const struct kv_owner *ownership = kv_value_get_if_kind(pair->value, KV_OWNER);
-        const char *text = kv_value_get_if_kind(pair->value, KV_TEXT),
-                   *name = strchr(pair->key, '/');
+        const struct kv_owner *ownership = kv_value_get(pair->value, KV_OWNER);
+        const char *text = kv_value_get(pair->value, KV_TEXT), *name = strchr(pair->key, '/');
 
         if (ownership != NULL) {
             store->owner = names_find(NODES_OF(sim), ownership->owner);
@@ -338,10 +335,10 @@ static void refresh_owner_and_retry_requests(struct sim *sim)
             store->epoch = strtoll(text, NULL, 10);
         }
     }
-    sim_store_retry_etcd_requests(sim);
+    sim_store_retry_requests(sim);
 }
 
-void sim_store_start_etcd_request(
+void sim_store_start_request(
     struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_STORE;
@@ -349,59 +346,59 @@ void sim_store_start_etcd_request(
     event->to = SIM_STORE;
     queue_alloc_payload(event, "")->call = request->u.store.call;
     event->payload->call->refs++;
-    queue_etcd_request_for_retry(sim, event);
+    queue_retry(sim, event);
     if (!sim->store->lost) {
-        dispatch_queued_etcd_request(sim, event);
+        dispatch_request(sim, event);
     }
 }
 
-void sim_store_execute_etcd_request(struct sim *sim, struct event *event)
+void sim_store_execute_request(struct sim *sim, struct event *event)
 {
     int64_t revision = sim->store->now.revision;
     uint64_t number = event->number;
 
     if (sim->store->lost) {
-        queue_etcd_request_for_retry(sim, event);
+        queue_retry(sim, event);
         return;
     }
     event->effect = false;
     event->end = END_ANSWERED;
-    execute_etcd_request(sim, event->payload->call, event->instance, &event->payload->answer);
+    execute_request(sim, event->payload->call, event->instance, &event->payload->answer);
     if (sim->store->now.revision != revision) {
-        refresh_owner_and_retry_requests(sim);
+        propagate_change(sim);
     }
     event = queue_find_event(sim, number);
     if (model_is_link_up(sim, event->from, SIM_STORE)) {
         sim_response_send(sim, event);
     } else {
         kv_answer_fini(&event->payload->answer);
-        queue_etcd_request_for_retry(sim, event);
+        queue_retry(sim, event);
     }
 }
 
 void sim_store_expire_lease(struct sim *sim, struct event *event)
 {
     remove_lease(sim, sim_store_find_lease(&sim->store->now, event->value));
-    refresh_owner_and_retry_requests(sim);
+    propagate_change(sim);
 }
 
 /* ---- Destruction, membership and faults ---- */
 
 void sim_store_free(struct sim *sim)
 {
-    clear_store_content(&sim->store->now);
-    clear_store_content(&sim->store->backup);
+    clear_content(&sim->store->now);
+    clear_content(&sim->store->backup);
     memory_free(sim->store);
 }
 
-void sim_set_etcd_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX])
+void sim_store_set_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX])
 {
     sim->store->n_members = total;
     memcpy(sim->store->on_node, on_node, sizeof sim->store->on_node);
 }
 
 /* For `place` SIM_STORE, links are ignored: only etcd members on dead or hung nodes are missing. */
-bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place)
+bool sim_store_is_cut_off(const struct sim *sim, int place)
 {
     const struct sim_store *store = sim->store;
     int missing = 0;
@@ -427,13 +424,13 @@ static void begin_raft_term(struct sim *sim, bool keep_expiry)
 
         set_lease_expiry(sim, lease, sim->now_ms + (keep_expiry ? left_ms : lease->ttl_ms));
     }
-    refresh_owner_and_retry_requests(sim);
+    propagate_change(sim);
 }
 
-static void update_store_availability(struct sim *sim, bool late)
+static void update_availability(struct sim *sim, bool late)
 {
     struct sim_store *store = sim->store;
-    bool lost = store->forced_lost || sim_store_is_cut_off_from_quorum(sim, SIM_STORE);
+    bool lost = store->forced_lost || sim_store_is_cut_off(sim, SIM_STORE);
 
     if (lost != store->lost) {
         store->lost = lost;
@@ -443,7 +440,7 @@ static void update_store_availability(struct sim *sim, bool late)
 
 void sim_store_update_quorum(struct sim *sim)
 {
-    update_store_availability(sim, false);
+    update_availability(sim, false);
 }
 
 void sim_store_apply_fault(struct sim *sim, enum sim_fault_kind kind)
@@ -452,19 +449,19 @@ void sim_store_apply_fault(struct sim *sim, enum sim_fault_kind kind)
 
     if (kind != SIM_ROLL_BACK_STORE) {
         store->forced_lost = kind == SIM_LOSE_STORE;
-        update_store_availability(sim, kind == SIM_RESTORE_STORE_LATE);
+        update_availability(sim, kind == SIM_RESTORE_STORE_LATE);
         return;
     }
     for (int i = 0; i < store->now.n_leases; i++) {
         queue_stop_timer(sim, &store->now.lease[i].timer);
     }
-    copy_store_content(&store->now, &store->backup);
+    copy_content(&store->now, &store->backup);
     begin_raft_term(sim, false);
 }
 
-void sim_back_up_etcd_content(struct sim *sim)
+void sim_store_back_up(struct sim *sim)
 {
-    copy_store_content(&sim->store->backup, &sim->store->now);
+    copy_content(&sim->store->backup, &sim->store->now);
 }
 
 int64_t sim_store_revision(const struct sim *sim)
@@ -477,7 +474,7 @@ bool sim_store_is_unavailable(const struct sim *sim)
     return sim->store->lost;
 }
 
-int sim_store_get_group_owner(const struct sim *sim, int64_t *epoch)
+int sim_store_owner(const struct sim *sim, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = sim->store->epoch;

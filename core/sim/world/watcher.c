@@ -19,7 +19,7 @@ static bool is_on_windows(const struct sim *sim, int node)
     return sim->node[node].system == SIM_WINDOWS;
 }
 
-static int64_t self_fencing_lease_expiry_ms(const struct sim *sim, int node)
+static int64_t lease_expiry_ms(const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
     int64_t since_ms = w->echoed_ms > w->share_ms ? w->echoed_ms : w->share_ms;
@@ -32,23 +32,23 @@ static int64_t self_fencing_lease_expiry_ms(const struct sim *sim, int node)
                : since_ms + (int64_t)((double)w->lease_ms / (1 + sim->node[node].drift_ppm / 1e6));
 }
 
-bool self_fencing_expired_while_hung(const struct sim *sim, int node)
+bool watcher_is_overdue(const struct sim *sim, int node)
 {
-    return sim->node[node].hung && self_fencing_lease_expiry_ms(sim, node) <= sim->now_ms;
+    return sim->node[node].hung && lease_expiry_ms(sim, node) <= sim->now_ms;
 }
 
-void self_fencing_disarm(struct sim_watcher *w)
+void watcher_disarm(struct sim_watcher *w)
 {
     w->grant = w->hung_ms = w->stop_ms = 0;
     w->renews = w->kills = false;
 }
 
-void inject_self_fencing_watcher_hang(struct sim *sim, int node)
+void watcher_hang(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
     if (w->grant != 0 && is_on_windows(sim, node)) {
-        self_fencing_disarm(w);
+        watcher_disarm(w);
         w->died_unseen = true;
     } else if (w->grant != 0 && w->hung_ms == 0) {
         w->hung_ms = sim->now_ms;
@@ -62,7 +62,7 @@ static bool can_reach_controller(const struct sim *sim, int node)
     return !back->cut && back->loss == 0 && back->delay_ms == 0;
 }
 
-void self_fencing_mark_seen_disarmed(struct sim *sim, int node)
+void watcher_mark_seen_disarmed(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
@@ -84,7 +84,7 @@ static void stop_movable_resources(struct sim *sim, int node, bool kill)
     }
 }
 
-void self_fencing_on_lease_expiry(struct sim *sim, int node)
+void watcher_handle_expiry(struct sim *sim, int node)
 {
     struct sim_trace trace = {
         .kind = SIM_TRACE_SELF_FENCED, .node = node, .up = sim->node[node].hung};
@@ -100,11 +100,11 @@ void self_fencing_on_lease_expiry(struct sim *sim, int node)
     sim_emit_trace(sim, &trace);
 }
 
-int64_t self_fencing_renew_or_schedule_stop(struct sim *sim, int node)
+int64_t watcher_update(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
     bool works = w->grant != 0 && w->hung_ms == 0 && !sim->node[node].hung;
-    bool uses_share = works && !w->stopping && model_is_file_share_usable(sim, node);
+    bool uses_share = works && !w->stopping && model_is_share_usable(sim, node);
 
     w->share_ms = w->renews ? sim->now_ms : w->share_ms;
     w->renews = uses_share && w->grant > w->attempt;
@@ -121,12 +121,11 @@ int64_t self_fencing_renew_or_schedule_stop(struct sim *sim, int node)
     if (sim->node[node].hung) {
         return GROUP_NEVER_MS;
     }
-    return w->stop_ms != 0 && w->stop_ms < self_fencing_lease_expiry_ms(sim, node)
-               ? w->stop_ms
-               : self_fencing_lease_expiry_ms(sim, node);
+    return w->stop_ms != 0 && w->stop_ms < lease_expiry_ms(sim, node) ? w->stop_ms
+                                                                      : lease_expiry_ms(sim, node);
 }
 
-bool self_fencing_may_disarm(const struct sim *sim, int node)
+bool watcher_may_disarm(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
 
@@ -140,23 +139,23 @@ bool self_fencing_may_disarm(const struct sim *sim, int node)
            (!sim->node[node].share_cut && model_is_link_up(sim, SIM_NODE + node, SIM_SHARE));
 }
 
-void self_fencing_handle_timer(struct sim *sim, int node)
+void watcher_handle_timer(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
-    if (self_fencing_lease_expiry_ms(sim, node) <= sim->now_ms) {
-        self_fencing_on_lease_expiry(sim, node);
+    if (lease_expiry_ms(sim, node) <= sim->now_ms) {
+        watcher_handle_expiry(sim, node);
     }
     if (w->stop_ms == 0 || w->stop_ms > sim->now_ms) {
         return;
     }
     if (!w->stopping) {
-        w->kill_ms = (sim->now_ms + self_fencing_lease_expiry_ms(sim, node)) / 2;
+        w->kill_ms = (sim->now_ms + lease_expiry_ms(sim, node)) / 2;
     }
     stop_movable_resources(sim, node, w->kills || sim->now_ms >= w->kill_ms);
-    if (self_fencing_may_disarm(sim, node) &&
-        (is_on_windows(sim, node) || lifecycle_flush_cached_writes(sim, node))) {
-        self_fencing_disarm(w);
+    if (watcher_may_disarm(sim, node) &&
+        (is_on_windows(sim, node) || lifecycle_flush_writes(sim, node))) {
+        watcher_disarm(w);
     } else if (!is_on_windows(sim, node) && w->grant > w->attempt && sim->now_ms >= w->kill_ms) {
         w->stopping = false;
     }
@@ -172,8 +171,7 @@ struct watcher_request {
     char *rest;
 };
 
-static bool parse_self_fencing_request(
-    const struct sim *sim, char *text, struct watcher_request *request)
+static bool parse_request(const struct sim *sim, char *text, struct watcher_request *request)
 {
     char name[GROUP_NAME_MAX], *at = text != NULL ? strchr(text, ' ') : NULL;
 
@@ -189,12 +187,12 @@ static bool parse_self_fencing_request(
     return request->node != GROUP_NOBODY;
 }
 
-static bool request_verb_starts_with(const struct watcher_request *request, const char *verb)
+static bool has_verb(const struct watcher_request *request, const char *verb)
 {
     return strncmp(request->verb, verb, strlen(verb)) == 0;
 }
 
-static bool request_lists_lease_number(const struct watcher_request *request, int64_t grant)
+static bool lists_lease(const struct watcher_request *request, int64_t grant)
 {
     char text[24];
 
@@ -202,7 +200,7 @@ static bool request_lists_lease_number(const struct watcher_request *request, in
     return grant != 0 && strstr(request->rest, text) != NULL;
 }
 
-static void fail_self_fencing_request(struct event *event, int16_t code)
+static void fail_request(struct event *event, int16_t code)
 {
     event->end = END_FAILS;
     event->code = code;
@@ -210,17 +208,17 @@ static void fail_self_fencing_request(struct event *event, int16_t code)
 
 /* True if Windows self-fencing has failed unnoticed: its watcher died, or a process survived the
  * kill on a node that can't tell the controller. */
-static bool did_windows_self_fencing_fail_silently(const struct sim *sim, int node)
+static bool has_failed_silently(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     bool reports = can_reach_controller(sim, node) && !at->hung && !at->locked &&
                    model_is_link_up(sim, sim->controller_place, SIM_NODE + node);
 
-    return is_on_windows(sim, node) && at->on && !self_fencing_may_disarm(sim, node) &&
+    return is_on_windows(sim, node) && at->on && !watcher_may_disarm(sim, node) &&
            (at->watcher.died_unseen || (at->watcher.kills && !reports));
 }
 
-static void revoke_or_confirm_remote_lease(
+static void handle_remote_request(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[request->node].watcher;
@@ -228,30 +226,29 @@ static void revoke_or_confirm_remote_lease(
     if (!model_is_link_up(sim, SIM_NODE + event->node, SIM_SHARE)) {
         event->end = END_TIMEOUT;
     } else if (
-        !model_is_file_share_usable(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
-        !request_lists_lease_number(request, w->last_created)) {
-        fail_self_fencing_request(event, 1);
-    } else if (!request_verb_starts_with(request, "confirm")) {
-        w->drilled = request_verb_starts_with(request, "drill") ? request->number : w->drilled;
+        !model_is_share_usable(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
+        !lists_lease(request, w->last_created)) {
+        fail_request(event, 1);
+    } else if (!has_verb(request, "confirm")) {
+        w->drilled = has_verb(request, "drill") ? request->number : w->drilled;
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
         event->applied = true;
     } else if (w->attempt < request->number) {
-        fail_self_fencing_request(event, 3);
-    } else if (did_windows_self_fencing_fail_silently(sim, request->node)) {
+        fail_request(event, 3);
+    } else if (has_failed_silently(sim, request->node)) {
         sim->beyond_watcher = true;
     }
     snprintf(event->payload->out, OUTPUT_MAX, "done");
 }
 
-static void arm_self_fencing_watcher(
-    struct sim *sim, struct event *event, const struct watcher_request *request)
+static void arm_watcher(struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
 
     if (w->grant != 0) {
         w->grant = request->number > w->grant ? request->number : w->grant;
-    } else if (!model_is_file_share_usable(sim, event->node) || sim->node[event->node].shuts_down) {
-        fail_self_fencing_request(event, 1);
+    } else if (!model_is_share_usable(sim, event->node) || sim->node[event->node].shuts_down) {
+        fail_request(event, 1);
     } else {
         w->grant = w->last_created = request->number;
         w->lease_ms = request->lease_ms;
@@ -261,25 +258,25 @@ static void arm_self_fencing_watcher(
     }
 }
 
-static void arm_renew_or_disarm_own_watcher(
+static void handle_local_request(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
     int64_t stamp_ms = strtoll(request->rest, NULL, 10) - STAMP_BASE;
 
-    if (request_verb_starts_with(request, "arm")) {
-        arm_self_fencing_watcher(sim, event, request);
-    } else if (request_verb_starts_with(request, "disarm")) {
+    if (has_verb(request, "arm")) {
+        arm_watcher(sim, event, request);
+    } else if (has_verb(request, "disarm")) {
         w->stopping = w->stopping && w->grant != 0;
         if (!w->stopping && w->grant <= request->number) {
-            self_fencing_disarm(w);
+            watcher_disarm(w);
         }
     } else if (w->grant != 0 && w->grant <= request->number && stamp_ms >= w->echoed_ms) {
         w->echoed_ms = stamp_ms;
         w->was_seen = true;
     }
     if (w->grant == 0) {
-        self_fencing_mark_seen_disarmed(sim, event->node);
+        watcher_mark_seen_disarmed(sim, event->node);
         snprintf(event->payload->out, OUTPUT_MAX, "none");
     } else {
         snprintf(
@@ -289,25 +286,25 @@ static void arm_renew_or_disarm_own_watcher(
     }
 }
 
-bool self_fencing_handle_request(struct sim *sim, struct event *event)
+bool watcher_handle_request(struct sim *sim, struct event *event)
 {
     struct watcher_request request;
 
     if (strncmp(event->payload->action, "watcher.", 8) != 0 || event->node == GROUP_NOBODY ||
-        !parse_self_fencing_request(sim, event->payload->text, &request)) {
+        !parse_request(sim, event->payload->text, &request)) {
         return false;
     }
     event->payload->out = memory_calloc(1, OUTPUT_MAX);
-    (request.node == event->node ? arm_renew_or_disarm_own_watcher
-                                 : revoke_or_confirm_remote_lease)(sim, event, &request);
-    lifecycle_update_next_job_time(sim);
+    (request.node == event->node ? handle_local_request
+                                 : handle_remote_request)(sim, event, &request);
+    lifecycle_update(sim);
     return true;
 }
 
-uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node)
+uint64_t watcher_hash(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
-    int64_t left_ms = self_fencing_lease_expiry_ms(sim, node) - sim->now_ms;
+    int64_t left_ms = lease_expiry_ms(sim, node) - sim->now_ms;
 
     if (w->last_created == 0) {
         return hash;

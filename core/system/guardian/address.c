@@ -65,7 +65,7 @@ static int read_netlink_ack(int fd)
     return -answer.error.error;
 }
 
-void address_enable_promote_secondaries(unsigned index)
+void address_promote_secondaries(unsigned index)
 {
     struct set_promote message = {
         .head =
@@ -85,8 +85,7 @@ void address_enable_promote_secondaries(unsigned index)
     }
 }
 
-static bool is_socket_bound_to_address(
-    const struct inet_diag_msg *found, int family, const unsigned char *bytes)
+static bool is_bound_to(const struct inet_diag_msg *found, int family, const unsigned char *bytes)
 {
     static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
     const unsigned char *local = (const unsigned char *)found->id.idiag_src;
@@ -100,7 +99,7 @@ static bool is_socket_bound_to_address(
 
 /* Destroys the TCP sockets bound to the address. Netlink fds[0] lists them, fds[1] destroys
  * them. */
-static void destroy_sockets_of_address(
+static void destroy_sockets(
     const int fds[2], int socket_family, int family, const unsigned char *bytes)
 {
     struct socket_request message = {
@@ -136,7 +135,7 @@ static void destroy_sockets_of_address(
                 return;
             }
             memcpy(&found, buffer + at + NLMSG_HDRLEN, sizeof found);
-            if (is_socket_bound_to_address(&found, family, bytes)) {
+            if (is_bound_to(&found, family, bytes)) {
                 message.request.id = found.id;
                 send(fds[1], &message, sizeof message, 0);
             }
@@ -153,9 +152,9 @@ void address_reset_connections(int family, const unsigned char *bytes)
     }
     if (fds[0] >= 0 && fds[1] >= 0) {
         /* An IPv6 socket may also carry IPv4 connections. */
-        destroy_sockets_of_address(fds, AF_INET6, family, bytes);
+        destroy_sockets(fds, AF_INET6, family, bytes);
         if (family == AF_INET) {
-            destroy_sockets_of_address(fds, AF_INET, family, bytes);
+            destroy_sockets(fds, AF_INET, family, bytes);
         }
     }
     for (int i = 0; i < 2; i++) {
@@ -167,8 +166,7 @@ void address_reset_connections(int family, const unsigned char *bytes)
 
 /* Sends one RTM_DELADDR, and returns 0 or an errno. The kernel matches an IPv4 address regardless
  * of `prefix`, but an IPv6 address only with the right prefix length. */
-static int send_delete_address(
-    int fd, unsigned index, int family, const unsigned char *bytes, int prefix)
+static int send_delete(int fd, unsigned index, int family, const unsigned char *bytes, int prefix)
 {
     size_t len = family == AF_INET6 ? 16 : 4;
     struct delete_address message = {
@@ -188,8 +186,7 @@ static int send_delete_address(
     return read_netlink_ack(fd);
 }
 
-static int delete_address_with_any_prefix(
-    int fd, unsigned index, const char *address, bool *removed)
+static int delete_address(int fd, unsigned index, const char *address, bool *removed)
 {
     unsigned char bytes[16];
     int family, prefix, failed = 0;
@@ -198,22 +195,22 @@ static int delete_address_with_any_prefix(
         return EINVAL;
     }
     if (family == AF_INET6) { /* An interface has an IPv6 address at most once. */
-        failed = send_delete_address(fd, index, family, bytes, prefix);
+        failed = send_delete(fd, index, family, bytes, prefix);
         for (prefix = 128; prefix >= 0 && failed == EADDRNOTAVAIL; prefix--) {
-            failed = send_delete_address(fd, index, family, bytes, prefix);
+            failed = send_delete(fd, index, family, bytes, prefix);
         }
         *removed = failed == 0;
     } else {
-        address_enable_promote_secondaries(index);
+        address_promote_secondaries(index);
         for (int i = 0; i < ADDRESS_SAME_MAX && failed == 0; i++) {
-            failed = send_delete_address(fd, index, family, bytes, prefix);
+            failed = send_delete(fd, index, family, bytes, prefix);
             *removed = *removed || failed == 0;
         }
     }
     return failed == EADDRNOTAVAIL || failed == ENODEV ? 0 : failed;
 }
 
-int address_remove_from_interface(const char *address, const char *interface, bool *removed)
+int address_remove(const char *address, const char *interface, bool *removed)
 {
     unsigned index = if_nametoindex(interface);
     int fd, failed;
@@ -226,7 +223,7 @@ int address_remove_from_interface(const char *address, const char *interface, bo
     if (fd < 0) {
         return errno;
     }
-    failed = delete_address_with_any_prefix(fd, index, address, removed);
+    failed = delete_address(fd, index, address, removed);
     close(fd);
     return failed;
 }

@@ -8,7 +8,7 @@
  * addresses of a subnet together with the first one. The setting stays: another group may be about
  * to remove its address. Unlike /proc/sys, netlink is writable under ProtectKernelTunables=.
  * Errors are ignored, because the address must be removed in any case. */
-void address_enable_promote_secondaries(unsigned index);
+void address_promote_secondaries(unsigned index);
 
 /* Resets the TCP connections with the local address `bytes`, so that their clients reconnect. Call
  * this before the address is removed: the kernel can't send from it afterwards. Listening sockets
@@ -18,6 +18,6 @@ void address_reset_connections(int family, const unsigned char *bytes);
 /* Removes only `address` from `interface`, whatever prefix length it has there. Returns 0 (also
  * if the address or the interface does not exist), or an errno. Sets `removed` if the address
  * existed. */
-int address_remove_from_interface(const char *address, const char *interface, bool *removed);
+int address_remove(const char *address, const char *interface, bool *removed);
 
 #endif

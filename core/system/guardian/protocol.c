@@ -12,7 +12,7 @@ static bool is_nul_terminated(const char *text, size_t size)
     return memchr(text, 0, size) != NULL;
 }
 
-const char *guardian_split_ip_and_interface(char *value)
+const char *guardian_split_address(char *value)
 {
     char *blank = strchr(value, ' ');
 
@@ -32,9 +32,9 @@ static const char *validate_stop_commands(const char *list, size_t size)
     if (memchr(list, 0, size) != list + size - 1) {
         return "a request whose list of stop commands has the wrong length";
     }
-    while (stop_list_read_header_line(&list, &line)) {
+    while (stop_list_read_header(&list, &line)) {
         if (strcmp(line.key, "address") == 0 &&
-            (guardian_split_ip_and_interface(line.value)[0] == 0 ||
+            (guardian_split_address(line.value)[0] == 0 ||
              !guardian_parse_cidr(line.value, &family, bytes, &prefix_len))) {
             return "a floating address without a prefix length or an interface";
         }

@@ -105,7 +105,7 @@ bool guardian_request_init(
     struct guardian_request *request, enum guardian_op op, uint64_t number, const char *group);
 
 /* Splits "CIDR INTERFACE" in place, and returns the interface; "" if there is none. */
-const char *guardian_split_ip_and_interface(char *value);
+const char *guardian_split_address(char *value);
 
 /* Parses "10.9.0.100/24" or "fd00::9/64" into the family (AF_INET or AF_INET6), 4 or 16 bytes and
  * the prefix length. Returns false if `text` is invalid. */

@@ -40,7 +40,7 @@ struct runner {
 
 /* ---- Running programs -------------------------------------------------------------------- */
 
-static void free_running_program(struct running *program)
+static void free_program(struct running *program)
 {
     DL_DELETE(program->runner->programs, program);
     event_free(program->readable);
@@ -51,14 +51,14 @@ static void free_running_program(struct running *program)
 static void kill_program(struct running *program)
 {
     if (program->reaped) {
-        reaper_kill_program_tree(program->pid);
+        reaper_kill(program->pid);
     } else {
         program->sweep = true;
-        spawn_kill_process_group(program->pid);
+        spawn_kill_group(program->pid);
     }
 }
 
-static void on_request_to_kill_program(evutil_socket_t fd, short what, void *arg)
+static void on_kill_request(evutil_socket_t fd, short what, void *arg)
 {
     struct running *program = arg;
     char command;
@@ -102,14 +102,14 @@ static void on_child_exit(evutil_socket_t number, short what, void *arg)
 
             send_exit_status(
                 program->link, exited ? info.si_status : -1, exited ? 0 : info.si_status);
-            free_running_program(program);
+            free_program(program);
         }
     }
 }
 
 /* ---- Requests from batond ---------------------------------------------------------------- */
 
-static void close_descriptors_in_array(const int *fd, int n)
+static void close_descriptors(const int *fd, int n)
 {
     int i;
 
@@ -121,7 +121,7 @@ static void close_descriptors_in_array(const int *fd, int n)
 /* Fills `env` with the runner's default environment and the variables of the request. */
 static void build_environment(const struct runner_call *call, const char **env, size_t size)
 {
-    const char *const *own = spawn_build_default_environment();
+    const char *const *own = spawn_default_environment();
     size_t n = 0, i;
 
     for (i = 0; own[i] != NULL && n + 1 < size; i++) {
@@ -159,17 +159,17 @@ static void start_program(struct runner *runner, const struct runner_call *call,
         free(program);
     } else {
         DL_APPEND(runner->programs, program);
-        program->readable = event_new(
-            runner->base, program->link, EV_READ | EV_PERSIST, on_request_to_kill_program, program);
+        program->readable =
+            event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_kill_request, program);
         if (event_add(program->readable, NULL) != 0) {
             kill_program(program);
         }
     }
-    close_descriptors_in_array(fd, RUNNER_LINK);
+    close_descriptors(fd, RUNNER_LINK);
 }
 
 /* Copies the file descriptors that came with `message` into `fd`, and returns their number. */
-static int extract_passed_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
+static int extract_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
     size_t len;
@@ -214,12 +214,12 @@ static void on_request_readable(evutil_socket_t from, short what, void *arg)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    n = got > 0 ? extract_passed_descriptors(&message, fd) : 0;
+    n = got > 0 ? extract_descriptors(&message, fd) : 0;
     if (n == RUNNER_DESCRIPTORS && runner_parse_request(data, (size_t)got, &call)) {
         start_program(caller->runner, &call, fd);
         return;
     }
-    close_descriptors_in_array(fd, n);
+    close_descriptors(fd, n);
     close_connection(caller); /* EOF, or a malformed request */
 }
 
@@ -249,7 +249,7 @@ static void on_listener_readable(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Event loop -------------------------------------------------------------------------- */
 
-static bool watch_sigchld_and_socket(struct runner *runner, int fd)
+static bool add_events(struct runner *runner, int fd)
 {
     runner->ended = evsignal_new(runner->base, SIGCHLD, on_child_exit, runner);
     if (event_add(runner->ended, NULL) != 0) {
@@ -263,7 +263,7 @@ static bool watch_sigchld_and_socket(struct runner *runner, int fd)
     return event_add(runner->listener, NULL) == 0;
 }
 
-enum baton_err runner_serve_spawn_requests(int fd, bool listens, struct baton_error *error)
+enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
 {
     struct runner runner = {.base = event_base_new(), .listens = listens};
     struct running *program, *next;
@@ -273,7 +273,7 @@ enum baton_err runner_serve_spawn_requests(int fd, bool listens, struct baton_er
         return baton_fail(error, BATON_IO, "can't start the event loop: %s", strerror(errno));
     }
     signal(SIGPIPE, SIG_IGN);
-    if (!watch_sigchld_and_socket(&runner, fd)) {
+    if (!add_events(&runner, fd)) {
         err =
             baton_fail(error, BATON_IO, "can't wait for requests from batond: %s", strerror(errno));
     } else {
@@ -285,7 +285,7 @@ enum baton_err runner_serve_spawn_requests(int fd, bool listens, struct baton_er
         if (program->reaped) {
             kill_program(program);
         }
-        free_running_program(program);
+        free_program(program);
     }
     while (runner.callers != NULL) {
         close_connection(runner.callers);

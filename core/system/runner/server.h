@@ -8,6 +8,6 @@
 
 /* Serves requests to start programs. If `listens` is set, `fd` is a listening socket and is served
  * indefinitely. Otherwise `fd` is a connection to one batond, and is served until it closes. */
-enum baton_err runner_serve_spawn_requests(int fd, bool listens, struct baton_error *error);
+enum baton_err runner_serve(int fd, bool listens, struct baton_error *error);
 
 #endif

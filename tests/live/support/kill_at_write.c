@@ -5,7 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static void count_sync_and_maybe_kill(void)
+static void count_sync(void)
 {
     static atomic_int writes;
     const char *last = getenv("KILL_AT_WRITE");
@@ -17,12 +17,12 @@ static void count_sync_and_maybe_kill(void)
 
 int fsync(int fd)
 {
-    count_sync_and_maybe_kill();
+    count_sync();
     return (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fd)
 {
-    count_sync_and_maybe_kill();
+    count_sync();
     return (int)syscall(SYS_fdatasync, fd);
 }

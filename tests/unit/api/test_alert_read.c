@@ -270,7 +270,7 @@ TEST(node_is_found_by_name_or_address)
 
     for (i = 0; i < sizeof names / sizeof names[0]; i++) {
         ck_assert_msg(
-            alert_find_node_by_host(names[i].text, &site) == names[i].node, "%s is node %d",
-            names[i].text, alert_find_node_by_host(names[i].text, &site));
+            alert_find_node(names[i].text, &site) == names[i].node, "%s is node %d", names[i].text,
+            alert_find_node(names[i].text, &site));
     }
 }

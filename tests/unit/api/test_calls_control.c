@@ -190,8 +190,7 @@ static void start_api(void)
     batond = sim_daemon_new(
         base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
     ck_assert_int_eq(
-        tokens_generate_and_save(batond->control->tokens, "otto", false, 1, 0, token, &error),
-        BATON_OK);
+        tokens_add(batond->control->tokens, "otto", false, 1, 0, token, &error), BATON_OK);
     ck_assert_int_eq(pipe(there), 0);
     ck_assert_int_eq(pipe(back), 0);
     client = fork();

@@ -176,8 +176,7 @@ TEST(block_is_reported_with_name_and_age)
     json_t *answer = send_request("GET /v1/groups/empty");
     json_t *blocked = json_object_get(json_object_get(answer, "group"), "blocked");
 
-    ck_assert_str_eq(
-        get_string(blocked, "name"), group_blocked_reason_name(GROUP_BLOCKED_UNCONFIRMED));
+    ck_assert_str_eq(get_string(blocked, "name"), group_blocked_name(GROUP_BLOCKED_UNCONFIRMED));
     ck_assert_int_eq(json_integer_value(json_object_get(blocked, "for_ms")), 85000);
     json_decref(answer);
 }
@@ -209,8 +208,8 @@ TEST(bad_requests_get_specific_errors)
 static const char *news_controller;
 
 const char *__wrap_pool_assigned_controller(const struct pool *pool, const char *group);
-const char *__wrap_pool_own_controller_name(const struct pool *pool);
-void __wrap_controller_pool_get_state(const struct pool *pool, struct pool_state *state);
+const char *__wrap_pool_own_name(const struct pool *pool);
+void __wrap_pool_get_state(const struct pool *pool, struct pool_state *state);
 
 const char *__wrap_pool_assigned_controller(const struct pool *pool, const char *group)
 {
@@ -218,13 +217,13 @@ const char *__wrap_pool_assigned_controller(const struct pool *pool, const char 
     return strcmp(group, "news") == 0 ? news_controller : NULL;
 }
 
-const char *__wrap_pool_own_controller_name(const struct pool *pool)
+const char *__wrap_pool_own_name(const struct pool *pool)
 {
     (void)pool;
     return "control01";
 }
 
-void __wrap_controller_pool_get_state(const struct pool *pool, struct pool_state *state)
+void __wrap_pool_get_state(const struct pool *pool, struct pool_state *state)
 {
     (void)pool;
     *state = (struct pool_state){.proven_ms = news_controller[0] != '\0', .why = "etcd: no answer"};
@@ -730,7 +729,7 @@ TEST(forwarded_move_ends_when_the_node_is_active)
     assert_event(fd, "forwarded");
     assert_event(fd, "answer");
     assert_end(fd, true, "server02");
-    ck_assert(sim_is_node_serving(run_get_simulator(batond->mail), 1));
+    ck_assert(sim_is_node_serving(run_get_sim(batond->mail), 1));
     write_request(fd, "GET /v1/whoami");
     json_decref(read_json(fd));
     close(fd);

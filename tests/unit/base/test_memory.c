@@ -51,14 +51,14 @@ TEST(blocks_of_all_sizes_are_aligned_and_do_not_overlap)
 TEST(a_freed_block_is_used_again_and_is_zero)
 {
     char *first = memory_calloc(3, 100), *second;
-    size_t used = memory_region_used_bytes(region);
+    size_t used = memory_arena_used(region);
 
     memset(first, 'x', 300);
     memory_free(first);
     second = memory_calloc(1, 296);
     ck_assert_ptr_eq(first, second);
     ck_assert_int_eq(second[295], 0);
-    ck_assert_uint_eq(memory_region_used_bytes(region), used);
+    ck_assert_uint_eq(memory_arena_used(region), used);
 }
 
 TEST(resized_block_keeps_its_contents)
@@ -95,7 +95,7 @@ TEST(copy_of_the_used_bytes_restores_the_region)
     void *copy;
 
     strcpy(word, "before");
-    used = memory_region_used_bytes(region);
+    used = memory_arena_used(region);
     copy = malloc(used);
     memcpy(copy, region, used);
     strcpy(word, "after");
@@ -103,7 +103,7 @@ TEST(copy_of_the_used_bytes_restores_the_region)
     memcpy(region, copy, used);
     free(copy);
     ck_assert_str_eq(word, "before");
-    ck_assert_uint_eq(memory_region_used_bytes(region), used);
+    ck_assert_uint_eq(memory_arena_used(region), used);
 }
 
 TEST(block_is_freed_to_its_own_allocator)

@@ -35,7 +35,7 @@ static struct readiness_fact_result result;
 
 static void assert_fact(enum readiness_fact fact, enum group_outcome outcome, const char *detail)
 {
-    etcd_health_evaluate_report(&report, fact, &placement, &result);
+    etcd_health_evaluate(&report, fact, &placement, &result);
     ck_assert_msg(
         result.outcome == outcome && strstr(result.detail, detail) != NULL, "%d: %s",
         result.outcome, result.detail);
@@ -77,8 +77,8 @@ TEST_EACH(endpoints_are_assumed_to_be_the_members, COUNT(listed))
     while (listed[_i].endpoint[count] != NULL) {
         count++;
     }
-    store = etcd_count_members_per_node(&placement, count, listed[_i].endpoint);
-    ck_assert_int_eq(etcd_find_node_needed_for_quorum(&store, 0), listed[_i].critical);
+    store = etcd_placement_count(&placement, count, listed[_i].endpoint);
+    ck_assert_int_eq(etcd_placement_find_critical(&store, 0), listed[_i].critical);
 }
 
 /* ---- Quorum, from etcd's member list ---- */
@@ -122,7 +122,7 @@ static void read_cluster(int index)
     }
     snprintf(report.listed_by, sizeof report.listed_by, "%s", clusters[index].endpoint[0]);
     snprintf(body, sizeof body, "{\"members\":[%s]}", clusters[index].members);
-    etcd_parse_member_list(body, &report);
+    etcd_parse_members(body, &report);
 }
 
 TEST_EACH(member_list_overrides_the_endpoints, COUNT(clusters))
@@ -150,7 +150,7 @@ static void read_metrics(int server, const char *size, int revision, int compact
         "etcd_mvcc_db_total_size_in_bytes %s\netcd_server_quota_backend_bytes 2.147483648e+09\n",
         compacted, revision, size);
     report.n_servers = server + 1;
-    etcd_parse_db_size_metrics(body, &report.server[server]);
+    etcd_parse_metrics(body, &report.server[server]);
 }
 
 TEST(space_check_uses_the_fullest_member)
@@ -165,7 +165,7 @@ TEST(space_check_uses_the_fullest_member)
 TEST(nospace_alarm_fails_the_check_even_with_free_space)
 {
     read_metrics(0, "20480", 1, -1);
-    etcd_parse_status_alarms("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
+    etcd_parse_alarms("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
     assert_fact(READINESS_ETCD_SPACE, GROUP_FAIL, "NOSPACE");
 }
 
@@ -188,7 +188,7 @@ TEST_EACH(compaction_shows_in_the_command_line_or_in_the_history, COUNT(historie
     char body[256];
 
     snprintf(body, sizeof body, "{\"cmdline\":[\"etcd\"%s]}", histories[_i].arguments);
-    etcd_parse_auto_compaction_flag(body, &report.server[0]);
+    etcd_parse_compaction(body, &report.server[0]);
     read_metrics(0, "20480", histories[_i].revision, histories[_i].compacted);
     assert_fact(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
 }

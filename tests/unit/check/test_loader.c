@@ -90,7 +90,7 @@ static enum baton_err load_policy(void)
         .file = file,
         .lua_directory = folder,
         .site = &site,
-        .world = loader_get_noop_io_interface(),
+        .world = loader_stub_world(),
         .check_trust = check_trust};
     struct policy *policy = NULL;
     enum baton_err err = loader_load_policy(&want, &policy, &error);
@@ -187,7 +187,7 @@ TEST(notify_sends_to_the_systemd_notify_socket)
     n = recv(fd, text, sizeof text, MSG_DONTWAIT);
     ck_assert_int_eq(n, 7);
     ck_assert_int_eq(memcmp(text, "READY=1", 7), 0);
-    notify_systemd_reloading();
+    notify_reloading();
     n = recv(fd, text, sizeof text - 1, MSG_DONTWAIT);
     ck_assert_int_gt(n, 0);
     text[n] = '\0';
@@ -204,14 +204,14 @@ TEST(watchdog_applies_only_to_watchdog_pid)
 
     unsetenv("WATCHDOG_PID");
     unsetenv("WATCHDOG_USEC");
-    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
+    ck_assert_int_eq(notify_watchdog_us(), 0);
     setenv("WATCHDOG_USEC", "30000000", 1);
-    ck_assert_int_eq(systemd_watchdog_timeout_us(), 30000000);
+    ck_assert_int_eq(notify_watchdog_us(), 30000000);
     setenv("WATCHDOG_PID", "1", 1);
-    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
+    ck_assert_int_eq(notify_watchdog_us(), 0);
     snprintf(pid, sizeof pid, "%d", (int)getpid());
     setenv("WATCHDOG_PID", pid, 1);
-    ck_assert_int_eq(systemd_watchdog_timeout_us(), 30000000);
+    ck_assert_int_eq(notify_watchdog_us(), 30000000);
     setenv("WATCHDOG_USEC", "soon", 1);
-    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
+    ck_assert_int_eq(notify_watchdog_us(), 0);
 }

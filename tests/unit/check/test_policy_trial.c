@@ -38,9 +38,8 @@ TEST(peer_configuration_is_explored_in_peer_mode)
     struct policy_trial rehearsal;
 
     site_resources_set(&site, "unit", unit, 2);
-    ck_assert_msg(
-        policy_trial_lint_and_simulate(&setup, &rehearsal, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(policy_trial_run(&setup, &rehearsal, &error) == BATON_OK, "%s", error.text);
     ck_assert(rehearsal.explored);
-    ck_assert_msg(policy_trial_get_failure_error(&rehearsal, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(policy_trial_error(&rehearsal, &error) == BATON_OK, "%s", error.text);
     policy_trial_fini(&rehearsal);
 }

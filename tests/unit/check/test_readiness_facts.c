@@ -24,7 +24,7 @@ static void set_up(void)
         .file = SOURCE_DIR "/tests/unit/fixtures/preflight.lua",
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_get_noop_io_interface(),
+        .world = loader_stub_world(),
     };
     struct baton_error error = {0};
 
@@ -55,14 +55,13 @@ static void write_exploration(uint64_t digest)
     struct baton_error error = {0};
 
     ck_assert_msg(
-        last_exploration_save_result(state, "mail", &explored, &error) == BATON_OK, "%s",
-        error.text);
+        last_exploration_save(state, "mail", &explored, &error) == BATON_OK, "%s", error.text);
 }
 
 static void assert_fact(int64_t read_ms, enum group_outcome outcome, const char *detail)
 {
     memset(&result, 0, sizeof result);
-    readiness_check_policy_explored(state, "baton.xml", policy, &site, read_ms, &result);
+    readiness_check_explored(state, "baton.xml", policy, &site, read_ms, &result);
     ck_assert_str_eq(result.detail, detail);
     ck_assert_int_eq(result.outcome, outcome);
 }
@@ -71,7 +70,7 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(unchanged_explored_policy_passes)
 {
-    write_exploration(hash_policy_and_config(policy, &site));
+    write_exploration(policy_trial_hash(policy, &site));
     assert_fact(
         EXPLORED_MS - 1, GROUP_OK, "simulation dated 2026-01-01: 900 runs, up to 2 faults at once");
     assert_fact(
@@ -80,7 +79,7 @@ TEST(unchanged_explored_policy_passes)
 
 TEST(policy_changed_since_exploration_fails)
 {
-    write_exploration(hash_policy_and_config(policy, &site) + 1);
+    write_exploration(policy_trial_hash(policy, &site) + 1);
     assert_fact(
         EXPLORED_MS + 1, GROUP_FAIL,
         "the policy or the group has changed since baton explore last ran, on 2026-01-01");
@@ -88,7 +87,7 @@ TEST(policy_changed_since_exploration_fails)
 
 TEST(policy_explored_but_not_reloaded_fails)
 {
-    write_exploration(hash_policy_and_config(policy, &site) + 1);
+    write_exploration(policy_trial_hash(policy, &site) + 1);
     assert_fact(
         EXPLORED_MS - 1, GROUP_FAIL,
         "batond runs an older policy or group than baton explore tested on 2026-01-01: run baton "

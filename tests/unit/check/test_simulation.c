@@ -110,11 +110,11 @@ static void play_scenario(const char *list, char *logged, size_t size)
         scenario_read("a.lua", text, strlen(text), &simulation->site, &scenario, &error) ==
             BATON_OK,
         "%s", error.text);
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
     ck_assert_msg(run_scenario(run, &error) == BATON_OK, "%s", error.text);
-    n = run_get_timeline_entries(run, &entry);
+    n = run_get_entries(run, &entry);
     for (i = 0; i < n; i++) {
         if (entry[i].kind == RUN_LOG) {
             snprintf(logged, size, "%s", entry[i].text);
@@ -131,7 +131,7 @@ TEST(a_group_of_a_configuration_is_run)
     char logged[100];
 
     ck_assert_msg(
-        simulation_load_from_config(file, NULL, folder, &simulation, &error) == BATON_OK, "%s",
+        simulation_load_config(file, NULL, folder, &simulation, &error) == BATON_OK, "%s",
         error.text);
     ck_assert_str_eq(simulation->site.group, "mail");
     ck_assert_str_eq(simulation->group->name, "mail");
@@ -148,7 +148,7 @@ TEST(files_are_read_once)
     char logged[100];
 
     ck_assert_msg(
-        simulation_load_from_config(file, "web", folder, &simulation, &error) == BATON_OK, "%s",
+        simulation_load_config(file, "web", folder, &simulation, &error) == BATON_OK, "%s",
         error.text);
     ck_assert_str_eq(simulation->site.group, "web");
     write_file("mail.lua", "return 5");
@@ -163,13 +163,12 @@ TEST(missing_group_or_file_is_reported)
     char path[160];
 
     ck_assert_int_eq(
-        simulation_load_from_config(file, "mial", folder, &simulation, &error), BATON_NOT_FOUND);
+        simulation_load_config(file, "mial", folder, &simulation, &error), BATON_NOT_FOUND);
     ck_assert_ptr_null(simulation);
     ck_assert_ptr_nonnull(
         strstr(error.text, "/baton.xml: there is no group mial; the groups are: mail, web"));
     snprintf(path, sizeof path, "%s/none.xml", folder);
-    ck_assert_int_ne(
-        simulation_load_from_config(path, NULL, folder, &simulation, &error), BATON_OK);
+    ck_assert_int_ne(simulation_load_config(path, NULL, folder, &simulation, &error), BATON_OK);
     ck_assert_ptr_null(simulation);
 }
 
@@ -186,15 +185,13 @@ TEST(policy_file_is_simulated_with_a_given_site)
 
     snprintf(path, sizeof path, "%s/mail.lua", folder);
     ck_assert_int_eq(
-        simulation_load_from_policy_file(path, folder, &limits, &site, &simulation, &error),
-        BATON_OK);
+        simulation_load_policy(path, folder, &limits, &site, &simulation, &error), BATON_OK);
     play_scenario(
         "at(20, crash 'a'), expect.serves('a', { to = 20 }), ends(29)", logged, sizeof logged);
     ck_assert_str_eq(logged, "policy: port nil");
     simulation_free(simulation);
     snprintf(path, sizeof path, "%s/none.lua", folder);
     ck_assert_int_eq(
-        simulation_load_from_policy_file(path, folder, &limits, &site, &simulation, &error),
-        BATON_NOT_FOUND);
+        simulation_load_policy(path, folder, &limits, &site, &simulation, &error), BATON_NOT_FOUND);
     ck_assert_ptr_null(simulation);
 }

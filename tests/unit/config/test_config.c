@@ -126,7 +126,7 @@ TEST(a_windows_node_is_reached_by_winrm)
     ck_assert_str_eq(node->winrm.host, "server01.lan");
     ck_assert_str_eq(node->winrm.ca_file, get_path("ca.pem"));
     ck_assert_str_eq(config->group[0].share, "\\\\NAS01\\SmarterMail");
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_str_eq(site.node[0].transport, "winrm");
     expect_loads(WINDOWS("user='baton@X.ORG' password='s' fingerprint='AB:"
                          "ababababababababababababababababababababababababababababababab' "));
@@ -178,7 +178,7 @@ TEST_EACH(https_is_required_if_any_attribute_implies_it, COUNT(schemes))
 
     write_file("token", "x", 1, 0400);
     expect_loads(schemes[_i].xml);
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_int_eq(config->group[0].node[0].winrm.scheme, schemes[_i].scheme);
     ck_assert_int_eq(site.node[0].login_port, schemes[_i].port);
 }
@@ -189,7 +189,7 @@ TEST(the_controller_is_the_local_node_and_not_one_behind_a_forwarded_port)
 
     expect_loads(
         GROUP(POLICY NODES "<node name='tunnel' address='127.0.0.1' priority='3'><ssh/></node>\n"));
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert(!site.is_controller[0]);
     ck_assert(site.is_controller[1]); /* <local/> */
     ck_assert(!site.is_controller[2]);
@@ -201,7 +201,7 @@ TEST(a_windows_node_is_reached_by_ssh)
 
     write_file("token", "x", 1, 0400);
     expect_loads(SHARE("path='\\\\n\\s' user='n\\mail' password='s'"));
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert(config_node_is_windows(&config->group[0].node[0]));
     ck_assert_str_eq(site.node[0].transport, "ssh-powershell");
     ck_assert_str_eq(config->group[0].share_user, "n\\mail");
@@ -257,7 +257,7 @@ TEST(site_is_built_from_the_configuration)
     write_file("token", "x", 1, 0400);
     expect_loads("<baton><secret name='hook' file='token'/><group name='mail'>" POLICY NODES
                  "<ping-host address='10.9.0.253' port='53'/></group></baton>");
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_str_eq(site.group, "mail");
     ck_assert_int_eq(site.n_nodes, 2);
     ck_assert_str_eq(site.node[0].transport, "ssh");
@@ -686,12 +686,12 @@ TEST(a_group_has_several_addresses)
         GROUP("<resources><address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' "
               "interface='eth0'/>\n"
               "<address ip='10.8.0.100/16' interface='eth1'/></resources>\n" POLICY NODES));
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_str_eq(
         site_format_floating_ips(&site, text),
         "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
-    ck_assert_str_eq(site_get_floating_ip_by_index(&site, 2).interface, "eth0");
-    ck_assert_str_eq(site_get_floating_ip_by_index(&site, 3).interface, "eth1");
+    ck_assert_str_eq(site_get_floating_ip(&site, 2).interface, "eth0");
+    ck_assert_str_eq(site_get_floating_ip(&site, 3).interface, "eth1");
 }
 
 #define SECOND(ip)                                                                                 \
@@ -724,7 +724,7 @@ TEST(each_address_is_checked_at_its_line)
 
 /* Returns a configuration with `addresses` addresses and `units` units. Element n is on line 3 +
  * n. */
-static const char *format_group_of_size(int addresses, int units)
+static const char *format_large_group(int addresses, int units)
 {
     static char list[8192], text[9000];
     size_t len = 0;
@@ -740,10 +740,10 @@ static const char *format_group_of_size(int addresses, int units)
 
 TEST(a_group_has_at_most_64_addresses_and_32_other_resources)
 {
-    expect_loads(format_group_of_size(64, 32));
+    expect_loads(format_large_group(64, 32));
     ck_assert_int_eq(config->group[0].n_resources, 96);
-    expect_refused(format_group_of_size(65, 0), 3 + 65, "at most 64 floating addresses");
-    expect_refused(format_group_of_size(1, 33), 3 + 34, "at most 32 resources");
+    expect_refused(format_large_group(65, 0), 3 + 65, "at most 64 floating addresses");
+    expect_refused(format_large_group(1, 33), 3 + 34, "at most 32 resources");
 }
 
 TEST(resources_and_requirements_keep_their_order_attributes_and_lines)
@@ -756,14 +756,14 @@ TEST(resources_and_requirements_keep_their_order_attributes_and_lines)
                        "<unit name='apache2.service' port='80'/></resources>\n"
                        "<node name='b' address='10.9.0.2'><ssh/></node>"
                        "<node name='a' address='10.9.0.1'><ssh/></node>"));
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_int_eq(site.n_resources, 4);
     ck_assert_str_eq(site.resource[0].tag, "own-kind");
     ck_assert_str_eq(site.resource[0].setting[0].name, "options");
-    ck_assert_str_eq(site_get_element_attribute(&site.resource[2], "ip"), "fd00::100/64");
-    ck_assert_str_eq(site_get_element_attribute(&site.resource[3], "port"), "80");
+    ck_assert_str_eq(site_element_attribute(&site.resource[2], "ip"), "fd00::100/64");
+    ck_assert_str_eq(site_element_attribute(&site.resource[3], "port"), "80");
     ck_assert_int_eq(site.resource[3].line, 6);
-    ck_assert_str_eq(site_get_element_attribute(&site.requirement[0], "unit"), "haproxy.service");
+    ck_assert_str_eq(site_element_attribute(&site.requirement[0], "unit"), "haproxy.service");
     ck_assert_str_eq(strrchr(config->group[0].policy_file, '/'), "/default.lua");
     ck_assert_str_eq(site.node[0].name, "b");
     ck_assert_int_eq(site.node[1].priority, 2);
@@ -872,12 +872,12 @@ TEST(a_failover_config_can_be_read_by_itself)
         "<f><FailoverIPAddress/><SharedSystemFilesPath>/x</SharedSystemFilesPath></f>";
     struct config_failover f;
 
-    ck_assert_int_eq(config_parse_smartermail_xml(text, sizeof text - 1, &f, &error), BATON_OK);
+    ck_assert_int_eq(config_parse_smartermail(text, sizeof text - 1, &f, &error), BATON_OK);
     ck_assert_str_eq(f.shared_system_files_path, "/x");
     ck_assert_ptr_null(f.failover_ip_address);
     ck_assert(f.is_enabled);
     free(f.shared_system_files_path);
-    ck_assert_int_eq(config_parse_smartermail_xml(text, 10, &f, &error), BATON_INVALID);
+    ck_assert_int_eq(config_parse_smartermail(text, 10, &f, &error), BATON_INVALID);
 }
 
 /* ---- The schema ---- */
@@ -887,7 +887,7 @@ TEST(the_schema_in_the_program_is_the_shipped_one)
     FILE *shipped = fopen(SOURCE_DIR "/core/config/baton.rng", "rb");
     char text[20000];
     size_t len, read_len;
-    const char *schema = config_get_schema_text(&len);
+    const char *schema = config_get_schema(&len);
 
     ck_assert_ptr_nonnull(shipped);
     read_len = fread(text, 1, sizeof text, shipped);
@@ -929,7 +929,7 @@ TEST(schema_rejects_the_same_structural_errors)
         GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'>"
                      "<local/><ssh/></node>")};
     size_t len, i;
-    const char *text = config_get_schema_text(&len);
+    const char *text = config_get_schema(&len);
     xmlRelaxNGParserCtxtPtr parser = xmlRelaxNGNewMemParserCtxt(text, (int)len);
     xmlRelaxNGPtr schema = xmlRelaxNGParse(parser);
     xmlRelaxNGValidCtxtPtr valid = xmlRelaxNGNewValidCtxt(schema);

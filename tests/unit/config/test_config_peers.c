@@ -114,7 +114,7 @@ TEST(same_file_works_on_every_node)
     ck_assert_int_eq(config->group[0].self, 1);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_PEER);
     ck_assert_int_eq(config->group[0].node[1].transport, CONFIG_LOCAL);
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_str_eq(site.self, "server02");
     ck_assert_str_eq(site.node[0].transport, "peer");
     ck_assert_str_eq(site.node[1].transport, "local");
@@ -174,10 +174,10 @@ TEST(configuration_can_be_inspected_on_any_host)
     ck_assert_ptr_null(config->peers->self);
     ck_assert_int_eq(config->group[0].self, GROUP_NOBODY);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_PEER);
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_str_eq(site.self, "server01");
     expect_loads(GOOD);
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    config_describe_group(config, &config->group[0], &site);
     ck_assert_ptr_null(site.self);
 }
 
@@ -295,7 +295,7 @@ TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
     ck_assert_int_eq(pool->renew_ms, 2000);
     ck_assert_ptr_eq(config_etcd(config), &pool->etcd);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_SSH);
-    ck_assert(config_is_group_run_here(config, &config->group[0]));
+    ck_assert(config_is_local_group(config, &config->group[0]));
     assert_loads_as(CONTROLLERS("self='monitor1' ttl='4s' renew='500ms'", ETCD), "monitor2");
     ck_assert_str_eq(config->pool->self, "monitor2");
     ck_assert_int_eq(config->pool->ttl_ms, 4000);

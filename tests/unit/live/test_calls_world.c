@@ -199,7 +199,7 @@ static enum baton_err run_request(
     struct answer answer = {0};
 
     request->timeout_ms = bad_calls_is_inactive() ? NO_FAULT_MS : context->patience_ms;
-    ck_assert_uint_ne(world_start_io_request(context->world, request, store_answer, &answer), 0);
+    ck_assert_uint_ne(world_start(context->world, request, store_answer, &answer), 0);
     for (int waited_ms = 0; answer.count == 0; waited_ms += 5) {
         if (waited_ms > WAIT_MAX_S * 1000) {
             bad_calls_print_last();

@@ -156,35 +156,35 @@ TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
 }
 
 /* Starts a request and then stalls this process until long after the deadline. */
-static void run_request_and_stall(bool acts)
+static void run_stalled_request(bool acts)
 {
     static const char *const argv[] = {"true", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 100, .acts = acts};
 
     request.u.exec.argv = argv;
     a.count = 0;
-    world_start_io_request(f.world, &request, answer_store, &a);
+    world_start(f.world, &request, answer_store, &a);
     usleep(700000);
     fixture_wait(&f, &a);
 }
 
 TEST(stall_invalidates_an_observation_but_not_an_action)
 {
-    run_request_and_stall(false);
+    run_stalled_request(false);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "this process was stalled since then"));
-    run_request_and_stall(true);
+    run_stalled_request(true);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
 TEST(a_cancelled_request_is_never_answered)
 {
     struct world_request request = make_sleep_request(0);
-    uint64_t id = world_start_io_request(f.world, &request, answer_store, &a);
+    uint64_t id = world_start(f.world, &request, answer_store, &a);
 
-    world_cancel_io_request(f.world, id);
-    world_cancel_io_request(f.world, id);
-    world_cancel_io_request(f.world, 12345);
+    world_cancel(f.world, id);
+    world_cancel(f.world, id);
+    world_cancel(f.world, 12345);
     fixture_poll_loop(&f);
     ck_assert_int_eq(a.count, 0);
 }
@@ -192,9 +192,9 @@ TEST(a_cancelled_request_is_never_answered)
 TEST(deferred_answer_can_be_cancelled)
 {
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
-    uint64_t id = world_start_io_request(f.world, &request, answer_store, &a);
+    uint64_t id = world_start(f.world, &request, answer_store, &a);
 
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_poll_loop(&f);
     ck_assert_int_eq(a.count, 0);
 }
@@ -211,8 +211,8 @@ static void cancel_both(void *arg, uint64_t request, const struct world_result *
     (void)request;
     (void)result;
     pair->calls++;
-    world_cancel_io_request(f.world, pair->id[0]);
-    world_cancel_io_request(f.world, pair->id[1]);
+    world_cancel(f.world, pair->id[0]);
+    world_cancel(f.world, pair->id[1]);
 }
 
 TEST(callback_may_cancel_its_own_and_other_requests)
@@ -220,8 +220,8 @@ TEST(callback_may_cancel_its_own_and_other_requests)
     struct world_request request = make_sleep_request(0);
     struct pair pair = {{0, 0}, 0};
 
-    pair.id[0] = world_start_io_request(f.world, &request, cancel_both, &pair);
-    pair.id[1] = world_start_io_request(f.world, &request, cancel_both, &pair);
+    pair.id[0] = world_start(f.world, &request, cancel_both, &pair);
+    pair.id[1] = world_start(f.world, &request, cancel_both, &pair);
     fixture_poll_loop(&f);
     ck_assert_int_eq(pair.calls, 1);
 }
@@ -240,7 +240,7 @@ static void start_another(void *arg, uint64_t request, const struct world_result
     (void)request;
     ck_assert_int_eq(result->outcome, WORLD_OK);
     if (--left > 0) {
-        world_start_io_request(f.world, &next, start_another, arg);
+        world_start(f.world, &next, start_another, arg);
     }
 }
 
@@ -249,7 +249,7 @@ TEST(callback_may_start_new_requests)
     struct world_request request = make_sleep_request(0);
 
     left = 1000;
-    world_start_io_request(f.world, &request, start_another, NULL);
+    world_start(f.world, &request, start_another, NULL);
     fixture_run_until(&f, is_zero, &left);
 }
 
@@ -267,7 +267,7 @@ TEST(thousands_of_requests_at_once_are_all_answered_once)
     for (i = 0; i < 20000; i++) {
         struct world_request request = make_sleep_request(i % 20);
 
-        world_start_io_request(f.world, &request, count_down, &waiting);
+        world_start(f.world, &request, count_down, &waiting);
     }
     fixture_run_until(&f, is_zero, &waiting);
     fixture_poll_loop(&f);
@@ -291,7 +291,7 @@ TEST(more_requests_than_the_bound_are_answered_unknown)
     for (i = 0; i < 70000; i++) {
         struct world_request request = make_sleep_request(500);
 
-        world_start_io_request(f.world, &request, count_outcomes, &waiting);
+        world_start(f.world, &request, count_outcomes, &waiting);
     }
     fixture_run_until(&f, is_zero, &waiting);
     ck_assert_int_eq(unknowns, 70000 - 65536);
@@ -364,8 +364,8 @@ TEST(freeing_the_world_stops_running_requests)
 
     request.u.exec.argv = argv;
     for (i = 0; i < 20; i++) {
-        world_start_io_request(f.world, &request, answer_store, &a);
-        world_start_io_request(f.world, &nap, answer_store, &a);
+        world_start(f.world, &request, answer_store, &a);
+        world_start(f.world, &nap, answer_store, &a);
     }
     live_free(f.world);
     f.world = NULL;

@@ -27,7 +27,7 @@ TEST(a_line_names_time_level_group_node_event_and_text)
         .text = "stop smtp: done",
     };
 
-    log_format_logfmt_line(CONFIG_LOG_STDERR, INT64_C(1700000000007), &line, text, sizeof text);
+    log_format_line(CONFIG_LOG_STDERR, INT64_C(1700000000007), &line, text, sizeof text);
     ck_assert_str_eq(
         text, "time=2023-11-14T22:13:20.007Z level=info group=mail node=server01 event=step "
               "text=\"stop smtp: done\"");
@@ -37,12 +37,12 @@ TEST(journald_gets_a_priority_and_syslog_a_plain_line)
 {
     struct world_log line = {.level = WORLD_WARNING, .event = "hold", .text = "x"};
 
-    log_format_logfmt_line(CONFIG_LOG_JOURNALD, 1, &line, text, sizeof text);
+    log_format_line(CONFIG_LOG_JOURNALD, 1, &line, text, sizeof text);
     ck_assert_str_eq(text, "<4>level=warning event=hold text=\"x\"");
     line.level = WORLD_ALERT;
-    log_format_logfmt_line(CONFIG_LOG_JOURNALD, 1, &line, text, sizeof text);
+    log_format_line(CONFIG_LOG_JOURNALD, 1, &line, text, sizeof text);
     ck_assert_str_eq(text, "<1>level=alert event=hold text=\"x\"");
-    log_format_logfmt_line(CONFIG_LOG_SYSLOG, 1, &line, text, sizeof text);
+    log_format_line(CONFIG_LOG_SYSLOG, 1, &line, text, sizeof text);
     ck_assert_str_eq(text, "level=alert event=hold text=\"x\"");
 }
 
@@ -55,7 +55,7 @@ TEST(untrusted_text_cannot_forge_a_log_line)
         .text = "ok\nlevel=alert \"q\" \\ \x1b[2J\ttab ü \xE4.",
     };
 
-    log_format_logfmt_line(CONFIG_LOG_SYSLOG, 1, &line, text, sizeof text);
+    log_format_line(CONFIG_LOG_SYSLOG, 1, &line, text, sizeof text);
     ck_assert_str_eq(
         text, "level=info node=\"a b\\\"c\" event=probe "
               "text=\"ok\\nlevel=alert \\\"q\\\" \\\\ \\x1b[2J\\ttab ü ?.\"");
@@ -69,7 +69,7 @@ TEST(a_long_line_is_cut_and_marked)
 
     memset(longer, 'a', sizeof longer - 1);
     longer[sizeof longer - 1] = 0;
-    len = log_format_logfmt_line(CONFIG_LOG_STDERR, 1, &line, text, sizeof text);
+    len = log_format_line(CONFIG_LOG_STDERR, 1, &line, text, sizeof text);
     ck_assert_uint_eq(len, strlen(text));
     ck_assert_uint_eq(len, sizeof text - 1);
     ck_assert_str_eq(text + len - strlen("a…\""), "a…\"");
@@ -134,7 +134,7 @@ TEST(lines_come_out_whole_and_in_order)
     for (i = 0; i < 100; i++) {
         write_test_line(log, WORLD_INFO, i);
     }
-    log_flush_and_free(log, 10000);
+    log_free(log, 10000);
     close(ends[1]);
     ck_assert_int_eq(read_lines(last, sizeof last, &dropped), 100);
     ck_assert_int_eq(dropped, 0);
@@ -151,7 +151,7 @@ TEST(lines_below_the_level_are_not_written)
     write_test_line(log, WORLD_WARNING, 0);
     log_set_level(log, WORLD_DEBUG);
     write_test_line(log, WORLD_DEBUG, 1);
-    log_flush_and_free(log, 10000);
+    log_free(log, 10000);
     close(ends[1]);
     ck_assert_int_eq(read_lines(last, sizeof last, &dropped), 2);
 }
@@ -168,7 +168,7 @@ TEST(stuck_reader_does_not_block_and_drops_are_reported)
     }
     spare = dup(ends[0]);
     ck_assert_int_eq(fcntl(ends[1], F_SETPIPE_SZ, 1 << 20), 1 << 20); /* unblocks the writer */
-    log_flush_and_free(log, 10000);
+    log_free(log, 10000);
     close(ends[1]);
     close(spare);
     n = read_lines(last, sizeof last, &dropped);
@@ -185,8 +185,8 @@ TEST(blocked_log_does_not_delay_shutdown)
     for (i = 0; i < 1200; i++) {
         write_test_line(log, WORLD_INFO, i);
     }
-    log_flush_and_free(log, 50); /* must not wait; the writer thread frees the log when it exits */
-    close(ends[0]);              /* wakes the writer with EPIPE; ends[1] stays in use */
+    log_free(log, 50); /* must not wait; the writer thread frees the log when it exits */
+    close(ends[0]);    /* wakes the writer with EPIPE; ends[1] stays in use */
 }
 
 TEST(a_reader_that_has_gone_does_no_harm)
@@ -196,6 +196,6 @@ TEST(a_reader_that_has_gone_does_no_harm)
     close(ends[0]);
     write_test_line(log, WORLD_INFO, 1);
     write_test_line(log, WORLD_INFO, 2);
-    log_flush_and_free(log, 10000);
+    log_free(log, 10000);
     close(ends[1]);
 }

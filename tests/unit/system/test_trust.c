@@ -52,9 +52,7 @@ static void remove_tree(void)
 
 static void assert_trusted(const char *path)
 {
-    ck_assert_msg(
-        trust_check_file_and_parent_dirs(format_path(path), TRUST_SECRET, why, sizeof why), "%s",
-        why);
+    ck_assert_msg(trust_check_path(format_path(path), TRUST_SECRET, why, sizeof why), "%s", why);
 }
 
 /* Asserts that the error begins with the offending path and ends with the command that fixes it. */
@@ -63,7 +61,7 @@ static void assert_refused(
 {
     char end[300];
 
-    ck_assert(!trust_check_file_and_parent_dirs(format_path(path), TRUST_SECRET, why, sizeof why));
+    ck_assert(!trust_check_path(format_path(path), TRUST_SECRET, why, sizeof why));
     snprintf(end, sizeof end, "%s %s", command, format_path(name));
     ck_assert_msg(strncmp(why, format_path(name), strlen(format_path(name))) == 0, "%s", why);
     ck_assert_msg(strstr(why, mode) != NULL, "no %s in: %s", mode, why);
@@ -95,11 +93,9 @@ TEST(file_is_trusted_only_if_all_parent_directories_are)
     assert_trusted("a/../a/./b//file");
     ck_assert_int_eq(chmod(format_path("a"), 01777), 0); /* sticky, like /tmp */
     assert_trusted("a/b/file");
-    ck_assert(
-        !trust_check_file_and_parent_dirs(format_path("a/none"), TRUST_FILE, why, sizeof why));
-    ck_assert(!trust_check_file_and_parent_dirs(format_path("a/b"), TRUST_FILE, why, sizeof why));
-    ck_assert(!trust_check_file_and_parent_dirs(
-        format_path("a/b/file"), TRUST_DIRECTORY, why, sizeof why));
+    ck_assert(!trust_check_path(format_path("a/none"), TRUST_FILE, why, sizeof why));
+    ck_assert(!trust_check_path(format_path("a/b"), TRUST_FILE, why, sizeof why));
+    ck_assert(!trust_check_path(format_path("a/b/file"), TRUST_DIRECTORY, why, sizeof why));
 }
 
 TEST(symlink_is_trusted_only_if_its_directory_and_target_are)
@@ -120,7 +116,7 @@ TEST(symlink_is_trusted_only_if_its_directory_and_target_are)
     assert_refused("a/b/link", "a/other", "0666", "chmod go-w");
     ck_assert_int_eq(unlink(format_path("link")), 0);
     ck_assert_int_eq(symlink("link", format_path("link")), 0);
-    ck_assert(!trust_check_file_and_parent_dirs(format_path("link"), TRUST_FILE, why, sizeof why));
+    ck_assert(!trust_check_path(format_path("link"), TRUST_FILE, why, sizeof why));
     ck_assert_ptr_nonnull(strstr(why, "symbolic links"));
 }
 
@@ -147,12 +143,12 @@ TEST(root_and_the_current_user_are_trusted)
 {
     const struct passwd *baton = getpwnam("baton"); /* cppcheck-suppress getpwnamCalled */
 
-    ck_assert(trust_is_trusted_uid(0));
-    ck_assert(trust_is_trusted_uid(geteuid()));
-    ck_assert(!trust_is_trusted_uid(54321));
+    ck_assert(trust_accepts_uid(0));
+    ck_assert(trust_accepts_uid(geteuid()));
+    ck_assert(!trust_accepts_uid(54321));
     if (baton != NULL) {
         ck_assert_int_eq(
-            trust_is_trusted_uid(baton->pw_uid), geteuid() == 0 || geteuid() == baton->pw_uid);
+            trust_accepts_uid(baton->pw_uid), geteuid() == 0 || geteuid() == baton->pw_uid);
     }
 }
 
@@ -161,26 +157,25 @@ TEST(a_credential_is_in_the_folder_of_the_service)
     char *path;
 
     setenv("CREDENTIALS_DIRECTORY", "/run/credentials/other.service", 1);
-    path = trust_credential_name_to_path("credential:webhook");
+    path = trust_credential_path("credential:webhook");
     ck_assert_str_eq(path, "/run/credentials/other.service/webhook");
-    ck_assert(trust_is_systemd_credential_path(path));
-    ck_assert(trust_has_systemd_credentials_dir());
+    ck_assert(trust_is_credential(path));
+    ck_assert(trust_has_credentials());
     free(path);
     unsetenv("CREDENTIALS_DIRECTORY");
-    path = trust_credential_name_to_path("credential:webhook");
+    path = trust_credential_path("credential:webhook");
     ck_assert_str_eq(path, "/run/credentials/batond.service/webhook");
-    ck_assert(trust_is_systemd_credential_path(path));
-    ck_assert(!trust_has_systemd_credentials_dir());
+    ck_assert(trust_is_credential(path));
+    ck_assert(!trust_has_credentials());
     free(path);
 }
 
 TEST(other_paths_are_not_credentials)
 {
-    ck_assert_ptr_null(trust_credential_name_to_path("webhook.token"));
-    ck_assert_ptr_null(trust_credential_name_to_path("/etc/baton/webhook.token"));
-    ck_assert(!trust_is_systemd_credential_path("/etc/baton/webhook.token"));
-    ck_assert(!trust_is_systemd_credential_path("/run/credentials/batond.service"));
-    ck_assert(!trust_is_systemd_credential_path("/run/credentials/batond.service-of-mine/a"));
-    ck_assert(
-        !trust_is_systemd_credential_path("/run/credentials/batond.service/../../../etc/shadow"));
+    ck_assert_ptr_null(trust_credential_path("webhook.token"));
+    ck_assert_ptr_null(trust_credential_path("/etc/baton/webhook.token"));
+    ck_assert(!trust_is_credential("/etc/baton/webhook.token"));
+    ck_assert(!trust_is_credential("/run/credentials/batond.service"));
+    ck_assert(!trust_is_credential("/run/credentials/batond.service-of-mine/a"));
+    ck_assert(!trust_is_credential("/run/credentials/batond.service/../../../etc/shadow"));
 }

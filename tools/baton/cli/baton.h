@@ -57,56 +57,56 @@ struct args {
 /* ---- Commands ---- */
 
 int command_status(const struct args *args);
-int command_explain_no_failover(const struct args *args);
+int command_why(const struct args *args);
 int command_failover(const struct args *args);
 int command_failback(const struct args *args);
-int command_failover_drill(const struct args *args);
+int command_drill(const struct args *args);
 int command_pause(const struct args *args);
 int command_resume(const struct args *args);
 int command_confirm_stopped(const struct args *args);
-int command_announce_floating_ip(const struct args *args);
-int command_set_node_maintenance(const struct args *args);
+int command_announce(const struct args *args);
+int command_maintenance(const struct args *args);
 int command_version(const struct args *args);
 int command_reload(const struct args *args);
-int command_print_history(const struct args *args);
-int command_print_state_machine(const struct args *args);
+int command_history(const struct args *args);
+int command_fsm(const struct args *args);
 int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
-int command_search_policy_faults(const struct args *args);
-int command_run_setup_wizard(const struct args *args);
-int command_run_init_steps(const struct args *args);
-int command_run_migration_steps(const struct args *args);
-int command_rewrite_paths_in_file(const struct args *args);
-int command_exec_baton_migrate(const struct args *args);
+int command_explore(const struct args *args);
+int command_new(const struct args *args);
+int command_init(const struct args *args);
+int command_migrate(const struct args *args);
+int command_rewrite(const struct args *args);
+int command_run_migrate(const struct args *args);
 int command_preflight(const struct args *args);
-int command_write_ssh_allowlist(const struct args *args);
-int command_write_support_report(const struct args *args);
-int command_print_server_table(const struct args *args);
-int command_issue_certificates(const struct args *args);
-int command_api_token_add(const struct args *args);
-int command_api_token_remove(const struct args *args);
-int command_api_token_list(const struct args *args);
-int command_list_hooks(const struct args *args);
+int command_restrict(const struct args *args);
+int command_support(const struct args *args);
+int command_cluster(const struct args *args);
+int command_certificates(const struct args *args);
+int command_token_add(const struct args *args);
+int command_token_remove(const struct args *args);
+int command_token_list(const struct args *args);
+int command_hooks(const struct args *args);
 int command_hooks_test(const struct args *args);
-int command_nagios_check(const struct args *args); /* returns the exit code of a Nagios plugin */
+int command_check(const struct args *args); /* returns the exit code of a Nagios plugin */
 int command_metrics(const struct args *args);
-int command_report_external_alarm(const struct args *args);
+int command_alert(const struct args *args);
 
-void status_print_last_alert(FILE *out, const json_t *group); /* monitoring.c */
+void status_print_alert(FILE *out, const json_t *group); /* monitoring.c */
 
-int watch_status_continuously(const struct args *args); /* watch.c */
-void status_print(FILE *out, const json_t *status);     /* prints a response to GET /v1/groups */
+int watch_status(const struct args *args);          /* watch.c */
+void status_print(FILE *out, const json_t *status); /* prints a response to GET /v1/groups */
 /* Prints a group's one-line summary. Returns the exit code. */
-int status_fetch_and_print_summary(const struct args *args);
+int status_show_summary(const struct args *args);
 
 struct libscols_line;
 /* Sets a cell of a libsmartcols table. `colour` is an escape sequence, or "". */
-void status_set_table_cell(
+void status_set_cell(
     struct libscols_line *line, size_t column, const char *text, const char *colour);
 
 struct simulation;
 /* Warns on stderr of problems that a simulation hides: poor etcd placement, or a missing hook. */
-void simulate_warn_of_config_problems(struct simulation *stage);
+void simulate_print_warnings(struct simulation *stage);
 
 void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */
 void status_print_maintenance(FILE *out, const json_t *group, bool advises); /* maintenance.c */
@@ -117,15 +117,15 @@ const char *history_format_line(const json_t *row, char *text, size_t size);
 void peers_print_status(FILE *out, const json_t *group);
 const char *peers_format_liveness(const json_t *node, char *text, size_t size);
 /* Prints "the move of mail was forwarded to …", without a newline, for a forwarded command. */
-void peers_print_forwarding_notice(const json_t *answer, const char *group);
+void peers_print_forwarded(const json_t *answer, const char *group);
 
 /* Builds the POST request for an operator's command such as "pause", with its group, reason and
  * user. `verb` is the last segment of the URL path (move.c). */
-json_t *build_operator_command_request(const struct args *args, const char *verb);
+json_t *move_build_request(const struct args *args, const char *verb);
 /* Sends and frees the request, and prints each step of the move. Returns the exit code. */
-int send_command_and_show_progress(const struct args *args, json_t *request);
+int move_follow(const struct args *args, json_t *request);
 /* Sends a request to batond, frees it, and prints `done` on success. Returns the exit code. */
-int send_command_and_print_result(const struct args *args, json_t *request, const char *done);
+int move_send_command(const struct args *args, json_t *request, const char *done);
 
 /* ---- client.c: requests to batond ---- */
 
@@ -154,22 +154,21 @@ json_t *client_receive(struct client *client, int timeout_ms, bool *gone);
 
 /* Sends a request and waits for the response. Joins the pages of a status response, which batond
  * splits so that its event loop is not held up. Returns NULL as client_receive does. */
-json_t *client_request_all_pages(
-    struct client *client, json_t *request, int timeout_ms, bool *gone);
+json_t *client_request_pages(struct client *client, json_t *request, int timeout_ms, bool *gone);
 
 /* Connects, sends one request and waits up to 10 s for the response. On failure, prints the error
  * (as JSON with --json), stores the exit code in `*code` and returns NULL. */
-json_t *client_request_and_wait(const struct args *args, json_t *request, int *code);
+json_t *client_request(const struct args *args, json_t *request, int *code);
 json_t *client_request_with_timeout(
     const struct args *args, json_t *request, int timeout_ms, int *code);
-/* Like client_request_and_wait, but prints the response: as JSON with --json, else with `print`.
+/* Like client_request, but prints the response: as JSON with --json, else with `print`.
  * Returns the exit code. */
-int client_request_and_print(
+int client_run_request(
     const struct args *args, json_t *request,
     void (*print)(const struct args *args, const json_t *answer));
 /* Returns the status of all groups, or NULL without a message. Stores batond's user ID in `*uid`
  * unless that is NULL. */
-json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid);
+json_t *client_fetch_status(const char *socket, int timeout_ms, uid_t *uid);
 
 int64_t client_now_ms(void); /* CLOCK_MONOTONIC */
 
@@ -188,7 +187,7 @@ int client_report_no_response(const struct args *args, const struct client *clie
 bool ansi_is_enabled(void);
 bool stdout_is_tty(void);
 /* Returns the colour escape sequence for a state like "Active" or "fail"; "" for no colour. */
-const char *ansi_colour_for_status(const char *word);
+const char *ansi_status_colour(const char *word);
 const char *ansi_bold(void);
 const char *ansi_dim(void);
 const char *ansi_reset(void);
@@ -197,9 +196,9 @@ const char *format_wall_time(int64_t wall_ms, bool with_ms, char *text, size_t s
 /* Formats a step as "KIND: ACTION", or shorter if the action is empty or repeats the kind. */
 const char *format_step_name(const json_t *step, char *text, size_t size);
 /* Prints a step's attempt number, its duration if `timed`, and the reason why it failed. */
-void print_step_attempt_and_result(FILE *out, const json_t *step, bool timed);
+void print_step_result(FILE *out, const json_t *step, bool timed);
 void print_json(const json_t *json);
-void print_json_and_free(json_t *json);
+void print_owned_json(json_t *json);
 void print_json_line(const json_t *json); /* prints JSON on one line, and flushes stdout */
 /* Prints an error to stderr, or with --json as an object to stdout. Returns `code`. */
 int print_error(const struct args *args, int code, const char *word, const char *format, ...)
@@ -220,8 +219,8 @@ const char *json_text_at(const json_t *object, const char *key); /* "" if the ke
 int64_t json_int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
 bool json_bool_at(const json_t *object, const char *key);
 /* Returns the first object of `array` whose `key` is the string `value`, or NULL. */
-const json_t *find_json_object_by_field(const json_t *array, const char *key, const char *value);
-bool is_in_name_list(const char *name, const char *const *names); /* `names` ends with NULL */
+const json_t *json_find_item(const json_t *array, const char *key, const char *value);
+bool is_name_listed(const char *name, const char *const *names); /* `names` ends with NULL */
 
 struct duration {
     char text[DATE_SIZE];
@@ -238,14 +237,14 @@ struct wrap {
     size_t size;
 };
 
-/* Returns a stream whose text close_word_wrapping_stream prints word-wrapped; plain stdout if not a
+/* Returns a stream whose text wrap_close prints word-wrapped; plain stdout if not a
  * terminal. */
-FILE *open_word_wrapping_stream(struct wrap *fold);
-void close_word_wrapping_stream(struct wrap *fold);
+FILE *wrap_open(struct wrap *fold);
+void wrap_close(struct wrap *fold);
 void wrap_text(FILE *out, const char *text, int columns);
 /* Prints one line, truncated with "…" if it is wider than `columns`. */
 void wrap_print_truncated(FILE *out, const char *text, int columns);
-void get_terminal_size(int *rows, int *columns); /* 24 rows, 80 columns without a terminal */
+void wrap_terminal_size(int *rows, int *columns); /* 24 rows, 80 columns without a terminal */
 
 /* ---- save.c: writing files ---- */
 

@@ -27,7 +27,7 @@ struct client {
     size_t used;
 };
 
-static int print_batond_unreachable_error(const struct args *args, int why)
+static int report_unreachable(const struct args *args, int why)
 {
     if (why == EACCES) {
         return print_error(
@@ -49,7 +49,7 @@ static int print_batond_unreachable_error(const struct args *args, int why)
 
 /* Makes a test connection and stores the peer's credentials. Returns false with errno set on
  * failure. libcurl would report neither the errno nor the credentials. */
-static bool connect_and_get_credentials(const char *path, struct ucred *peer)
+static bool probe_socket(const char *path, struct ucred *peer)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t size = sizeof *peer;
@@ -76,10 +76,10 @@ bool client_can_connect(const char *path)
 {
     struct ucred peer;
 
-    return connect_and_get_credentials(path, &peer);
+    return probe_socket(path, &peer);
 }
 
-static size_t on_data_received(char *data, size_t one, size_t len, void *arg)
+static size_t on_data(char *data, size_t one, size_t len, void *arg)
 {
     struct client *client = arg;
 
@@ -92,7 +92,7 @@ static size_t on_data_received(char *data, size_t one, size_t len, void *arg)
     return one * len;
 }
 
-static int on_socket_created_store_fd(void *arg, curl_socket_t fd, curlsocktype purpose)
+static int on_socket_open(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     (void)purpose;
     ((struct client *)arg)->fd = fd;
@@ -101,26 +101,26 @@ static int on_socket_created_store_fd(void *arg, curl_socket_t fd, curlsocktype 
 
 /* Reads pending data before closing the socket. When batond rejects a client, it responds before
  * the request is sent, and libcurl does not read that response. */
-static int drain_and_close_socket(void *arg, curl_socket_t fd)
+static int on_socket_close(void *arg, curl_socket_t fd)
 {
     struct client *client = arg;
     char unread[512];
     ssize_t len = recv(fd, unread, sizeof unread, MSG_DONTWAIT);
 
     if (len > 0 && client->used == 0) {
-        on_data_received(unread, 1, (size_t)len, client);
+        on_data(unread, 1, (size_t)len, client);
     }
     client->fd = -1;
     return close(fd);
 }
 
 /* Creates a client. Returns NULL with errno set if batond can't be reached. */
-static struct client *client_connect_silently(const char *socket)
+static struct client *connect_silently(const char *socket)
 {
     struct client *client;
     struct ucred peer;
 
-    if (!connect_and_get_credentials(socket, &peer)) {
+    if (!probe_socket(socket, &peer)) {
         return NULL;
     }
     client = calloc(1, sizeof *client);
@@ -135,22 +135,22 @@ static struct client *client_connect_silently(const char *socket)
     curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, socket);
     curl_easy_setopt(client->easy, CURLOPT_PROXY, "");
     curl_easy_setopt(client->easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_created_store_fd);
+    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_open);
     curl_easy_setopt(client->easy, CURLOPT_SOCKOPTDATA, client);
-    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, drain_and_close_socket);
+    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, on_socket_close);
     curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETDATA, client);
-    curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, on_data_received);
+    curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, on_data);
     curl_easy_setopt(client->easy, CURLOPT_WRITEDATA, client);
     return client;
 }
 
 struct client *client_open(const struct args *args)
 {
-    struct client *client = client_connect_silently(args->socket);
+    struct client *client = connect_silently(args->socket);
     int why = errno;
 
     if (client == NULL) {
-        print_batond_unreachable_error(args, why);
+        report_unreachable(args, why);
     }
     errno = why;
     return client;
@@ -175,7 +175,7 @@ int client_fd(const struct client *client)
 json_t *client_new_request(const char *route, const char *group)
 {
     return json_pack(
-        "{s:s,s:o*}", "route", route, "group", group != NULL ? text_to_json_string(group) : NULL);
+        "{s:s,s:o*}", "route", route, "group", group != NULL ? text_to_json(group) : NULL);
 }
 
 json_t *client_new_status_request(const char *group)
@@ -224,7 +224,7 @@ static char *build_url(json_t *keys, bool posts)
     return text;
 }
 
-static void advance_curl_transfer(struct client *client)
+static void advance_transfer(struct client *client)
 {
     int running, left;
     const CURLMsg *message;
@@ -252,7 +252,7 @@ void client_send(struct client *client, json_t *request)
     curl_multi_add_handle(client->multi, client->easy);
     client->running = true;
     client->used = 0;
-    advance_curl_transfer(client);
+    advance_transfer(client);
     free(body);
     free(url);
     json_decref(keys);
@@ -261,7 +261,7 @@ void client_send(struct client *client, json_t *request)
 
 /* Parses a line of JSON or of server-sent events. An event stream starts with a "retry:" line,
  * which yields {"ok":true}. */
-static json_t *parse_json_or_event_line(const char *line, size_t len)
+static json_t *parse_line(const char *line, size_t len)
 {
     size_t skip = len > 6 && strncmp(line, "data: ", 6) == 0 ? 6 : 0;
 
@@ -272,7 +272,7 @@ static json_t *parse_json_or_event_line(const char *line, size_t len)
 }
 
 /* Removes and parses the next buffered line, if any. Plain text is returned only when complete. */
-static json_t *pop_parsed_response_line(struct client *client)
+static json_t *pop_response(struct client *client)
 {
     const char *type = NULL;
     json_t *json = NULL;
@@ -290,7 +290,7 @@ static json_t *pop_parsed_response_line(struct client *client)
            (end = memchr(client->text, '\n', client->used)) != NULL) {
         size_t len = (size_t)(end - client->text);
 
-        json = parse_json_or_event_line(client->text, len);
+        json = parse_line(client->text, len);
         client->used -= len + 1;
         memmove(client->text, end + 1, client->used);
     }
@@ -298,7 +298,7 @@ static json_t *pop_parsed_response_line(struct client *client)
 }
 
 /* Returns an error response, once, if the last response exceeded the size limit; else NULL. */
-static json_t *pop_size_limit_error(struct client *client)
+static json_t *pop_size_error(struct client *client)
 {
     CURLcode end = client->end;
 
@@ -325,17 +325,17 @@ json_t *client_receive(struct client *client, int timeout_ms, bool *gone)
     bool waited = false;
 
     *gone = false;
-    while ((line = pop_parsed_response_line(client)) == NULL && client->running) {
+    while ((line = pop_response(client)) == NULL && client->running) {
         int64_t left_ms = timeout_ms == CLIENT_NO_TIMEOUT ? 1000 : end_ms - client_now_ms();
 
         if (left_ms <= 0 && waited) {
             return NULL;
         }
         curl_multi_poll(client->multi, NULL, 0, left_ms > 0 ? (int)left_ms : 0, NULL);
-        advance_curl_transfer(client);
+        advance_transfer(client);
         waited = true;
     }
-    line = line != NULL ? line : pop_size_limit_error(client);
+    line = line != NULL ? line : pop_size_error(client);
     *gone = line == NULL;
     return line;
 }
@@ -361,14 +361,14 @@ int client_report_error(const struct args *args, const json_t *answer)
  * connections. */
 static bool has_batond_ended(const struct client *client)
 {
-    struct client *second = client_connect_silently(client->socket);
+    struct client *second = connect_silently(client->socket);
     bool ended = true;
 
     if (second == NULL) {
         return errno == ENOENT || errno == ECONNREFUSED;
     }
     if (second->batond.pid == client->batond.pid) {
-        json_decref(client_request_all_pages(
+        json_decref(client_request_pages(
             second, client_new_request("GET /healthz", NULL), RESPONSE_MS, &ended));
     }
     client_close(second);
@@ -399,7 +399,7 @@ int client_report_no_response(const struct args *args, const struct client *clie
         "batond does not answer in time; see: journalctl -u batond");
 }
 
-json_t *client_request_all_pages(struct client *client, json_t *request, int timeout_ms, bool *gone)
+json_t *client_request_pages(struct client *client, json_t *request, int timeout_ms, bool *gone)
 {
     json_t *whole = NULL, *groups = NULL;
     json_int_t after;
@@ -427,7 +427,7 @@ json_t *client_request_all_pages(struct client *client, json_t *request, int tim
     return whole;
 }
 
-json_t *client_request_and_wait(const struct args *args, json_t *request, int *code)
+json_t *client_request(const struct args *args, json_t *request, int *code)
 {
     return client_request_with_timeout(args, request, RESPONSE_MS, code);
 }
@@ -444,7 +444,7 @@ json_t *client_request_with_timeout(
         *code = BATON_UNREACHABLE;
         return NULL;
     }
-    answer = client_request_all_pages(client, request, timeout_ms, &gone);
+    answer = client_request_pages(client, request, timeout_ms, &gone);
     *code = answer == NULL ? client_report_no_response(args, client, gone) : BATON_DONE;
     client_close(client);
     if (answer != NULL && !json_bool_at(answer, "ok")) {
@@ -455,12 +455,12 @@ json_t *client_request_with_timeout(
     return answer;
 }
 
-int client_request_and_print(
+int client_run_request(
     const struct args *args, json_t *request,
     void (*print)(const struct args *args, const json_t *answer))
 {
     int code;
-    json_t *answer = client_request_and_wait(args, request, &code);
+    json_t *answer = client_request(args, request, &code);
 
     if (answer != NULL && args->json) {
         print_json(answer);
@@ -471,9 +471,9 @@ int client_request_and_print(
     return code;
 }
 
-json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid)
+json_t *client_fetch_status(const char *socket, int timeout_ms, uid_t *uid)
 {
-    struct client *client = client_connect_silently(socket);
+    struct client *client = connect_silently(socket);
     json_t *answer;
     bool gone;
 
@@ -483,7 +483,7 @@ json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid)
     if (uid != NULL) {
         *uid = client->batond.uid;
     }
-    answer = client_request_all_pages(client, client_new_status_request(NULL), timeout_ms, &gone);
+    answer = client_request_pages(client, client_new_status_request(NULL), timeout_ms, &gone);
     client_close(client);
     return answer;
 }

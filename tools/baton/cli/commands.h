@@ -21,11 +21,11 @@ extern const char commands_program[];
 extern const struct command commands[];
 extern const size_t n_commands;
 
-bool command_has_group_arg(const struct command *command);
+bool command_takes_group(const struct command *command);
 
 /* Prints the completions for the last of `words`, the arguments after "baton", as lines of
  * "CANDIDATE<tab>DESCRIPTION". A line ":files" or ":directories" makes the shell complete paths. */
-int command_print_completions(const struct args *args, int n, char **words);
+int command_complete(const struct args *args, int n, char **words);
 /* Returns the command whose name is closest to a mistyped one, or NULL if none is close. */
 const char *command_find_similar(const char *word);
 

@@ -30,7 +30,7 @@ struct typed {
 };
 
 /* Copies the placeholder of argument `index` in the synopsis ("GROUP", "FILE" or "") to `word`. */
-static void find_synopsis_placeholder(const struct command *command, int index, char *word)
+static void find_placeholder(const struct command *command, int index, char *word)
 {
     const char *at = command->arguments;
     bool is_value = false;
@@ -58,16 +58,16 @@ static void find_synopsis_placeholder(const struct command *command, int index, 
     }
 }
 
-static void print_completion_if_matching(const char *word, const char *current, const char *about)
+static void print_completion(const char *word, const char *current, const char *about)
 {
     if (strncmp(word, current, strlen(current)) == 0) {
         printf("%s\t%s\n", word, about);
     }
 }
 
-static bool complete_names_from_batond(const struct typed *typed, bool nodes, const char *current)
+static bool complete_from_batond(const struct typed *typed, bool nodes, const char *current)
 {
-    json_t *status = client_try_fetch_status(typed->socket, RESPONSE_MS, NULL);
+    json_t *status = client_fetch_status(typed->socket, RESPONSE_MS, NULL);
     const json_t *group, *node;
     bool answered = json_bool_at(status, "ok");
     size_t i, j;
@@ -81,14 +81,13 @@ static bool complete_names_from_batond(const struct typed *typed, bool nodes, co
                 about, sizeof about, "active on %s",
                 json_text_at(group, "active_node")[0] != '\0' ? json_text_at(group, "active_node")
                                                               : "nobody");
-            print_completion_if_matching(json_text_at(group, "name"), current, about);
+            print_completion(json_text_at(group, "name"), current, about);
             continue;
         }
         json_array_foreach(json_object_get(group, "nodes"), j, node)
         {
             if (typed->group == NULL || strcmp(typed->group, json_text_at(group, "name")) == 0) {
-                print_completion_if_matching(
-                    json_text_at(node, "name"), current, json_text_at(node, "state"));
+                print_completion(json_text_at(node, "name"), current, json_text_at(node, "state"));
             }
         }
     }
@@ -96,7 +95,7 @@ static bool complete_names_from_batond(const struct typed *typed, bool nodes, co
     return answered;
 }
 
-static void complete_names_from_config(const struct typed *typed, bool nodes, const char *current)
+static void complete_from_config(const struct typed *typed, bool nodes, const char *current)
 {
     struct baton_error error;
     struct config *config;
@@ -110,18 +109,18 @@ static void complete_names_from_config(const struct typed *typed, bool nodes, co
         const struct config_group *group = &config->group[i];
 
         if (!nodes) {
-            print_completion_if_matching(group->name, current, "configured");
+            print_completion(group->name, current, "configured");
         }
         for (j = 0; nodes && j < group->n_nodes; j++) {
             if (typed->group == NULL || strcmp(typed->group, group->name) == 0) {
-                print_completion_if_matching(group->node[j].name, current, "configured");
+                print_completion(group->node[j].name, current, "configured");
             }
         }
     }
     config_free(config);
 }
 
-static void complete_listed_choices(const char *word, const char *current)
+static void complete_choices(const char *word, const char *current)
 {
     char one[WORD_SIZE];
 
@@ -129,35 +128,34 @@ static void complete_listed_choices(const char *word, const char *current)
         size_t len = strcspn(word, "|");
 
         snprintf(one, sizeof one, "%.*s", (int)len, word);
-        print_completion_if_matching(one, current, "");
+        print_completion(one, current, "");
         word += len + (word[len] == '|');
     }
 }
 
 /* Offers the values for a placeholder of the synopsis, such as NODE or FILE. */
-static void complete_placeholder_values(
-    const struct typed *typed, const char *word, const char *current)
+static void complete_placeholder(const struct typed *typed, const char *word, const char *current)
 {
     static const char *const files[] = {"FILE", "CONFIG", "SCENARIO", "PATH"};
     bool nodes = strncmp(word, "NODE", 4) == 0;
     size_t i;
 
     if (nodes || strncmp(word, "GROUP", 5) == 0) {
-        if (typed->config != NULL || !complete_names_from_batond(typed, nodes, current)) {
-            complete_names_from_config(typed, nodes, current);
+        if (typed->config != NULL || !complete_from_batond(typed, nodes, current)) {
+            complete_from_config(typed, nodes, current);
         }
     } else if (strncmp(word, "EVENT", 5) == 0) {
         for (i = 0; i < hooks_n_events; i++) {
-            print_completion_if_matching(hooks_events[i].name, current, hooks_events[i].when);
+            print_completion(hooks_events[i].name, current, hooks_events[i].when);
         }
     } else if (strcmp(word, "KIND") == 0) {
-        for (i = 0; journal_nth_filter_kind_name((int)i) != NULL; i++) {
-            print_completion_if_matching(journal_nth_filter_kind_name((int)i), current, "");
+        for (i = 0; journal_kind_name((int)i) != NULL; i++) {
+            print_completion(journal_kind_name((int)i), current, "");
         }
     } else if (strncmp(word, "DIRECTORY", 9) == 0) {
         puts(":directories");
     } else if (strchr(word, '|') != NULL && islower((unsigned char)word[0])) {
-        complete_listed_choices(word, current);
+        complete_choices(word, current);
     }
     for (i = 0; i < sizeof files / sizeof files[0]; i++) {
         if (strncmp(word, files[i], strlen(files[i])) == 0) {
@@ -166,20 +164,20 @@ static void complete_placeholder_values(
     }
 }
 
-static void print_option_completions(const struct typed *typed, const char *current)
+static void complete_options(const struct typed *typed, const char *current)
 {
     char word[WORD_SIZE], about[160];
 
     for (const struct option_row *row = option_rows; row->name != NULL; row++) {
-        if (options_is_valid_for_command(row, typed->command->name)) {
+        if (option_applies_to(row, typed->command->name)) {
             snprintf(word, sizeof word, "--%s", row->name);
             snprintf(about, sizeof about, "%.*s", (int)strcspn(row->help, "\n"), row->help);
-            print_completion_if_matching(word, current, about);
+            print_completion(word, current, about);
         }
     }
 }
 
-static void print_command_completions(const struct typed *typed, const char *current)
+static void complete_commands(const struct typed *typed, const char *current)
 {
     size_t i, len = typed->first == NULL ? 0 : strlen(typed->first) + 1;
     char word[WORD_SIZE], last[WORD_SIZE] = "";
@@ -193,7 +191,7 @@ static void print_command_completions(const struct typed *typed, const char *cur
         name += len;
         snprintf(word, sizeof word, "%.*s", (int)strcspn(name, " "), name);
         if (strcmp(word, last) != 0) { /* offer "token" once for "token add" and "token list" */
-            print_completion_if_matching(word, current, commands[i].about);
+            print_completion(word, current, commands[i].about);
         }
         snprintf(last, sizeof last, "%s", word);
     }
@@ -216,7 +214,7 @@ const char *command_find_similar(const char *word)
     return nearest;
 }
 
-static void parse_option_for_completion(struct typed *typed, const char *word, const char *value)
+static void parse_option(struct typed *typed, const char *word, const char *value)
 {
     const char *equals = strchr(word, '=');
     const struct option_row *option;
@@ -241,7 +239,7 @@ static void parse_option_for_completion(struct typed *typed, const char *word, c
 
 /* Appends `word` to the command name and returns whether a command has that name. The name can
  * still grow: "hooks" is a command, and also the first word of "hooks test". */
-static bool add_word_and_match_command(struct typed *typed, const char *word)
+static bool extend_command(struct typed *typed, const char *word)
 {
     char name[2 * WORD_SIZE];
     size_t i;
@@ -261,40 +259,39 @@ static bool add_word_and_match_command(struct typed *typed, const char *word)
     return i < n_commands;
 }
 
-static void parse_argument_for_completion(struct typed *typed, const char *word)
+static void parse_argument(struct typed *typed, const char *word)
 {
     bool begins = typed->command == NULL || strchr(typed->command->name, ' ') == NULL;
 
-    if (typed->n_args > 0 || !begins ||
-        (!add_word_and_match_command(typed, word) && typed->command != NULL)) {
+    if (typed->n_args > 0 || !begins || (!extend_command(typed, word) && typed->command != NULL)) {
         typed->group =
-            typed->n_args++ == 0 && typed->command != NULL && command_has_group_arg(typed->command)
+            typed->n_args++ == 0 && typed->command != NULL && command_takes_group(typed->command)
                 ? word
                 : typed->group;
     }
 }
 
 /* Parses the arguments so far. bash splits "--format=svg" into three words; zsh does not. */
-static void parse_words_for_completion(struct typed *typed, int n, char **words)
+static void parse_words(struct typed *typed, int n, char **words)
 {
     int i;
 
     for (i = 0; i < n; i++) {
         if (typed->value_of != NULL) {
             if (strcmp(words[i], "=") != 0) {
-                parse_option_for_completion(typed, typed->value_of, words[i]);
+                parse_option(typed, typed->value_of, words[i]);
             }
         } else if (strcmp(words[i], "--") == 0) {
             typed->no_options = true;
         } else if (words[i][0] == '-' && !typed->no_options) {
-            parse_option_for_completion(typed, words[i] + strspn(words[i], "-"), NULL);
+            parse_option(typed, words[i] + strspn(words[i], "-"), NULL);
         } else {
-            parse_argument_for_completion(typed, words[i]);
+            parse_argument(typed, words[i]);
         }
     }
 }
 
-int command_print_completions(const struct args *args, int n, char **words)
+int command_complete(const struct args *args, int n, char **words)
 {
     struct typed typed = {.socket = args->socket};
     const char *current = n > 0 ? words[n - 1] : "", *equals = strchr(current, '=');
@@ -304,31 +301,31 @@ int command_print_completions(const struct args *args, int n, char **words)
     if (freopen("/dev/null", "w", stderr) == NULL) {
         return BATON_NO;
     }
-    parse_words_for_completion(&typed, n - 1, words);
+    parse_words(&typed, n - 1, words);
     if (typed.value_of == NULL && strncmp(current, "--", 2) == 0 && equals != NULL) {
         char option[WORD_SIZE];
 
         snprintf(option, sizeof option, "%.*s", (int)(equals - current - 2), current + 2);
-        parse_option_for_completion(&typed, option, NULL);
+        parse_option(&typed, option, NULL);
         current = equals + 1;
     } else if (strcmp(current, "=") == 0) {
         current = "";
     }
     if (typed.command == NULL && typed.value_of == NULL) {
-        print_command_completions(&typed, current);
+        complete_commands(&typed, current);
     } else if (typed.value_of != NULL) {
         const struct option_row *row =
             options_find(typed.command != NULL ? typed.command->name : "", typed.value_of);
 
-        complete_placeholder_values(&typed, row != NULL ? row->value.word : "", current);
+        complete_placeholder(&typed, row != NULL ? row->value.word : "", current);
     } else if (current[0] == '-' && !typed.no_options) {
-        print_option_completions(&typed, current);
+        complete_options(&typed, current);
     } else {
         if (typed.n_args == 0 && strchr(typed.command->name, ' ') == NULL) {
-            print_command_completions(&typed, current);
+            complete_commands(&typed, current);
         }
-        find_synopsis_placeholder(typed.command, typed.n_args, word);
-        complete_placeholder_values(&typed, word, current);
+        find_placeholder(typed.command, typed.n_args, word);
+        complete_placeholder(&typed, word, current);
     }
     return BATON_DONE;
 }

@@ -17,7 +17,7 @@
 #define TICK_US   200000
 #define STATUS_MS 5000
 
-static void on_termination_signal(evutil_socket_t signal, short what, void *arg)
+static void on_signal(evutil_socket_t signal, short what, void *arg)
 {
     struct context *context = arg;
 
@@ -26,7 +26,7 @@ static void on_termination_signal(evutil_socket_t signal, short what, void *arg)
     context->stopped = true;
 }
 
-static void on_wakeup_timer_do_nothing(evutil_socket_t fd, short what, void *arg)
+static void on_wakeup(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
@@ -34,7 +34,7 @@ static void on_wakeup_timer_do_nothing(evutil_socket_t fd, short what, void *arg
 }
 
 /* Uses a new temporary directory as the state directory, for ssh's sockets and test files. */
-static enum baton_err use_temp_state_directory(struct context *context, struct baton_error *error)
+static enum baton_err use_temporary_state(struct context *context, struct baton_error *error)
 {
     snprintf(context->temp_dir, sizeof context->temp_dir, "/tmp/baton-temp-XXXXXX");
     if (mkdtemp(context->temp_dir) == NULL) {
@@ -48,7 +48,7 @@ static enum baton_err use_temp_state_directory(struct context *context, struct b
     return BATON_OK;
 }
 
-static enum baton_err create_event_loop_and_io(struct context *context, struct baton_error *error)
+static enum baton_err open_world(struct context *context, struct baton_error *error)
 {
     struct live_setup live = {
         .config = context->config, .state_directory = context->state, .no_cpu_limit = true};
@@ -65,9 +65,9 @@ static enum baton_err create_event_loop_and_io(struct context *context, struct b
     }
     world_proxy_init(&context->front, context->world);
     context->world = &context->front.world;
-    context->signals[0] = evsignal_new(context->base, SIGINT, on_termination_signal, context);
-    context->signals[1] = evsignal_new(context->base, SIGTERM, on_termination_signal, context);
-    context->tick = event_new(context->base, -1, EV_PERSIST, on_wakeup_timer_do_nothing, context);
+    context->signals[0] = evsignal_new(context->base, SIGINT, on_signal, context);
+    context->signals[1] = evsignal_new(context->base, SIGTERM, on_signal, context);
+    context->tick = event_new(context->base, -1, EV_PERSIST, on_wakeup, context);
     event_add(context->tick, &tick);
     if (event_add(context->signals[0], NULL) != 0 || event_add(context->signals[1], NULL) != 0) {
         return baton_fail(error, BATON_IO, "can't listen for signals: %s", strerror(errno));
@@ -75,16 +75,16 @@ static enum baton_err create_event_loop_and_io(struct context *context, struct b
     return BATON_OK;
 }
 
-void context_run_loop_once(struct context *context)
+void context_poll(struct context *context)
 {
     event_base_loop(context->base, EVLOOP_ONCE);
 }
 
-struct group *give_policy_empty_group_state(struct policy *policy, struct world *world)
+struct group *context_set_empty_state(struct policy *policy, struct world *world)
 {
     struct group_setup setup = {
-        .site = policy_get_group_config(policy),
-        .rules = &policy_get_parsed_definition(policy)->rules,
+        .site = policy_site(policy),
+        .rules = &policy_definition(policy)->rules,
         .memory = {.owner = GROUP_NOBODY},
         .now_ms = world_now_ms(world),
     };
@@ -94,7 +94,7 @@ struct group *give_policy_empty_group_state(struct policy *policy, struct world 
     return state;
 }
 
-static enum baton_err load_group_policy(
+static enum baton_err load_policy(
     struct context *context, const struct config_group *config, struct baton_error *error)
 {
     struct context_group *group = &context->group[context->n_groups++];
@@ -102,15 +102,15 @@ static enum baton_err load_group_policy(
 
     group->config = config;
     group->self = context->config->peers != NULL ? config->self : GROUP_NOBODY;
-    err = loader_load_group_policy(
+    err = loader_load_group(
         context->config, config, context->world, &group->site, &group->policy, error);
     if (err == BATON_OK) {
-        group->state = give_policy_empty_group_state(group->policy, context->world);
+        group->state = context_set_empty_state(group->policy, context->world);
     }
     return err;
 }
 
-static enum baton_err load_group_policies(
+static enum baton_err load_policies(
     struct context *context, const char *name, struct baton_error *error)
 {
     const struct config *config = context->config;
@@ -121,9 +121,8 @@ static enum baton_err load_group_policies(
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
 
-        if (name != NULL ? strcmp(group->name, name) == 0
-                         : config_is_group_run_here(config, group)) {
-            err = load_group_policy(context, group, error);
+        if (name != NULL ? strcmp(group->name, name) == 0 : config_is_local_group(config, group)) {
+            err = load_policy(context, group, error);
         }
     }
     if (err == BATON_OK && context->n_groups == 0) {
@@ -151,7 +150,7 @@ static enum baton_err read_config(
     return err;
 }
 
-char *context_lookup_user_name(uid_t uid)
+char *context_user_name(uid_t uid)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -161,43 +160,41 @@ char *context_lookup_user_name(uid_t uid)
                : NULL;
 }
 
-void context_infer_daemon_user(struct config *config)
+void context_infer_user(struct config *config)
 {
     struct stat state;
 
     if (config->user == NULL && geteuid() == 0 && stat(config->state_directory, &state) == 0 &&
         state.st_uid != 0) {
-        config->user = config_take_string_ownership(config, context_lookup_user_name(state.st_uid));
+        config->user = config_adopt_text(config, context_user_name(state.st_uid));
     }
 }
 
-enum baton_err context_load_config_and_init_io(
-    struct context *context, const char *file, struct baton_error *error)
+enum baton_err context_init(struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err;
 
     memset(context, 0, sizeof *context);
     err = read_config(context, file != NULL ? file : CONFIG_DEFAULT, error);
     if (err == BATON_OK) {
-        context_infer_daemon_user(context->config);
-        err = use_temp_state_directory(context, error);
+        context_infer_user(context->config);
+        err = use_temporary_state(context, error);
     }
     if (err == BATON_OK) {
-        err = create_event_loop_and_io(context, error);
+        err = open_world(context, error);
     }
     return err;
 }
 
-enum baton_err context_load_config_and_policies(
+enum baton_err context_load(
     struct context *context, const char *file, const char *name, struct baton_error *error)
 {
-    enum baton_err err = context_load_config_and_init_io(context, file, error);
+    enum baton_err err = context_init(context, file, error);
 
-    return err == BATON_OK ? load_group_policies(context, name, error) : err;
+    return err == BATON_OK ? load_policies(context, name, error) : err;
 }
 
-static int remove_file_or_directory(
-    const char *path, const struct stat *info, int type, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *place)
 {
     (void)info;
     (void)type;
@@ -205,7 +202,7 @@ static int remove_file_or_directory(
     return remove(path);
 }
 
-void context_free_policies_and_io(struct context *context)
+void context_fini(struct context *context)
 {
     int i;
 
@@ -226,16 +223,15 @@ void context_free_policies_and_io(struct context *context)
         event_base_free(context->base);
     }
     if (context->temp_dir[0] != '\0') {
-        nftw(context->temp_dir, remove_file_or_directory, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+        nftw(context->temp_dir, remove_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     }
     config_free(context->config);
     free(context->group);
 }
 
-json_t *context_fetch_batond_status(
-    const struct args *args, const struct config *config, uid_t *uid)
+json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid)
 {
     bool chosen = strcmp(args->socket, SOCKET_DEFAULT) != 0; /* the user chose another socket */
 
-    return client_try_fetch_status(chosen ? args->socket : config->control_socket, STATUS_MS, uid);
+    return client_fetch_status(chosen ? args->socket : config->control_socket, STATUS_MS, uid);
 }

@@ -2,7 +2,7 @@
  * nodes directly, without a daemon: `baton preflight`, `cluster` and `support`.
  *
  * Nothing is written to the state directory. The transports keep their files in a temporary
- * directory, which context_free_policies_and_io removes. */
+ * directory, which context_fini removes. */
 #ifndef BATON_CLI_CONTEXT_H
 #define BATON_CLI_CONTEXT_H
 
@@ -37,28 +37,26 @@ struct context {
 };
 
 /* Loads the group `name`; if NULL, all enabled groups (in peer mode, those of this node). The
- * caller must call context_free_policies_and_io even after a failure. */
-enum baton_err context_load_config_and_policies(
+ * caller must call context_fini even after a failure. */
+enum baton_err context_load(
     struct context *context, const char *file, const char *name, struct baton_error *error);
-/* Like context_load_config_and_policies, but loads no group. This is enough to send requests to the
+/* Like context_load, but loads no group. This is enough to send requests to the
  * nodes. */
-enum baton_err context_load_config_and_init_io(
-    struct context *context, const char *file, struct baton_error *error);
-void context_free_policies_and_io(struct context *context);
-struct group *give_policy_empty_group_state(struct policy *policy, struct world *world);
+enum baton_err context_init(struct context *context, const char *file, struct baton_error *error);
+void context_fini(struct context *context);
+struct group *context_set_empty_state(struct policy *policy, struct world *world);
 
 /* Sets `config->user` to the owner of the state directory, if run as root and no user is
  * configured. Root acts in batond's place, so it must use that user's ssh keys and known hosts. */
-void context_infer_daemon_user(struct config *config);
+void context_infer_user(struct config *config);
 
-char *context_lookup_user_name(uid_t uid); /* malloc'd; NULL if the user is unknown */
+char *context_user_name(uid_t uid); /* malloc'd; NULL if the user is unknown */
 
 /* Runs the event loop once. Returns within 200 ms, so that the caller can draw its progress. */
-void context_run_loop_once(struct context *context);
+void context_poll(struct context *context);
 
 /* Returns batond's status response, or NULL without a message if batond is not running. Stores
  * batond's user ID in `*uid` unless that is NULL. */
-json_t *context_fetch_batond_status(
-    const struct args *args, const struct config *config, uid_t *uid);
+json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid);
 
 #endif

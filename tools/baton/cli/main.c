@@ -13,13 +13,13 @@
 
 #define USAGE_MAX 512
 
-bool command_has_group_arg(const struct command *command)
+bool command_takes_group(const struct command *command)
 {
     return strncmp(command->arguments + strspn(command->arguments, "["), "GROUP", 5) == 0;
 }
 
 /* Returns whether `word` is the command's name, or the first word of that name. */
-static bool command_name_starts_with_word(const struct command *command, const char *word)
+static bool has_first_word(const struct command *command, const char *word)
 {
     size_t len = strlen(word);
 
@@ -28,7 +28,7 @@ static bool command_name_starts_with_word(const struct command *command, const c
 }
 
 /* Lists the commands whose name begins with `word`, or all commands if `word` is NULL. */
-static void print_usage_and_commands(FILE *out, const char *word)
+static void print_usage(FILE *out, const char *word)
 {
     size_t i;
 
@@ -36,7 +36,7 @@ static void print_usage_and_commands(FILE *out, const char *word)
         out, "usage: %s %s%s [ARGUMENTS]\n\n", commands_program, word != NULL ? word : "COMMAND",
         word != NULL ? " COMMAND" : "");
     for (i = 0; i < n_commands; i++) {
-        if (word == NULL || command_name_starts_with_word(&commands[i], word)) {
+        if (word == NULL || has_first_word(&commands[i], word)) {
             fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
         }
     }
@@ -48,7 +48,7 @@ static void print_usage_and_commands(FILE *out, const char *word)
 static void print_command_help(const struct command *command)
 {
     struct wrap fold;
-    FILE *out = open_word_wrapping_stream(&fold);
+    FILE *out = wrap_open(&fold);
     char usage[USAGE_MAX];
 
     options_format_usage(command->name, command->arguments, usage, sizeof usage);
@@ -62,7 +62,7 @@ static void print_command_help(const struct command *command)
     fprintf(
         out, "Example%s:\n%s", strstr(command->examples, "\n ") != NULL ? "s" : "",
         command->examples);
-    close_word_wrapping_stream(&fold);
+    wrap_close(&fold);
 }
 
 /* Flushes stdout and reports a write error, except EPIPE (the reader wants no more output). */
@@ -107,7 +107,7 @@ static const struct command *find_command(int argc, char **argv, int *used)
 }
 
 /* Returns true if the command can run; otherwise prints the error or the help, and sets `*code`. */
-static bool parse_arguments_or_print_help(
+static bool parse_arguments(
     const struct command *command, int argc, char **argv, struct args *args, int *code)
 {
     char what[192];
@@ -121,7 +121,7 @@ static bool parse_arguments_or_print_help(
         *code = BATON_DONE;
         return false;
     }
-    args->has_group = command_has_group_arg(command);
+    args->has_group = command_takes_group(command);
     if (args->n_args + args->has_group < command->min_args || args->n_args > command->max_args) {
         snprintf(
             what, sizeof what, "baton %s: too %s arguments", command->name,
@@ -132,7 +132,7 @@ static bool parse_arguments_or_print_help(
     return true;
 }
 
-static void init_locale_and_socket_path(struct args *args)
+static void apply_environment(struct args *args)
 {
     setlocale(LC_ALL, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
@@ -146,7 +146,7 @@ static void init_locale_and_socket_path(struct args *args)
 }
 
 /* Moves the next non-option argument to argv[to], so that options may precede the command name. */
-static void move_next_nonoption_to_index(int argc, char **argv, int to)
+static void shift_operand(int argc, char **argv, int to)
 {
     int at = to;
 
@@ -162,7 +162,7 @@ static void move_next_nonoption_to_index(int argc, char **argv, int to)
 }
 
 /* Fetches the name of batond's only group (up to GROUP_NAME_MAX bytes). Returns the exit code. */
-static int fetch_sole_group_name(const struct command *command, const struct args *args, char *name)
+static int fetch_sole_group(const struct command *command, const struct args *args, char *name)
 {
     json_t *answer;
     const json_t *groups, *group;
@@ -170,7 +170,7 @@ static int fetch_sole_group_name(const struct command *command, const struct arg
     int code, count;
     size_t i;
 
-    answer = client_request_and_wait(args, client_new_status_request(NULL), &code);
+    answer = client_request(args, client_new_status_request(NULL), &code);
     if (answer == NULL) {
         return code;
     }
@@ -209,7 +209,7 @@ static int run_command(const struct command *command, struct args *args)
     if (args->n_args >= command->min_args || options_find(command->name, "config") != NULL) {
         return command->run(args);
     }
-    code = fetch_sole_group_name(command, args, name);
+    code = fetch_sole_group(command, args, name);
     named.arg = words;
     named.n_args++;
     return code == BATON_DONE ? command->run(&named) : code;
@@ -229,7 +229,7 @@ static bool has_json_option(int argc, char **argv)
 }
 
 /* Rewrites "help status" as "status --help". */
-static void convert_help_command_to_option(int argc, char **argv)
+static void rewrite_help(int argc, char **argv)
 {
     static char option[] = "--help";
 
@@ -248,8 +248,8 @@ static int print_command_list(const char *word)
 {
     struct wrap fold;
 
-    print_usage_and_commands(open_word_wrapping_stream(&fold), word);
-    close_word_wrapping_stream(&fold);
+    print_usage(wrap_open(&fold), word);
+    wrap_close(&fold);
     return BATON_DONE;
 }
 
@@ -262,13 +262,13 @@ static int report_unknown_command(const struct args *args, int argc, char **argv
     size_t i;
 
     for (i = 0; i < n_commands; i++) {
-        known = known || command_name_starts_with_word(&commands[i], argv[1]);
+        known = known || has_first_word(&commands[i], argv[1]);
     }
     if (known && argc > 2 && is_help_argument(argv[2])) {
         return print_command_list(argv[1]);
     }
     if (known && second[0] == '\0' && !args->json) {
-        print_usage_and_commands(stderr, argv[1]);
+        print_usage(stderr, argv[1]);
         return BATON_USAGE;
     }
     snprintf(typed, sizeof typed, "%.30s%s%.30s", argv[1], second[0] != '\0' ? " " : "", second);
@@ -290,13 +290,13 @@ int main(int argc, char **argv)
     struct args args = {.argv = argv, .seed = 1, .faults = 2, .seeds = 1000};
     int used = 0, code = BATON_USAGE;
 
-    init_locale_and_socket_path(&args);
+    apply_environment(&args);
     if (argc > 1 && strcmp(argv[1], "complete") == 0) { /* a hidden command for the shells */
-        return command_print_completions(&args, argc - 2, argv + 2);
+        return command_complete(&args, argc - 2, argv + 2);
     }
-    move_next_nonoption_to_index(argc, argv, 1);
-    move_next_nonoption_to_index(argc, argv, 2);
-    convert_help_command_to_option(argc, argv);
+    shift_operand(argc, argv, 1);
+    shift_operand(argc, argv, 2);
+    rewrite_help(argc, argv);
     args.json = has_json_option(argc, argv);
     if (argc > 1 && is_help_argument(argv[1])) {
         return print_command_list(NULL);
@@ -306,7 +306,7 @@ int main(int argc, char **argv)
         return BATON_DONE;
     }
     if (argc < 2 || argv[1][0] == '-') {
-        print_usage_and_commands(stderr, NULL);
+        print_usage(stderr, NULL);
         return BATON_USAGE;
     }
     command = find_command(argc, argv, &used);
@@ -316,7 +316,7 @@ int main(int argc, char **argv)
     if (strcmp(command->name, "policy check") == 0) {
         args.faults = 1; /* by default, simulate one fault at a time */
     }
-    if (!parse_arguments_or_print_help(command, argc - used, argv + used, &args, &code)) {
+    if (!parse_arguments(command, argc - used, argv + used, &args, &code)) {
         /* A usage error of `baton check` must not exit with 2, which means "critical" to Nagios. */
         return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
     }

@@ -140,7 +140,7 @@ const struct option_row option_rows[] = {
     {0},
 };
 
-bool options_is_valid_for_command(const struct option_row *row, const char *command)
+bool option_applies_to(const struct option_row *row, const char *command)
 {
     const char *at = row->commands;
 
@@ -158,8 +158,7 @@ bool options_is_valid_for_command(const struct option_row *row, const char *comm
 const struct option_row *options_find(const char *command, const char *name)
 {
     for (const struct option_row *row = option_rows; row->name != NULL; row++) {
-        if (strcmp(row->name, name) == 0 &&
-            (command == NULL || options_is_valid_for_command(row, command))) {
+        if (strcmp(row->name, name) == 0 && (command == NULL || option_applies_to(row, command))) {
             return row;
         }
     }
@@ -279,10 +278,10 @@ bool options_parse(
     return true;
 }
 
-static bool is_option_listed_in_help(const struct option_row *row, const char *command)
+static bool is_listed(const struct option_row *row, const char *command)
 {
     return command == NULL ? row->commands == NULL
-                           : row->commands != NULL && options_is_valid_for_command(row, command);
+                           : row->commands != NULL && option_applies_to(row, command);
 }
 
 /* Formats an option as "--to NODE", and returns the length. */
@@ -302,7 +301,7 @@ void options_format_usage(const char *command, const char *synopsis, char *text,
         char option[64];
 
         format_option(row, option, sizeof option);
-        if (is_option_listed_in_help(row, command) && strstr(synopsis, option) == NULL) {
+        if (is_listed(row, command) && strstr(synopsis, option) == NULL) {
             snprintf(text + len, size - len, "%s[%s]", len > 0 ? " " : "", option);
         }
     }
@@ -315,15 +314,13 @@ void options_print_help(FILE *out, const char *command)
     int width = 0;
 
     for (row = option_rows; row->name != NULL; row++) {
-        int len =
-            is_option_listed_in_help(row, command) ? format_option(row, option, sizeof option) : 0;
+        int len = is_listed(row, command) ? format_option(row, option, sizeof option) : 0;
 
         width = len > width ? len : width;
     }
     for (row = option_rows; row->name != NULL; row++) {
         format_option(row, option, sizeof option);
-        for (const char *line = row->help;
-             is_option_listed_in_help(row, command) && *line != '\0';) {
+        for (const char *line = row->help; is_listed(row, command) && *line != '\0';) {
             int len = (int)strcspn(line, "\n");
 
             fprintf(out, "  %-*s  %.*s\n", width, line == row->help ? option : "", len, line);

@@ -27,7 +27,7 @@ struct option_row {
 /* The option table ends with a row whose name is NULL. */
 extern const struct option_row option_rows[];
 
-bool options_is_valid_for_command(const struct option_row *row, const char *command);
+bool option_applies_to(const struct option_row *row, const char *command);
 /* Returns the row of option `name` for `command` (NULL: any command), or NULL if none exists. */
 const struct option_row *options_find(const char *command, const char *name);
 

@@ -34,7 +34,7 @@ const char *ansi_reset(void)
     return ansi_is_enabled() ? "\033[0m" : "";
 }
 
-const char *ansi_colour_for_status(const char *word)
+const char *ansi_status_colour(const char *word)
 {
     static const struct {
         const char *word, *sequence;
@@ -87,7 +87,7 @@ const char *format_step_name(const json_t *step, char *text, size_t size)
     return text;
 }
 
-void print_step_attempt_and_result(FILE *out, const json_t *step, bool timed)
+void print_step_result(FILE *out, const json_t *step, bool timed)
 {
     const char *status = json_text_at(step, "status");
 
@@ -110,7 +110,7 @@ void print_json(const json_t *json)
     putchar('\n');
 }
 
-void print_json_and_free(json_t *json)
+void print_owned_json(json_t *json)
 {
     print_json(json);
     json_decref(json);
@@ -133,7 +133,7 @@ int print_error(const struct args *args, int code, const char *word, const char 
     va_end(list);
     if (args != NULL && args->json) {
         json_t *object = json_pack(
-            "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", word, "text", text_to_json_string(text));
+            "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", word, "text", text_to_json(text));
 
         print_json_line(object);
         json_decref(object);
@@ -185,7 +185,7 @@ bool json_bool_at(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
-const json_t *find_json_object_by_field(const json_t *array, const char *key, const char *value)
+const json_t *json_find_item(const json_t *array, const char *key, const char *value)
 {
     const json_t *object;
     size_t i;
@@ -199,7 +199,7 @@ const json_t *find_json_object_by_field(const json_t *array, const char *key, co
     return NULL;
 }
 
-bool is_in_name_list(const char *name, const char *const *names)
+bool is_name_listed(const char *name, const char *const *names)
 {
     while (*names != NULL && strcmp(*names, name) != 0) {
         names++;

@@ -41,7 +41,7 @@ static mode_t choose_file_mode(const char *path)
     return 0666 & ~mask;
 }
 
-static bool write_file_atomically(const char *file, const char *text, size_t len)
+static bool write_atomically(const char *file, const char *text, size_t len)
 {
     char path[PATH_MAX], temporary[PATH_MAX + 16];
     struct stat status;
@@ -72,10 +72,10 @@ static bool write_file_atomically(const char *file, const char *text, size_t len
 bool save_file(const char *file, const char *text, size_t len)
 {
     struct owner_saved saved;
-    bool ok = owner_impersonate_path_owner(file, TRUST_LOGIN_USERS, &saved) &&
-              write_file_atomically(file, text, len);
+    bool ok =
+        owner_impersonate(file, TRUST_LOGIN_USERS, &saved) && write_atomically(file, text, len);
 
-    owner_end_impersonation(&saved);
+    owner_restore(&saved);
     return ok;
 }
 

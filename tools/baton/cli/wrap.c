@@ -10,7 +10,7 @@
 
 #define INDENT 4 /* extra indentation of continuation lines */
 
-void get_terminal_size(int *rows, int *columns)
+void wrap_terminal_size(int *rows, int *columns)
 {
     struct winsize size;
     bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0;
@@ -20,7 +20,7 @@ void get_terminal_size(int *rows, int *columns)
 }
 
 /* Returns the next character's length in bytes, and stores its width (0 for escape sequences). */
-static size_t measure_char_bytes_and_width(const char *at, int *width)
+static size_t measure_char(const char *at, int *width)
 {
     wchar_t wide;
     size_t len;
@@ -46,7 +46,7 @@ static size_t find_line_break(const char *line, size_t len, int columns)
     int used = (int)at, width;
 
     while (at < len) {
-        size_t bytes = measure_char_bytes_and_width(line + at, &width);
+        size_t bytes = measure_char(line + at, &width);
 
         if (line[at] == ' ') {
             blank = at;
@@ -68,11 +68,11 @@ static int compute_hanging_indent(const char *line, const char *end, int columns
     int indent = (int)(at - line), used = indent, width;
 
     while (at < end && strncmp(at, "  ", 2) != 0) {
-        at += measure_char_bytes_and_width(at, &width);
+        at += measure_char(at, &width);
         used += width;
     }
     while (at < end && (*at == ' ' || *at == '\033')) {
-        at += measure_char_bytes_and_width(at, &width);
+        at += measure_char(at, &width);
         used += width;
     }
     return at < end && used <= columns / 2 ? used : indent + INDENT;
@@ -115,7 +115,7 @@ void wrap_print_truncated(FILE *out, const char *text, int columns)
     int used = 0, width;
 
     while (*at != '\0') {
-        at += measure_char_bytes_and_width(at, &width);
+        at += measure_char(at, &width);
         used += width;
         if (used < columns) {
             fits = at;
@@ -126,20 +126,20 @@ void wrap_print_truncated(FILE *out, const char *text, int columns)
         used <= columns ? "" : "…");
 }
 
-FILE *open_word_wrapping_stream(struct wrap *fold)
+FILE *wrap_open(struct wrap *fold)
 {
     *fold = (struct wrap){0};
     fold->memory = stdout_is_tty() ? open_memstream(&fold->text, &fold->size) : NULL;
     return fold->memory != NULL ? fold->memory : stdout;
 }
 
-void close_word_wrapping_stream(struct wrap *fold)
+void wrap_close(struct wrap *fold)
 {
     int rows, columns;
 
     if (fold->memory != NULL) {
         fclose(fold->memory);
-        get_terminal_size(&rows, &columns);
+        wrap_terminal_size(&rows, &columns);
         wrap_text(stdout, fold->text, columns);
         free(fold->text);
     }

@@ -45,15 +45,14 @@ struct issue {
     struct baton_error error;
 };
 
-static const char *format_key_pair_path(
-    struct issue *issue, const struct pair *pair, const char *ending)
+static const char *format_path(struct issue *issue, const struct pair *pair, const char *ending)
 {
     snprintf(issue->path, sizeof issue->path, "%s/%s.%s", issue->directory, pair->name, ending);
     return issue->path;
 }
 
 /* Appends a key pair. The returned pointer is valid until the next call. */
-static struct pair *append_empty_key_pair(struct issue *issue, const char *name, size_t len)
+static struct pair *append_pair(struct issue *issue, const char *name, size_t len)
 {
     struct pair *pair;
 
@@ -73,9 +72,9 @@ static X509 *read_certificate(const char *file)
 }
 
 /* Loads a certificate's private key, or generates a new key if its file does not exist. */
-static enum baton_err load_or_generate_key(struct issue *issue, struct pair *pair)
+static enum baton_err ensure_key(struct issue *issue, struct pair *pair)
 {
-    const char *file = format_key_pair_path(issue, pair, "key");
+    const char *file = format_path(issue, pair, "key");
     FILE *from = fopen(file, "re");
 
     if (from == NULL && errno != ENOENT) {
@@ -96,8 +95,7 @@ static enum baton_err load_or_generate_key(struct issue *issue, struct pair *pai
 static enum baton_err set_signing_error(struct issue *issue, const struct pair *pair)
 {
     return baton_fail(
-        &issue->error, BATON_IO, "OpenSSL can't create %s",
-        format_key_pair_path(issue, pair, "pem"));
+        &issue->error, BATON_IO, "OpenSSL can't create %s", format_path(issue, pair, "pem"));
 }
 
 static enum baton_err sign_certificate(struct issue *issue, struct pair *pair)
@@ -106,7 +104,7 @@ static enum baton_err sign_certificate(struct issue *issue, struct pair *pair)
     int days = place == 0 ? CA_DAYS : SERVER_DAYS - (place - 1) % STAGGER_MAX * STAGGER_DAYS;
 
     pair->changed = true;
-    return certificate_set_serial_and_dates(pair->certificate, days) &&
+    return certificate_init(pair->certificate, days) &&
                    X509_sign(pair->certificate, issue->pair[0].key, NULL) > 0
                ? BATON_OK
                : set_signing_error(issue, pair);
@@ -141,11 +139,11 @@ static enum baton_err create_certificate(struct issue *issue, struct pair *pair,
 
 /* Loads the CA, or creates one if none exists and `may_make` is set. A CA is never replaced,
  * because servers with the old CA would reject those with the new one. */
-static enum baton_err load_or_create_ca(struct issue *issue, bool may_make)
+static enum baton_err ensure_ca(struct issue *issue, bool may_make)
 {
-    struct pair *ca = append_empty_key_pair(issue, "ca", strlen("ca"));
-    enum baton_err err = load_or_generate_key(issue, ca);
-    const char *file = format_key_pair_path(issue, ca, "pem");
+    struct pair *ca = append_pair(issue, "ca", strlen("ca"));
+    enum baton_err err = ensure_key(issue, ca);
+    const char *file = format_path(issue, ca, "pem");
 
     if (err != BATON_OK) {
         return err;
@@ -188,13 +186,13 @@ static bool add_alt_name(struct text_buffer *names, const char *name, size_t len
 
     snprintf(text, sizeof text, "%.*s", (int)len, name);
     ip = inet_pton(AF_INET, text, &address) == 1 || inet_pton(AF_INET6, text, &address) == 1;
-    text_appendf_truncating(names, "%s%s:%s", names->len > 0 ? "," : "", ip ? "IP" : "DNS", text);
+    text_append(names, "%s%s:%s", names->len > 0 ? "," : "", ip ? "IP" : "DNS", text);
     return names->len < names->size &&
            (ip || (strspn(text, NAME_LETTERS) == len && strspn(text, "0123456789.") < len));
 }
 
 /* Converts "server01=10.0.0.1,mail1.example.org" to a subjectAltName; false if malformed. */
-static bool build_subject_alt_names(const char *word, struct text_buffer *names)
+static bool build_alt_names(const char *word, struct text_buffer *names)
 {
     size_t len = strspn(word, NAME_LETTERS);
     bool good = word[len] == '=' && len <= NAME_LEN_MAX && add_alt_name(names, word, len);
@@ -207,14 +205,14 @@ static bool build_subject_alt_names(const char *word, struct text_buffer *names)
     return good;
 }
 
-static enum baton_err issue_server_certificate(struct issue *issue, const char *word)
+static enum baton_err issue_certificate(struct issue *issue, const char *word)
 {
     char text[2048];
     struct text_buffer names = {text, sizeof text, 0};
-    struct pair *pair = append_empty_key_pair(issue, word, strcspn(word, "="));
+    struct pair *pair = append_pair(issue, word, strcspn(word, "="));
     enum baton_err err;
 
-    if (!build_subject_alt_names(word, &names)) {
+    if (!build_alt_names(word, &names)) {
         return baton_fail(
             &issue->error, BATON_REFUSED,
             "%.200s: write a server as NAME=ADDRESS, such as server01=10.0.0.1", word);
@@ -227,12 +225,12 @@ static enum baton_err issue_server_certificate(struct issue *issue, const char *
                 pair->name);
         }
     }
-    err = load_or_generate_key(issue, pair);
+    err = ensure_key(issue, pair);
     return err == BATON_OK ? create_certificate(issue, pair, text) : err;
 }
 
 /* Renews the file if it is a server certificate signed by this CA; ignores any other file. */
-static enum baton_err load_and_renew_certificate(struct issue *issue, const char *name)
+static enum baton_err renew_certificate(struct issue *issue, const char *name)
 {
     const char *ending = strrchr(name, '.');
     char *file = text_format_alloc("%s/%s", issue->directory, name);
@@ -246,19 +244,19 @@ static enum baton_err load_and_renew_certificate(struct issue *issue, const char
         X509_free(old);
         return BATON_OK;
     }
-    pair = append_empty_key_pair(issue, name, (size_t)(ending - name));
+    pair = append_pair(issue, name, (size_t)(ending - name));
     pair->certificate = old;
     return sign_certificate(issue, pair);
 }
 
-static enum baton_err renew_all_certificates(struct issue *issue)
+static enum baton_err renew_all(struct issue *issue)
 {
     struct dirent **entry = NULL;
     int count = scandir(issue->directory, &entry, NULL, alphasort);
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < count; i++) {
-        err = err == BATON_OK ? load_and_renew_certificate(issue, entry[i]->d_name) : err;
+        err = err == BATON_OK ? renew_certificate(issue, entry[i]->d_name) : err;
         free(entry[i]);
     }
     free(entry);
@@ -272,11 +270,11 @@ static enum baton_err renew_all_certificates(struct issue *issue)
 }
 
 /* Writes the certificate and a new key. Removes the new key if the certificate can't be written. */
-static bool save_certificate_and_key(struct issue *issue, const struct pair *pair)
+static bool save_pair(struct issue *issue, const struct pair *pair)
 {
-    bool good = (!pair->new_key ||
-                 certificate_save_key(format_key_pair_path(issue, pair, "key"), pair->key)) &&
-                certificate_save(format_key_pair_path(issue, pair, "pem"), pair->certificate);
+    bool good =
+        (!pair->new_key || certificate_save_key(format_path(issue, pair, "key"), pair->key)) &&
+        certificate_save(format_path(issue, pair, "pem"), pair->certificate);
 
     if (!good) {
         baton_fail(
@@ -284,12 +282,12 @@ static bool save_certificate_and_key(struct issue *issue, const struct pair *pai
             issue->path, strerror(errno));
     }
     if (!good && pair->new_key) {
-        unlink(format_key_pair_path(issue, pair, "key"));
+        unlink(format_path(issue, pair, "key"));
     }
     return good;
 }
 
-static enum baton_err save_changed_certificates(struct issue *issue, json_t *written)
+static enum baton_err save_changes(struct issue *issue, json_t *written)
 {
     char date[DATE_SIZE];
 
@@ -298,20 +296,19 @@ static enum baton_err save_changed_certificates(struct issue *issue, json_t *wri
         if (!pair->changed) {
             continue;
         }
-        if (!save_certificate_and_key(issue, pair)) {
+        if (!save_pair(issue, pair)) {
             return BATON_IO;
         }
         json_array_append_new(
             written, json_pack(
-                         "{s:o,s:s,s:b}", "file",
-                         text_to_json_string(format_key_pair_path(issue, pair, "pem")), "ends",
-                         date_format(certificate_expiry_ms(pair->certificate), false, date),
+                         "{s:o,s:s,s:b}", "file", text_to_json(format_path(issue, pair, "pem")),
+                         "ends", date_format(certificate_expiry_ms(pair->certificate), false, date),
                          "renewed", !pair->new_key));
     }
     return BATON_OK;
 }
 
-static void print_certificates_and_next_steps(const struct issue *issue, const json_t *written)
+static void print_summary(const struct issue *issue, const json_t *written)
 {
     const json_t *one;
     bool made = false;
@@ -334,31 +331,31 @@ static void print_certificates_and_next_steps(const struct issue *issue, const j
     }
 }
 
-static enum baton_err create_or_renew_certificates(
+static enum baton_err update_certificates(
     struct issue *issue, const struct args *args, json_t *written)
 {
     struct owner_saved saved;
     enum baton_err err;
 
     snprintf(issue->path, sizeof issue->path, "%s/ca.pem", issue->directory);
-    err = owner_impersonate_path_owner(issue->path, TRUST_LOGIN_USERS, &saved)
-              ? load_or_create_ca(issue, args->n_args > 0)
+    err = owner_impersonate(issue->path, TRUST_LOGIN_USERS, &saved)
+              ? ensure_ca(issue, args->n_args > 0)
               : baton_fail(&issue->error, BATON_IO, "%s: %s", issue->directory, strerror(errno));
     for (int i = 0; err == BATON_OK && i < args->n_args; i++) {
-        err = issue_server_certificate(issue, args->arg[i]);
+        err = issue_certificate(issue, args->arg[i]);
     }
-    err = err == BATON_OK && args->n_args == 0 ? renew_all_certificates(issue) : err;
-    err = err == BATON_OK ? save_changed_certificates(issue, written) : err;
-    owner_end_impersonation(&saved);
+    err = err == BATON_OK && args->n_args == 0 ? renew_all(issue) : err;
+    err = err == BATON_OK ? save_changes(issue, written) : err;
+    owner_restore(&saved);
     return err;
 }
 
-int command_issue_certificates(const struct args *args)
+int command_certificates(const struct args *args)
 {
     struct issue issue = {.directory = args->out != NULL ? args->out : DIRECTORY_DEFAULT};
     json_t *written = json_array(),
            *result = json_pack("{s:b,s:o}", "ok", 1, "certificates", written);
-    enum baton_err err = create_or_renew_certificates(&issue, args, written);
+    enum baton_err err = update_certificates(&issue, args, written);
     int code = BATON_DONE;
 
     if (err == BATON_REFUSED) { /* a command-line argument is invalid */
@@ -368,7 +365,7 @@ int command_issue_certificates(const struct args *args)
     } else if (args->json) {
         print_json(result);
     } else {
-        print_certificates_and_next_steps(&issue, written);
+        print_summary(&issue, written);
     }
     for (int i = 0; i < issue.count; i++) {
         X509_free(issue.pair[i].certificate);

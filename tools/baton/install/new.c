@@ -25,7 +25,7 @@ static void on_stop_signal(int signal)
 }
 
 /* Installs handlers without SA_RESTART, so that a signal interrupts a prompt or a child process. */
-static void install_stop_signal_handlers(void)
+static void install_signal_handlers(void)
 {
     struct sigaction action = {.sa_handler = on_stop_signal};
 
@@ -37,7 +37,7 @@ static void install_stop_signal_handlers(void)
 
 /* ---- The current state of the service ---- */
 
-static const char *get_disk_or_floating_ip(
+static const char *get_exclusive_resource(
     const struct wizard *wizard, const struct new_server *server)
 {
     return server->has_disk ? wizard->device : wizard->floating;
@@ -61,8 +61,8 @@ static bool detect_active_server(struct wizard *wizard)
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s is on %s, and %s on %s. Remove it from one of the two servers",
-                get_disk_or_floating_ip(wizard, wizard->owner), wizard->owner->name,
-                get_disk_or_floating_ip(wizard, server), server->name);
+                get_exclusive_resource(wizard, wizard->owner), wizard->owner->name,
+                get_exclusive_resource(wizard, server), server->name);
         }
         wizard->owner = server->has_address || server->has_disk ? server : wizard->owner;
         runs = runs == NULL && server->runs && wizard->shape != NEW_PROXY ? server : runs;
@@ -70,8 +70,8 @@ static bool detect_active_server(struct wizard *wizard)
     if (wizard->owner != NULL && !wizard->owner->runs && runs != NULL) {
         return new_fail(
             wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop the service, or remove %s",
-            get_disk_or_floating_ip(wizard, wizard->owner), wizard->owner->name, wizard->unit,
-            runs->name, get_disk_or_floating_ip(wizard, wizard->owner));
+            get_exclusive_resource(wizard, wizard->owner), wizard->owner->name, wizard->unit,
+            runs->name, get_exclusive_resource(wizard, wizard->owner));
     }
     wizard->owner = wizard->owner != NULL ? wizard->owner : runs;
     return true;
@@ -93,7 +93,7 @@ static bool must_start_service(const struct wizard *wizard, const struct new_ser
     return !server->runs && wizard->shape == NEW_PROXY;
 }
 
-bool new_can_connect_tcp(const char *address, int port, int timeout_s)
+bool new_can_connect(const char *address, int port, int timeout_s)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
     struct timeval timeout = {timeout_s, 0};
@@ -120,13 +120,13 @@ bool new_can_connect_tcp(const char *address, int port, int timeout_s)
 
 /* Checks that a running service's port is reachable. If the probe could not reach the port, Baton
  * would restart a healthy service and then move it. */
-static bool check_service_port_reachable(struct wizard *wizard)
+static bool check_service_port(struct wizard *wizard)
 {
     for (int i = 0; wizard->port != 0 && i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
 
         if (server->runs && !must_stop_service(wizard, server) &&
-            !new_can_connect_tcp(server->address, wizard->port, CONNECT_S)) {
+            !new_can_connect(server->address, wizard->port, CONNECT_S)) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "
@@ -139,7 +139,7 @@ static bool check_service_port_reachable(struct wizard *wizard)
 
 /* ---- Printing and confirming the plan ---- */
 
-static void print_planned_changes(const struct wizard *wizard)
+static void print_plan(const struct wizard *wizard)
 {
     const struct new_server *server, *end = wizard->server + wizard->n_servers;
     FILE *out = wizard->out;
@@ -169,7 +169,7 @@ static void print_planned_changes(const struct wizard *wizard)
         }
     }
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
-    new_print_group_xml(wizard, out);
+    new_print_group(wizard, out);
     fputc('\n', out);
     if (new_uses_nlb_policy(wizard)) {
         fprintf(out, "  - stop here if SmarterMail's data is not on the share yet; otherwise:\n");
@@ -197,7 +197,7 @@ static void print_planned_changes(const struct wizard *wizard)
 }
 
 /* Asks for confirmation. Taking over a running service needs --take-over; --yes is not enough. */
-static bool confirm_planned_changes(struct wizard *wizard)
+static bool confirm_plan(struct wizard *wizard)
 {
     char question[2 * NEW_WORD_SIZE];
 
@@ -206,7 +206,7 @@ static bool confirm_planned_changes(struct wizard *wizard)
             question, sizeof question, "%s is in use on %s. May Baton take it over?",
             wizard->owner->runs && wizard->shape != NEW_PROXY
                 ? wizard->unit
-                : get_disk_or_floating_ip(wizard, wizard->owner),
+                : get_exclusive_resource(wizard, wizard->owner),
             wizard->owner->name);
         if (!new_prompt_yes_no(wizard, question, "--take-over")) {
             return false;
@@ -217,7 +217,7 @@ static bool confirm_planned_changes(struct wizard *wizard)
 
 /* ---- Preflight checks ---- */
 
-static bool needs_smartermail_share_setup(const json_t *checks)
+static bool needs_share_setup(const json_t *checks)
 {
     static const char *const of_share[] = {"failover-config", "paths", NULL};
     const json_t *check;
@@ -225,7 +225,7 @@ static bool needs_smartermail_share_setup(const json_t *checks)
 
     json_array_foreach(checks, i, check)
     {
-        if (is_in_name_list(json_text_at(check, "name"), of_share) &&
+        if (is_name_listed(json_text_at(check, "name"), of_share) &&
             strcmp(json_text_at(check, "outcome"), "fail") == 0) {
             return true;
         }
@@ -234,7 +234,7 @@ static bool needs_smartermail_share_setup(const json_t *checks)
 }
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
-static int print_and_count_failed_checks(struct wizard *wizard, const json_t *checks)
+static int report_failed_checks(struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "explored", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
@@ -244,17 +244,17 @@ static int print_and_count_failed_checks(struct wizard *wizard, const json_t *ch
     int failed = 0;
     size_t i;
 
-    wizard->needs_setup = needs_smartermail_share_setup(checks);
+    wizard->needs_setup = needs_share_setup(checks);
     json_array_foreach(checks, i, check)
     {
         const char *name = json_text_at(check, "name"), *node = json_text_at(check, "node");
         const char *outcome = json_text_at(check, "outcome");
         /* Preflight can't see rights that the service's account has through a Windows group. */
-        bool warns = is_in_name_list(name, warnings) ||
+        bool warns = is_name_listed(name, warnings) ||
                      (strcmp(name, "account") == 0 && strcmp(outcome, "fail") != 0);
 
-        if (strcmp(outcome, "ok") == 0 || is_in_name_list(name, later) ||
-            (wizard->needs_setup && is_in_name_list(name, by_set_up)) ||
+        if (strcmp(outcome, "ok") == 0 || is_name_listed(name, later) ||
+            (wizard->needs_setup && is_name_listed(name, by_set_up)) ||
             /* Ignore failed health probes of a proxy, which may not have been started yet. */
             (wizard->shape == NEW_PROXY && strcmp(name, "probes") == 0)) {
             continue;
@@ -275,8 +275,7 @@ static bool run_preflight(struct wizard *wizard)
 {
     struct context context;
     json_t *result = NULL;
-    bool ok = context_load_config_and_policies(
-                  &context, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
+    bool ok = context_load(&context, wizard->draft, wizard->group, &wizard->error) == BATON_OK;
 
     if (ok) {
         fprintf(wizard->out, "Checking the servers.\n");
@@ -284,9 +283,9 @@ static bool run_preflight(struct wizard *wizard)
         new_interrupted |= context.stopped;
         ok = result != NULL;
     }
-    context_free_policies_and_io(&context);
+    context_fini(&context);
     if (ok &&
-        print_and_count_failed_checks(
+        report_failed_checks(
             wizard,
             json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks")) > 0) {
         ok = new_fail(wizard, BATON_REFUSED, "a check failed. Fix it, and run baton new again");
@@ -297,51 +296,50 @@ static bool run_preflight(struct wizard *wizard)
 
 /* ---- Applying and undoing the changes ---- */
 
-static bool set_up_login_and_autostart(struct wizard *wizard, struct new_server *server)
+static bool prepare_server(struct wizard *wizard, struct new_server *server)
 {
     if (!wizard->on_windows) {
-        if (!new_authorize_ssh_key(wizard, server) ||
-            !new_test_root_ssh_key_login(wizard, server)) {
+        if (!new_authorize_key(wizard, server) || !new_ssh_test_key(wizard, server)) {
             return false;
         }
         fprintf(wizard->out, "Logging in to %s with Baton's key works.\n", server->name);
     }
     server->boot_changed = must_change_autostart(wizard, server);
     return !server->boot_changed ||
-           new_run_service_action(wizard, server, server->enabled ? "disable" : "enable");
+           new_control_service(wizard, server, server->enabled ? "disable" : "enable");
 }
 
-static bool apply_planned_changes(struct wizard *wizard)
+static bool apply_plan(struct wizard *wizard)
 {
     struct new_server *server, *end = wizard->server + wizard->n_servers;
-    bool ok = new_write_config_and_credentials(wizard);
+    bool ok = new_write_files(wizard);
 
     for (server = wizard->server; ok && server < end; server++) {
-        ok = !new_interrupted && set_up_login_and_autostart(wizard, server);
+        ok = !new_interrupted && prepare_server(wizard, server);
     }
     ok = ok && run_preflight(wizard) && !new_interrupted;
     for (server = wizard->server; ok && server < end; server++) {
         if (must_stop_service(wizard, server)) {
-            ok = new_run_service_action(wizard, server, "stop");
+            ok = new_control_service(wizard, server, "stop");
             server->stopped = true;
         } else if (must_start_service(wizard, server)) {
-            ok = new_run_service_action(wizard, server, "start");
+            ok = new_control_service(wizard, server, "start");
         }
     }
-    return ok && new_rename_config_into_place(wizard);
+    return ok && new_commit_config(wizard);
 }
 
 /* Undoes the changes made so far, and prints those that remain. Preserves `wizard->error`. */
-static bool undo_wizard_changes(struct wizard *wizard)
+static bool undo_changes(struct wizard *wizard)
 {
     struct baton_error cause = wizard->error;
     struct new_server *server;
     bool all = true;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
-        if ((server->key_added && !new_revoke_ssh_key(wizard, server)) ||
+        if ((server->key_added && !new_revoke_key(wizard, server)) ||
             (server->boot_changed &&
-             !new_run_service_action(wizard, server, server->enabled ? "enable" : "disable"))) {
+             !new_control_service(wizard, server, server->enabled ? "enable" : "disable"))) {
             fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
             all = false;
         }
@@ -350,7 +348,7 @@ static bool undo_wizard_changes(struct wizard *wizard)
             all = false;
         }
     }
-    new_remove_created_files(wizard);
+    new_remove_files(wizard);
     wizard->error = cause;
     return all;
 }
@@ -362,10 +360,10 @@ static bool reload_batond(struct wizard *wizard, const struct args *args)
 {
     struct client *client = client_open(args);
     bool gone, ok;
-    json_t *answer = client != NULL ? client_request_all_pages(
-                                          client, build_operator_command_request(args, "reload"),
-                                          RELOAD_MS, &gone)
-                                    : NULL;
+    json_t *answer =
+        client != NULL
+            ? client_request_pages(client, move_build_request(args, "reload"), RELOAD_MS, &gone)
+            : NULL;
 
     ok = json_bool_at(answer, "ok") ||
          new_fail(
@@ -378,7 +376,7 @@ static bool reload_batond(struct wizard *wizard, const struct args *args)
     return ok;
 }
 
-static bool start_or_reload_batond(struct wizard *wizard, const struct args *args)
+static bool activate_config(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;
 
@@ -404,10 +402,8 @@ static bool start_or_reload_batond(struct wizard *wizard, const struct args *arg
  * configured). A node reports Active before the other two conditions hold. */
 static bool is_node_serving(const json_t *node)
 {
-    const json_t *address =
-        find_json_object_by_field(json_object_get(node, "probes"), "name", "floating");
-    const json_t *watcher =
-        find_json_object_by_field(json_object_get(node, "probes"), "name", "watcher");
+    const json_t *address = json_find_item(json_object_get(node, "probes"), "name", "floating");
+    const json_t *watcher = json_find_item(json_object_get(node, "probes"), "name", "watcher");
 
     return strcmp(json_text_at(node, "state"), "Active") == 0 &&
            (address == NULL || strcmp(json_text_at(address, "status"), "ok") == 0) &&
@@ -431,7 +427,7 @@ static bool is_failover_ready(const json_t *status)
     return served && !json_is_object(json_object_get(group, "move"));
 }
 
-static bool wait_until_failover_ready(struct wizard *wizard, const struct args *args)
+static bool wait_until_ready(struct wizard *wizard, const struct args *args)
 {
     json_t *status = NULL;
     bool ready = false, gone = false;
@@ -445,7 +441,7 @@ static bool wait_until_failover_ready(struct wizard *wizard, const struct args *
          waited_ms += POLL_MS) {
         usleep(POLL_MS * 1000);
         json_decref(status);
-        status = client_request_all_pages(
+        status = client_request_pages(
             client, client_new_status_request(wizard->group), SERVING_MS, &gone);
         ready = is_failover_ready(status);
         gone = gone || !json_bool_at(status, "ok");
@@ -465,7 +461,7 @@ static bool wait_until_failover_ready(struct wizard *wizard, const struct args *
                         wizard->group);
 }
 
-static bool start_batond_and_await_readiness(struct wizard *wizard)
+static bool start_group(struct wizard *wizard)
 {
     struct args args = *wizard->args;
     bool ok;
@@ -474,14 +470,14 @@ static bool start_batond_and_await_readiness(struct wizard *wizard)
     if (wizard->existing != NULL && strcmp(args.socket, SOCKET_DEFAULT) == 0) {
         args.socket = wizard->existing->control_socket;
     }
-    ok = start_or_reload_batond(wizard, &args) && wait_until_failover_ready(wizard, &args);
+    ok = activate_config(wizard, &args) && wait_until_ready(wizard, &args);
     if (ok) {
         fprintf(
             wizard->out,
             "\n%s is ready for a failover. Test a move to the standby and back: baton drill %s "
             "--wait\n",
             wizard->group, wizard->group);
-        new_print_fence_summary(wizard);
+        new_summarize_fencing(wizard);
     }
     return ok;
 }
@@ -489,7 +485,7 @@ static bool start_batond_and_await_readiness(struct wizard *wizard)
 /* ---- The main sequence ---- */
 
 /* Prints the wizard's error, then `left`, which describes the changes that were not undone. */
-static int report_wizard_failure(const struct wizard *wizard, const char *left)
+static int report_failure(const struct wizard *wizard, const char *left)
 {
     if (new_interrupted) {
         return print_error(wizard->args, BATON_INTERRUPTED, "stopped", "interrupted. %s", left);
@@ -503,13 +499,12 @@ static int run_wizard(struct wizard *wizard)
 {
     static const char untouched[] = "Nothing was changed.";
 
-    if (!new_load_existing_config(wizard) || !new_load_password_for_askpass(wizard) ||
-        !new_ask_all_questions(wizard) || !detect_active_server(wizard) ||
-        !check_service_port_reachable(wizard)) {
-        return report_wizard_failure(wizard, untouched);
+    if (!new_load_config(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
+        !detect_active_server(wizard) || !check_service_port(wizard)) {
+        return report_failure(wizard, untouched);
     }
-    new_build_key_and_config_paths(wizard);
-    print_planned_changes(wizard);
+    new_build_paths(wizard);
+    print_plan(wizard);
     if (wizard->args->dry_run) {
         fprintf(wizard->out, "%s\n", untouched);
         if (wizard->args->json) {
@@ -517,29 +512,29 @@ static int run_wizard(struct wizard *wizard)
         }
         return BATON_DONE;
     }
-    if (!confirm_planned_changes(wizard)) {
-        return report_wizard_failure(wizard, untouched);
+    if (!confirm_plan(wizard)) {
+        return report_failure(wizard, untouched);
     }
-    if (!apply_planned_changes(wizard)) {
-        return report_wizard_failure(
-            wizard, undo_wizard_changes(wizard) ? "All changes were undone."
-                                                : "Some changes remain; see above.");
+    if (!apply_plan(wizard)) {
+        return report_failure(
+            wizard,
+            undo_changes(wizard) ? "All changes were undone." : "Some changes remain; see above.");
     }
     if (wizard->needs_setup) {
-        new_suggest_init_or_migrate(wizard);
+        new_suggest_setup(wizard);
         return BATON_DONE;
     }
-    return start_batond_and_await_readiness(wizard)
+    return start_group(wizard)
                ? BATON_DONE
-               : report_wizard_failure(wizard, "The configuration and its files were kept.");
+               : report_failure(wizard, "The configuration and its files were kept.");
 }
 
-static void log_out_and_free_wizard(struct wizard *wizard)
+static void wizard_fini(struct wizard *wizard)
 {
     int i;
 
     for (i = 0; i < wizard->n_servers; i++) {
-        new_close_ssh_connection(wizard, &wizard->server[i]);
+        new_ssh_log_out(wizard, &wizard->server[i]);
         json_decref(wizard->server[i].facts);
         free(wizard->server[i].password);
     }
@@ -560,7 +555,7 @@ static void log_out_and_free_wizard(struct wizard *wizard)
     free(wizard->draft);
 }
 
-int command_run_setup_wizard(const struct args *args)
+int command_new(const struct args *args)
 {
     struct wizard wizard = {
         .args = args,
@@ -577,8 +572,8 @@ int command_run_setup_wizard(const struct args *args)
     }
     snprintf(wizard.temp_hosts, sizeof wizard.temp_hosts, "%s/known_hosts", wizard.temp_dir);
     setvbuf(stdout, NULL, _IOLBF, 0);
-    install_stop_signal_handlers();
+    install_signal_handlers();
     code = run_wizard(&wizard);
-    log_out_and_free_wizard(&wizard);
+    wizard_fini(&wizard);
     return code;
 }

@@ -12,7 +12,7 @@
  *   new_config.c     writes the files on this machine
  *
  * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
- * is installed, undo_wizard_changes reverts the earlier steps. */
+ * is installed, undo_changes reverts the earlier steps. */
 #ifndef BATON_INSTALL_NEW_H
 #define BATON_INSTALL_NEW_H
 
@@ -82,11 +82,11 @@ extern volatile sig_atomic_t new_interrupted;
 #define new_fail(wizard, code, ...) (baton_fail(&(wizard)->error, code, __VA_ARGS__), false)
 
 /* Returns whether the TCP port accepts a connection; sets errno if not. */
-bool new_can_connect_tcp(const char *address, int port, int timeout_s);
+bool new_can_connect(const char *address, int port, int timeout_s);
 
 /* ---- new_questions.c ---- */
 
-bool new_ask_all_questions(struct wizard *wizard);
+bool new_prompt_all(struct wizard *wizard);
 bool new_can_prompt(const struct wizard *wizard);
 /* Asks a yes/no question. Without a terminal, fails with an error that suggests option `flag`. */
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
@@ -96,45 +96,44 @@ char *new_prompt_password(struct wizard *wizard, const char *question);
 /* ---- new_address.c ---- */
 
 bool new_server_has_ip(const struct new_server *server, const char *ip);
-bool new_set_floating_address(struct wizard *wizard, const char *answer);
+bool new_set_address(struct wizard *wizard, const char *answer);
 
 /* ---- new_disk.c ---- */
 
-bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer);
-bool new_check_and_set_mount_point(struct wizard *wizard, const char *answer);
+bool new_set_disk(struct wizard *wizard, const char *answer);
+bool new_set_mount_point(struct wizard *wizard, const char *answer);
 /* Returns the first value of the disk property `kind` that any server has reported, or NULL. */
-const char *new_get_disk_property(const struct wizard *wizard, const char *kind);
+const char *new_disk_property(const struct wizard *wizard, const char *kind);
 
 /* ---- new_fence.c ---- */
 
 /* Returns the fence that needs no hardware: "arp" if only the address moves, else "self". */
-const char *new_choose_arp_or_self_fence(const struct wizard *wizard);
-bool new_parse_fence_answer(struct wizard *wizard, const char *answer);
+const char *new_choose_fence(const struct wizard *wizard);
+bool new_set_fence(struct wizard *wizard, const char *answer);
 /* Prints advice on fencing, and describes self-fencing or ARP fencing if the servers support it.
  * Fails if they don't and --fence requests it. */
-bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered);
+bool new_review_fencing(struct wizard *wizard, bool *offered);
 /* Prints what the new group does if its active server does not answer. */
-void new_print_fence_summary(const struct wizard *wizard);
+void new_summarize_fencing(const struct wizard *wizard);
 
 /* ---- new_server.c ---- */
 
 /* Runs an inspection function of the server's script, and stores the properties that it prints. The
- * arguments are those of new_run_script_function_as_root. */
+ * arguments are those of new_ssh_run. */
 bool new_inspect_server(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second);
 /* Returns value number `index` of a property found by inspecting the server; NULL after the
  * last. */
-const char *new_get_server_property(
-    const struct new_server *server, const char *kind, size_t index);
+const char *new_get_property(const struct new_server *server, const char *kind, size_t index);
 /* Finds a server property value that begins with `prefix` and `separator`; returns its rest. */
-const char *new_find_property_value_with_prefix(
+const char *new_find_property(
     const struct new_server *server, const char *kind, const char *prefix, char separator);
-bool new_has_server_property(const struct new_server *server, const char *kind, const char *text);
+bool new_has_property(const struct new_server *server, const char *kind, const char *text);
 
-bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server);
-bool new_revoke_ssh_key(struct wizard *wizard, struct new_server *server);
-bool new_run_service_action(struct wizard *wizard, struct new_server *server, const char *verb);
+bool new_authorize_key(struct wizard *wizard, struct new_server *server);
+bool new_revoke_key(struct wizard *wizard, struct new_server *server);
+bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
 
 /* ---- new_ssh.c ---- */
 
@@ -146,58 +145,58 @@ struct new_output {
 /* Runs a program and returns whether it exited with 0. Does not set the wizard's error. */
 bool new_run_program(const char *const *argv, const char *input, struct new_output *output);
 /* Returns a password file's first line, malloc'd, or NULL with an error naming option `flag`. */
-char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path);
-bool new_load_password_for_askpass(struct wizard *wizard);
+char *new_read_password(struct wizard *wizard, const char *flag, const char *path);
+bool new_prepare_askpass(struct wizard *wizard);
 bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
-bool new_check_ssh_login_and_sudo(struct wizard *wizard, struct new_server *server);
-void new_close_ssh_connection(struct wizard *wizard, struct new_server *server);
+bool new_ssh_log_in(struct wizard *wizard, struct new_server *server);
+void new_ssh_log_out(struct wizard *wizard, struct new_server *server);
 /* Runs a function of new_server.sh as root on the server, with two arguments. On failure, the error
  * reads "can't WHAT on HOST". */
-bool new_run_script_function_as_root(
+bool new_ssh_run(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
 /* Checks that root can log in with Baton's key, as batond will. */
-bool new_test_root_ssh_key_login(struct wizard *wizard, const struct new_server *server);
+bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server);
 
 /* ---- new_winrm.c ---- */
 
 /* Returns whether the servers run Windows, judged by whether the first one listens for WinRM. */
-bool new_should_use_winrm(const struct wizard *wizard);
-/* Like new_run_script_function_as_root, but runs a function of new_server.ps1 on a Windows server.
+bool new_detect_winrm(const struct wizard *wizard);
+/* Like new_ssh_run, but runs a function of new_server.ps1 on a Windows server.
  */
 bool new_run_powershell(
     struct wizard *wizard, const struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
-void new_print_winrm_xml(
+void new_print_winrm(
     const struct wizard *wizard, const struct new_server *server, const char *secret, FILE *out);
 
 /* ---- new_windows.c ---- */
 
 /* Sets `has_nlb` if the floating address belongs to a Windows Network Load Balancing cluster. */
-bool new_detect_nlb_cluster(struct wizard *wizard);
-void new_print_nlb_xml(const struct wizard *wizard, FILE *out);
+bool new_detect_nlb(struct wizard *wizard);
+void new_print_nlb(const struct wizard *wizard, FILE *out);
 bool new_is_smartermail(const struct wizard *wizard);
 /* Returns whether the group uses the policy smartermail-nlb.lua instead of a resource list. */
 bool new_uses_nlb_policy(const struct wizard *wizard);
 /* Returns a SmarterMail setting of the active server (else of the first server), or NULL. */
-const char *new_get_smartermail_setting(const struct wizard *wizard, const char *kind);
-void new_print_detected_smartermail(const struct wizard *wizard);
-void new_print_smartermail_policy_xml(const struct wizard *wizard, FILE *out);
+const char *new_smartermail_setting(const struct wizard *wizard, const char *kind);
+void new_report_smartermail(const struct wizard *wizard);
+void new_print_smartermail(const struct wizard *wizard, FILE *out);
 /* Prints that the next step is `baton init` or `baton migrate`. */
-void new_suggest_init_or_migrate(const struct wizard *wizard);
+void new_suggest_setup(const struct wizard *wizard);
 
 /* ---- new_config.c ---- */
 
-void new_print_xml_escaped(FILE *out, const char *before, const char *text, const char *after);
+void new_print_escaped(FILE *out, const char *before, const char *text, const char *after);
 /* Writes a new file that only its owner can read. */
-bool new_write_owner_only_file(struct wizard *wizard, const char *path, const char *text);
-bool new_load_existing_config(struct wizard *wizard);
-void new_build_key_and_config_paths(struct wizard *wizard);
-void new_print_group_xml(const struct wizard *wizard, FILE *out);
+bool new_write_private(struct wizard *wizard, const char *path, const char *text);
+bool new_load_config(struct wizard *wizard);
+void new_build_paths(struct wizard *wizard);
+void new_print_group(const struct wizard *wizard, FILE *out);
 /* Writes the ssh key and known hosts, or the passwords, and the draft: the complete new
  * configuration under a temporary name. */
-bool new_write_config_and_credentials(struct wizard *wizard);
-bool new_rename_config_into_place(struct wizard *wizard);
-void new_remove_created_files(struct wizard *wizard);
+bool new_write_files(struct wizard *wizard);
+bool new_commit_config(struct wizard *wizard);
+void new_remove_files(struct wizard *wizard);
 
 #endif

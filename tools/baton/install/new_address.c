@@ -9,7 +9,7 @@
 
 bool new_server_has_ip(const struct new_server *server, const char *ip)
 {
-    return new_find_property_value_with_prefix(server, "address", ip, '/') != NULL;
+    return new_find_property(server, "address", ip, '/') != NULL;
 }
 
 struct network {
@@ -19,7 +19,7 @@ struct network {
 };
 
 /* Parses "10.9.0.1", "10.9.0.1/24" or "10.9.0.1/24 eth0". */
-static bool parse_ip_prefix_and_interface(const char *text, struct network *network)
+static bool parse_network(const char *text, struct network *network)
 {
     char ip[INET6_ADDRSTRLEN], *end;
     size_t len = strcspn(text, "/");
@@ -54,15 +54,14 @@ static bool is_in_network(const struct network *network, const struct network *a
 
 /* Returns the server's most specific network that contains the floating address, with prefix 0 if
  * there is none. Host prefixes (/32, /128) don't count. */
-static struct network find_subnet_of_floating_ip(
-    const struct new_server *server, const struct network *floating)
+static struct network find_subnet(const struct new_server *server, const struct network *floating)
 {
     struct network best = {0}, own;
     const char *fact;
     size_t i;
 
-    for (i = 0; (fact = new_get_server_property(server, "address", i)) != NULL; i++) {
-        if (parse_ip_prefix_and_interface(fact, &own) && is_in_network(&own, floating) &&
+    for (i = 0; (fact = new_get_property(server, "address", i)) != NULL; i++) {
+        if (parse_network(fact, &own) && is_in_network(&own, floating) &&
             own.prefix > best.prefix && own.prefix < (own.family == AF_INET ? 32 : 128)) {
             best = own;
         }
@@ -70,10 +69,10 @@ static struct network find_subnet_of_floating_ip(
     return best;
 }
 
-static bool choose_floating_ip_interface(
+static bool choose_interface(
     struct wizard *wizard, struct new_server *server, const struct network *floating)
 {
-    struct network own = find_subnet_of_floating_ip(server, floating);
+    struct network own = find_subnet(server, floating);
 
     if (strcmp(server->address, wizard->floating) == 0) {
         return new_fail(
@@ -98,7 +97,7 @@ static bool choose_floating_ip_interface(
     return true;
 }
 
-bool new_set_floating_address(struct wizard *wizard, const char *answer)
+bool new_set_address(struct wizard *wizard, const char *answer)
 {
     struct network floating;
     bool used = false;
@@ -115,15 +114,15 @@ bool new_set_floating_address(struct wizard *wizard, const char *answer)
                    wizard, BATON_INVALID,
                    "a proxy needs a floating address, because only the address moves");
     }
-    if (!parse_ip_prefix_and_interface(answer, &floating) || floating.interface[0] != '\0') {
+    if (!parse_network(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
-    if (!new_detect_nlb_cluster(wizard)) {
+    if (!new_detect_nlb(wizard)) {
         return false;
     }
     for (i = 0; !wizard->has_nlb && i < wizard->n_servers; i++) {
-        if (!choose_floating_ip_interface(wizard, &wizard->server[i], &floating)) {
+        if (!choose_interface(wizard, &wizard->server[i], &floating)) {
             return false;
         }
         used = used || wizard->server[i].has_address;
@@ -133,7 +132,7 @@ bool new_set_floating_address(struct wizard *wizard, const char *answer)
            (new_inspect_server(
                 wizard, wizard->server, "probe the address", "report_if_ip_in_use",
                 wizard->floating, wizard->interface) &&
-            (!new_has_server_property(wizard->server, "answers", "yes") ||
+            (!new_has_property(wizard->server, "answers", "yes") ||
              new_fail(
                  wizard, BATON_REFUSED, "another machine answers at %s. Choose a free address",
                  wizard->floating)));

@@ -20,9 +20,9 @@
 
 /* Requires that root controls the configuration's directory, because ssh-keygen writes there as
  * root and the key is then passed to chown. */
-static bool check_config_dir_is_trusted(struct wizard *wizard)
+static bool check_directory(struct wizard *wizard)
 {
-    uid_t uid = trust_find_untrusted_path_owner(wizard->file, TRUST_LOGIN_USERS);
+    uid_t uid = trust_find_untrusted_owner(wizard->file, TRUST_LOGIN_USERS);
 
     return uid == 0 ||
            new_fail(
@@ -32,7 +32,7 @@ static bool check_config_dir_is_trusted(struct wizard *wizard)
                wizard->file, (unsigned)uid);
 }
 
-bool new_load_existing_config(struct wizard *wizard)
+bool new_load_config(struct wizard *wizard)
 {
     char *copy = strdup(wizard->file);
 
@@ -44,7 +44,7 @@ bool new_load_existing_config(struct wizard *wizard)
             errno == ENOENT ? "Install the package batond, or create that directory"
                             : "Run: sudo baton new");
     }
-    if (!check_config_dir_is_trusted(wizard)) {
+    if (!check_directory(wizard)) {
         return false;
     }
     if (access(wizard->file, F_OK) != 0) {
@@ -52,7 +52,7 @@ bool new_load_existing_config(struct wizard *wizard)
     }
     /* Check the owner again after loading, because the configuration may name the daemon's user. */
     if (config_load(wizard->file, &wizard->existing, &wizard->error) != BATON_OK ||
-        !check_config_dir_is_trusted(wizard)) {
+        !check_directory(wizard)) {
         return false;
     }
     return config_etcd(wizard->existing) == NULL ||
@@ -63,7 +63,7 @@ bool new_load_existing_config(struct wizard *wizard)
                wizard->file);
 }
 
-void new_build_key_and_config_paths(struct wizard *wizard)
+void new_build_paths(struct wizard *wizard)
 {
     wizard->key = text_format_alloc("%s/%s.ssh-key", wizard->folder, wizard->group);
     wizard->public_key = text_format_alloc("%s.pub", wizard->key);
@@ -71,7 +71,7 @@ void new_build_key_and_config_paths(struct wizard *wizard)
     wizard->draft = text_format_alloc("%s.new-%d", wizard->file, (int)getpid());
 }
 
-void new_print_xml_escaped(FILE *out, const char *before, const char *text, const char *after)
+void new_print_escaped(FILE *out, const char *before, const char *text, const char *after)
 {
     xmlChar *escaped = xmlEncodeSpecialChars(NULL, (const xmlChar *)text);
 
@@ -79,65 +79,64 @@ void new_print_xml_escaped(FILE *out, const char *before, const char *text, cons
     xmlFree(escaped);
 }
 
-static void print_parameter_xml(FILE *out, const char *name, const char *value)
+static void print_parameter(FILE *out, const char *name, const char *value)
 {
     fprintf(out, "        <set name=\"%s\"", name);
-    new_print_xml_escaped(out, " value=\"", value, "\"/>\n");
+    new_print_escaped(out, " value=\"", value, "\"/>\n");
 }
 
-static void print_disk_xml(const struct wizard *wizard, FILE *out)
+static void print_disk(const struct wizard *wizard, FILE *out)
 {
-    const char *drbd = new_get_disk_property(wizard, "drbd");
-    const char *volume_group = new_get_disk_property(wizard, "volume-group");
+    const char *drbd = new_disk_property(wizard, "drbd");
+    const char *volume_group = new_disk_property(wizard, "volume-group");
 
     if (drbd != NULL) {
-        new_print_xml_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
+        new_print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
     } else if (volume_group != NULL) {
         fprintf(out, "      <ocf name=\"volumes\" agent=\"LVM-activate\">\n");
-        print_parameter_xml(out, "vgname", volume_group);
-        print_parameter_xml(out, "vg_access_mode", "system_id");
+        print_parameter(out, "vgname", volume_group);
+        print_parameter(out, "vg_access_mode", "system_id");
         fprintf(out, "      </ocf>\n");
     }
     fprintf(out, "      <ocf name=\"data\" agent=\"Filesystem\">\n");
-    print_parameter_xml(out, "device", wizard->device);
-    print_parameter_xml(out, "directory", wizard->directory);
-    print_parameter_xml(out, "fstype", new_get_disk_property(wizard, "fstype"));
+    print_parameter(out, "device", wizard->device);
+    print_parameter(out, "directory", wizard->directory);
+    print_parameter(out, "fstype", new_disk_property(wizard, "fstype"));
     fprintf(out, "      </ocf>\n");
 }
 
-static void print_service_xml(const struct wizard *wizard, FILE *out, const char *before)
+static void print_service(const struct wizard *wizard, FILE *out, const char *before)
 {
-    new_print_xml_escaped(out, before, wizard->unit, "\"");
+    new_print_escaped(out, before, wizard->unit, "\"");
     if (wizard->port != 0) {
         fprintf(out, " port=\"%d\"", wizard->port);
     }
     fprintf(out, "/>\n");
 }
 
-static void print_resources_xml(const struct wizard *wizard, FILE *out)
+static void print_resources(const struct wizard *wizard, FILE *out)
 {
     if (wizard->shape == NEW_PROXY) {
-        print_service_xml(wizard, out, "    <require unit=\"");
+        print_service(wizard, out, "    <require unit=\"");
     }
     fprintf(out, "    <resources>\n");
     if (wizard->shape == NEW_DISK) {
-        print_disk_xml(wizard, out);
+        print_disk(wizard, out);
     }
     if (wizard->has_nlb) {
-        new_print_nlb_xml(wizard, out);
+        new_print_nlb(wizard, out);
         /* List the IP address first, so that it is up before the service binds to it. */
     } else if (wizard->floating[0] != '\0') {
         fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        new_print_xml_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+        new_print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
     }
     if (wizard->shape != NEW_PROXY && !new_uses_nlb_policy(wizard)) {
-        print_service_xml(
+        print_service(
             wizard, out, wizard->on_windows ? "      <service name=\"" : "      <unit name=\"");
     }
-    if (new_is_smartermail(wizard) && !wizard->has_nlb &&
-        new_get_smartermail_setting(wizard, "pool")) {
-        new_print_xml_escaped(
-            out, "      <iis-pool name=\"", new_get_smartermail_setting(wizard, "pool"), "\"/>\n");
+    if (new_is_smartermail(wizard) && !wizard->has_nlb && new_smartermail_setting(wizard, "pool")) {
+        new_print_escaped(
+            out, "      <iis-pool name=\"", new_smartermail_setting(wizard, "pool"), "\"/>\n");
     }
     fprintf(out, "    </resources>\n");
 }
@@ -150,11 +149,11 @@ static int count_password_files(const struct wizard *wizard)
     return wizard->on_windows + (wizard->share_password != NULL);
 }
 
-static void print_share_xml(const struct wizard *wizard, FILE *out)
+static void print_share(const struct wizard *wizard, FILE *out)
 {
-    new_print_xml_escaped(out, "    <share path=\"", wizard->share, "\"");
+    new_print_escaped(out, "    <share path=\"", wizard->share, "\"");
     if (wizard->on_windows) {
-        new_print_xml_escaped(out, " user=\"", wizard->share_user, "\"");
+        new_print_escaped(out, " user=\"", wizard->share_user, "\"");
         fprintf(
             out, " password=\"%s-%s\"", wizard->group,
             secret_names[count_password_files(wizard) - 1]);
@@ -162,14 +161,13 @@ static void print_share_xml(const struct wizard *wizard, FILE *out)
     fprintf(out, "/>\n");
 }
 
-static void print_ssh_or_winrm_xml(
-    const struct wizard *wizard, const struct new_server *server, FILE *out)
+static void print_transport(const struct wizard *wizard, const struct new_server *server, FILE *out)
 {
     char text[sizeof wizard->group + 16] = "";
 
     if (wizard->on_windows) {
         snprintf(text, sizeof text, "%s-%s", wizard->group, secret_names[0]);
-        new_print_winrm_xml(wizard, server, text, out);
+        new_print_winrm(wizard, server, text, out);
         return;
     }
     if (wizard->args->ssh_port != 0) {
@@ -180,7 +178,7 @@ static void print_ssh_or_winrm_xml(
         wizard->group, wizard->group);
 }
 
-void new_print_group_xml(const struct wizard *wizard, FILE *out)
+void new_print_group(const struct wizard *wizard, FILE *out)
 {
     int i;
 
@@ -190,15 +188,15 @@ void new_print_group_xml(const struct wizard *wizard, FILE *out)
             secret_names[i], wizard->group, secret_names[i]);
     }
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
-    print_resources_xml(wizard, out);
+    print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
-        print_share_xml(wizard, out);
+        print_share(wizard, out);
     }
     if (wizard->has_fence) {
-        fprintf(out, "    <fence kind=\"%s\"/>\n", new_choose_arp_or_self_fence(wizard));
+        fprintf(out, "    <fence kind=\"%s\"/>\n", new_choose_fence(wizard));
     }
     if (new_uses_nlb_policy(wizard)) {
-        new_print_smartermail_policy_xml(wizard, out);
+        new_print_smartermail(wizard, out);
     } else if (wizard->share[0] != '\0' && !wizard->share_mounted) {
         fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
     }
@@ -206,7 +204,7 @@ void new_print_group_xml(const struct wizard *wizard, FILE *out)
         fprintf(
             out, "    <node name=\"%s\" address=\"%s\" priority=\"%d\">\n      ",
             wizard->server[i].name, wizard->server[i].address, i + 1);
-        print_ssh_or_winrm_xml(wizard, &wizard->server[i], out);
+        print_transport(wizard, &wizard->server[i], out);
         fprintf(out, "\n    </node>\n");
     }
     fprintf(out, "  </group>\n");
@@ -236,7 +234,7 @@ static bool write_text_file(struct wizard *wizard, const char *path, const char 
            new_fail(wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));
 }
 
-bool new_write_owner_only_file(struct wizard *wizard, const char *path, const char *text)
+bool new_write_private(struct wizard *wizard, const char *path, const char *text)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool ok = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && fsync(fd) == 0;
@@ -256,7 +254,7 @@ bool new_write_owner_only_file(struct wizard *wizard, const char *path, const ch
 }
 
 /* Writes the new configuration to a temporary file: the old text, plus the new <group>. */
-static bool write_new_config_to_temp_file(struct wizard *wizard)
+static bool write_draft(struct wizard *wizard)
 {
     char *old = wizard->existing != NULL ? read_text_file(wizard, wizard->file)
                                          : strdup("<baton>\n  <log to=\"journald\"/>\n</baton>\n");
@@ -276,7 +274,7 @@ static bool write_new_config_to_temp_file(struct wizard *wizard)
     end = end != NULL ? end : old; /* If the XML end tag is missing, loading the file reports it. */
     out = open_memstream(&text, &len);
     fwrite(old, 1, (size_t)(end - old), out);
-    new_print_group_xml(wizard, out);
+    new_print_group(wizard, out);
     fputs(end, out);
     fclose(out);
     ok = write_text_file(wizard, wizard->draft, text);
@@ -319,7 +317,7 @@ static bool chown_to_batond(struct wizard *wizard, const char *path)
     if (config_load(wizard->draft, &config, &wizard->error) != BATON_OK) {
         return false;
     }
-    context_infer_daemon_user(config);
+    context_infer_user(config);
     if (config->user != NULL &&
         getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user) != 0) {
         user = NULL;
@@ -332,7 +330,7 @@ static bool chown_to_batond(struct wizard *wizard, const char *path)
     return ok;
 }
 
-static bool write_passwords_and_config(struct wizard *wizard)
+static bool write_winrm_files(struct wizard *wizard)
 {
     const char *passwords[] = {wizard->password, wizard->share_password};
     bool ok = true;
@@ -341,39 +339,38 @@ static bool write_passwords_and_config(struct wizard *wizard)
         char *path =
             text_format_alloc("%s/%s-%s.secret", wizard->folder, wizard->group, secret_names[i]);
 
-        ok = new_write_owner_only_file(wizard, path, passwords[i]);
+        ok = new_write_private(wizard, path, passwords[i]);
         wizard->password_file[i] = ok ? strdup(path) : NULL;
         free(path);
     }
-    ok = ok && write_new_config_to_temp_file(wizard);
+    ok = ok && write_draft(wizard);
     for (int i = 0; ok && i < count_password_files(wizard); i++) {
         ok = chown_to_batond(wizard, wizard->password_file[i]);
     }
     return ok;
 }
 
-static bool write_ssh_files_and_config(struct wizard *wizard)
+static bool write_ssh_files(struct wizard *wizard)
 {
     char *hosts = read_text_file(wizard, wizard->temp_hosts);
     bool ok;
 
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
     ok = hosts != NULL && generate_ssh_key(wizard) &&
-         write_text_file(wizard, wizard->known_hosts, hosts) &&
-         write_new_config_to_temp_file(wizard) && chown_to_batond(wizard, wizard->key);
+         write_text_file(wizard, wizard->known_hosts, hosts) && write_draft(wizard) &&
+         chown_to_batond(wizard, wizard->key);
     free(hosts);
     return ok;
 }
 
-bool new_write_config_and_credentials(struct wizard *wizard)
+bool new_write_files(struct wizard *wizard)
 {
     umask(022); /* batond must read these files, and refuses them if others can write them. */
-    return wizard->on_windows ? write_passwords_and_config(wizard)
-                              : write_ssh_files_and_config(wizard);
+    return wizard->on_windows ? write_winrm_files(wizard) : write_ssh_files(wizard);
 }
 
 /* Renames the draft to the configuration file. If that is a symlink, replaces its target. */
-bool new_rename_config_into_place(struct wizard *wizard)
+bool new_commit_config(struct wizard *wizard)
 {
     char path[PATH_MAX];
 
@@ -381,7 +378,7 @@ bool new_rename_config_into_place(struct wizard *wizard)
            new_fail(wizard, BATON_IO, "%s can't be written: %s", wizard->file, strerror(errno));
 }
 
-void new_remove_created_files(struct wizard *wizard)
+void new_remove_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
     for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {

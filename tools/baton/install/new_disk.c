@@ -5,31 +5,30 @@
 
 #include <string.h>
 
-static bool copy_and_check_absolute_path(
-    struct wizard *wizard, const char *answer, char *path, const char *example)
+static bool parse_path(struct wizard *wizard, const char *answer, char *path, const char *example)
 {
     text_copy(path, NEW_WORD_SIZE, answer);
     return (answer[0] == '/' && answer[1] != '\0' && strlen(answer) < NEW_WORD_SIZE) ||
            new_fail(wizard, BATON_INVALID, "%s is not an absolute path, like %s", answer, example);
 }
 
-static bool check_same_disk_on_server(struct wizard *wizard, const struct new_server *server)
+static bool check_same_disk(struct wizard *wizard, const struct new_server *server)
 {
-    const char *identity = new_get_server_property(server, "identity", 0);
+    const char *identity = new_get_property(server, "identity", 0);
 
     if (identity == NULL) {
         return new_fail(
             wizard, BATON_REFUSED, "%s has no device %s with a file system", server->name,
             wizard->device);
     }
-    if (!new_has_server_property(wizard->server, "identity", identity)) {
+    if (!new_has_property(wizard->server, "identity", identity)) {
         return new_fail(
             wizard, BATON_REFUSED,
             "%s is not the same disk on %s and on %s. Name it by /dev/disk/by-id, or mirror the "
             "disks: see baton-drbd(7)",
             wizard->device, wizard->server[0].name, server->name);
     }
-    return !new_has_server_property(server, "system-id", "no") ||
+    return !new_has_property(server, "system-id", "no") ||
            new_fail(
                wizard, BATON_REFUSED,
                "the volume group of %s has no system ID, so every server activates it at boot. See "
@@ -37,22 +36,22 @@ static bool check_same_disk_on_server(struct wizard *wizard, const struct new_se
                wizard->device);
 }
 
-const char *new_get_disk_property(const struct wizard *wizard, const char *kind)
+const char *new_disk_property(const struct wizard *wizard, const char *kind)
 {
     const char *fact = NULL;
 
     for (int i = 0; fact == NULL && i < wizard->n_servers; i++) {
-        fact = new_get_server_property(&wizard->server[i], kind, 0);
+        fact = new_get_property(&wizard->server[i], kind, 0);
     }
     return fact;
 }
 
-bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
+bool new_set_disk(struct wizard *wizard, const char *answer)
 {
     static const char *const kinds[] = {"identity", "drbd",   "volume-group", "system-id",
                                         "fstype",   "target", "in-use",       "serial"};
 
-    if (!copy_and_check_absolute_path(wizard, answer, wizard->device, "/dev/sdb")) {
+    if (!parse_path(wizard, answer, wizard->device, "/dev/sdb")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
@@ -63,20 +62,19 @@ bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
         }
         if (!new_inspect_server(
                 wizard, server, "inspect the disk", "print_disk_facts", wizard->device, "") ||
-            !check_same_disk_on_server(wizard, server)) {
+            !check_same_disk(wizard, server)) {
             return false;
         }
-        server->has_disk = new_has_server_property(server, "in-use", "yes");
+        server->has_disk = new_has_property(server, "in-use", "yes");
     }
-    if (new_get_disk_property(wizard, "drbd") == NULL &&
-        new_get_disk_property(wizard, "serial") == NULL) {
+    if (new_disk_property(wizard, "drbd") == NULL && new_disk_property(wizard, "serial") == NULL) {
         fprintf(
             wizard->out,
             "warning: Baton can't tell whether %s is one disk, or a clone on each server. Make "
             "sure that it is shared.\n",
             wizard->device);
     }
-    return new_get_disk_property(wizard, "fstype") != NULL ||
+    return new_disk_property(wizard, "fstype") != NULL ||
            new_fail(
                wizard, BATON_REFUSED,
                "no server can read a file system on %s. Make one, or activate the volume on one "
@@ -85,22 +83,22 @@ bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
 }
 
 /* Validates the mount point. Refuses if Baton would mount the disk over data that is in use. */
-bool new_check_and_set_mount_point(struct wizard *wizard, const char *answer)
+bool new_set_mount_point(struct wizard *wizard, const char *answer)
 {
-    if (!copy_and_check_absolute_path(wizard, answer, wizard->directory, "/srv/data")) {
+    if (!parse_path(wizard, answer, wizard->directory, "/srv/data")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
-        const char *target = new_get_server_property(server, "target", 0);
+        const char *target = new_get_property(server, "target", 0);
 
-        if (target != NULL && !new_has_server_property(server, "target", answer)) {
+        if (target != NULL && !new_has_property(server, "target", answer)) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s is mounted on %s on %s. Give that directory, or unmount the device",
                 wizard->device, target, server->name);
         }
-        if (server->runs && new_get_disk_property(wizard, "target") == NULL) {
+        if (server->runs && new_disk_property(wizard, "target") == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s runs on %s, but %s is not mounted. Stop it, and move its data to that disk",

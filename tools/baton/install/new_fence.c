@@ -13,7 +13,7 @@ EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
 EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
 
 /* Stores in `obstacle` why self-fencing is impossible, or "" if it is possible. */
-static bool find_self_fencing_obstacle(struct wizard *wizard, char *obstacle, size_t size)
+static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
 {
     char *script = text_format_alloc("%s%s", new_watcher_common_sh, new_watcher_arm_sh);
     bool ok = true;
@@ -27,11 +27,11 @@ static bool find_self_fencing_obstacle(struct wizard *wizard, char *obstacle, si
 
         ok = new_inspect_server(
             wizard, server, "check self-fencing", "test_self_fencing", wizard->share, script);
-        refusal = new_get_server_property(server, "obstacle", 0);
-        file_server = new_get_server_property(server, "file-server", 0);
+        refusal = new_get_property(server, "obstacle", 0);
+        file_server = new_get_property(server, "file-server", 0);
         if (refusal != NULL) {
             snprintf(obstacle, size, "%s: %s", server->name, refusal);
-        } else if (file_server != NULL && config_is_local_interface_address(file_server)) {
+        } else if (file_server != NULL && config_is_local_address(file_server)) {
             text_copy(obstacle, size, "the share's file server is the controller's own machine");
         }
     }
@@ -42,7 +42,7 @@ static bool find_self_fencing_obstacle(struct wizard *wizard, char *obstacle, si
 static void recommend_hypervisor_fence(const struct wizard *wizard)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
-        const char *hypervisor = new_get_server_property(&wizard->server[i], "hypervisor", 0);
+        const char *hypervisor = new_get_property(&wizard->server[i], "hypervisor", 0);
 
         if (hypervisor != NULL) {
             fprintf(
@@ -57,14 +57,14 @@ static void recommend_hypervisor_fence(const struct wizard *wizard)
     }
 }
 
-const char *new_choose_arp_or_self_fence(const struct wizard *wizard)
+const char *new_choose_fence(const struct wizard *wizard)
 {
     return wizard->shape == NEW_PROXY ? "arp" : "self";
 }
 
-bool new_parse_fence_answer(struct wizard *wizard, const char *answer)
+bool new_set_fence(struct wizard *wizard, const char *answer)
 {
-    wizard->has_fence = strcmp(answer, new_choose_arp_or_self_fence(wizard)) == 0 ||
+    wizard->has_fence = strcmp(answer, new_choose_fence(wizard)) == 0 ||
                         strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
     return wizard->has_fence || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
            strcasecmp(answer, "no") == 0 ||
@@ -72,10 +72,10 @@ bool new_parse_fence_answer(struct wizard *wizard, const char *answer)
                wizard, BATON_INVALID,
                "%s is not a valid answer: give %s (or y) or " NEW_NONE " (or n). Other fences "
                "are added to the configuration: see baton-fencing(7)",
-               answer, new_choose_arp_or_self_fence(wizard));
+               answer, new_choose_fence(wizard));
 }
 
-bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered)
+bool new_review_fencing(struct wizard *wizard, bool *offered)
 {
     char obstacle[2 * NEW_WORD_SIZE];
 
@@ -92,7 +92,7 @@ bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered)
     if (!wizard->has_fence && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
         return true;
     }
-    if (!find_self_fencing_obstacle(wizard, obstacle, sizeof obstacle)) {
+    if (!find_obstacle(wizard, obstacle, sizeof obstacle)) {
         return false;
     }
     *offered = obstacle[0] == '\0';
@@ -115,7 +115,7 @@ bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered)
     return true;
 }
 
-void new_print_fence_summary(const struct wizard *wizard)
+void new_summarize_fencing(const struct wizard *wizard)
 {
     if (wizard->has_fence && wizard->shape == NEW_PROXY) {
         fprintf(

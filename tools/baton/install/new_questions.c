@@ -21,7 +21,7 @@ bool new_can_prompt(const struct wizard *wizard)
 }
 
 /* Waits for input. Signals are unblocked only inside ppoll, so that none is missed. */
-static bool wait_for_stdin_or_signal(void)
+static bool wait_for_input(void)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     sigset_t all, before;
@@ -39,7 +39,7 @@ static bool read_answer(struct wizard *wizard, char *line, size_t size)
     ssize_t got;
 
     fflush(wizard->out);
-    got = wait_for_stdin_or_signal() ? read(STDIN_FILENO, line, size - 1) : -1;
+    got = wait_for_input() ? read(STDIN_FILENO, line, size - 1) : -1;
     if (got <= 0) {
         fputc('\n', wizard->out);
         return new_fail(wizard, BATON_REFUSED, "the input ended before the question was answered");
@@ -93,7 +93,7 @@ struct question {
 };
 
 /* Gets the answer from the option, the default or a prompt; prompts again after invalid input. */
-static bool get_answer_from_option_or_prompt(struct wizard *wizard, const struct question *question)
+static bool get_answer(struct wizard *wizard, const struct question *question)
 {
     char line[4096];
 
@@ -141,7 +141,7 @@ static bool is_valid_name(const char *text, const char *allowed, size_t size)
 
 /* ---- Questions about the servers ---- */
 
-static bool resolve_and_add_server(struct wizard *wizard, const char *host)
+static bool add_server(struct wizard *wizard, const char *host)
 {
     struct new_server *server = &wizard->server[wizard->n_servers];
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
@@ -169,12 +169,12 @@ static bool resolve_and_add_server(struct wizard *wizard, const char *host)
     return true;
 }
 
-static bool parse_server_list(struct wizard *wizard, const char *answer)
+static bool set_servers(struct wizard *wizard, const char *answer)
 {
     char *list = strdup(answer), *rest, *host = strtok_r(list, ", ", &rest);
 
     wizard->n_servers = 0;
-    while (host != NULL && resolve_and_add_server(wizard, host)) {
+    while (host != NULL && add_server(wizard, host)) {
         host = strtok_r(NULL, ", ", &rest);
     }
     free(list);
@@ -212,7 +212,7 @@ static char *prompt_windows_password(struct wizard *wizard, const char *user, co
 
 /* Logs in to a server, inspects it, and names the node after its host name. Cloned servers often
  * share a host name, so a duplicate gets a number. */
-static bool log_in_and_inspect_server(struct wizard *wizard, struct new_server *server)
+static bool connect_server(struct wizard *wizard, struct new_server *server)
 {
     const struct new_server *other;
     const char *name;
@@ -222,11 +222,11 @@ static bool log_in_and_inspect_server(struct wizard *wizard, struct new_server *
     }
     server->facts = json_object();
     if ((!wizard->on_windows &&
-         !(new_verify_host_key(wizard, server) && new_check_ssh_login_and_sudo(wizard, server))) ||
+         !(new_verify_host_key(wizard, server) && new_ssh_log_in(wizard, server))) ||
         !new_inspect_server(wizard, server, "list the services", "print_server_facts", "", "")) {
         return false;
     }
-    name = new_get_server_property(server, "name", 0);
+    name = new_get_property(server, "name", 0);
     name =
         name != NULL && is_valid_name(name, ALNUM "-_", sizeof server->name - 4) ? name : "server";
     text_copy(server->name, sizeof server->name, name);
@@ -246,7 +246,7 @@ static bool log_in_and_inspect_server(struct wizard *wizard, struct new_server *
     return true;
 }
 
-static bool prompt_servers_and_log_in(struct wizard *wizard)
+static bool prompt_servers(struct wizard *wizard)
 {
     const char *user = getenv("SUDO_USER") != NULL ? getenv("SUDO_USER") : "root";
     struct question servers = {
@@ -255,7 +255,7 @@ static bool prompt_servers_and_log_in(struct wizard *wizard)
         wizard->args->servers,
         NULL,
         NULL,
-        parse_server_list};
+        set_servers};
     struct question login = {
         "Log in as whom (root, or a user with sudo)?",
         "--user",
@@ -263,28 +263,28 @@ static bool prompt_servers_and_log_in(struct wizard *wizard)
         user,
         user,
         set_login_user};
-    bool ok = get_answer_from_option_or_prompt(wizard, &servers);
+    bool ok = get_answer(wizard, &servers);
     int i;
 
-    wizard->on_windows = ok && new_should_use_winrm(wizard);
+    wizard->on_windows = ok && new_detect_winrm(wizard);
     if (wizard->on_windows) {
         login.text = "These are Windows servers. As which administrator shall Baton log in?";
         login.suggestion = login.fallback = NULL;
     }
-    ok = ok && get_answer_from_option_or_prompt(wizard, &login);
+    ok = ok && get_answer(wizard, &login);
     if (ok && wizard->on_windows && wizard->password == NULL) {
         wizard->password = prompt_windows_password(wizard, wizard->user, "--password-file");
         ok = wizard->password != NULL;
     }
     for (i = 0; ok && i < wizard->n_servers; i++) {
-        ok = log_in_and_inspect_server(wizard, &wizard->server[i]);
+        ok = connect_server(wizard, &wizard->server[i]);
     }
     return ok;
 }
 
 /* ---- The question about the shape of the service ---- */
 
-static bool set_share_disk_or_proxy_mode(struct wizard *wizard, const char *answer)
+static bool set_shape(struct wizard *wizard, const char *answer)
 {
     static const char *const names[] = {
         [NEW_SHARE] = "share", [NEW_DISK] = "disk", [NEW_PROXY] = "proxy"};
@@ -306,16 +306,16 @@ static bool set_share_disk_or_proxy_mode(struct wizard *wizard, const char *answ
 }
 
 /* Asks if the service has its data on a share or a disk, or is a proxy, unless an option says. */
-static bool prompt_share_disk_or_proxy(struct wizard *wizard)
+static bool prompt_shape(struct wizard *wizard)
 {
     const struct args *args = wizard->args;
     const char *implied = args->device != NULL ? "disk" : args->share != NULL ? "share" : NULL;
     struct question shape = {
         "Which shape of service?", "--shape",           args->shape != NULL ? args->shape : implied,
-        .suggestion = "share",     .fallback = "share", .set = set_share_disk_or_proxy_mode};
+        .suggestion = "share",     .fallback = "share", .set = set_shape};
 
     if (wizard->on_windows) {
-        return set_share_disk_or_proxy_mode(wizard, shape.given != NULL ? shape.given : "share") &&
+        return set_shape(wizard, shape.given != NULL ? shape.given : "share") &&
                (wizard->shape == NEW_SHARE ||
                 new_fail(wizard, BATON_INVALID, "on Windows, only --shape share is supported"));
     }
@@ -326,7 +326,7 @@ static bool prompt_share_disk_or_proxy(struct wizard *wizard)
                          "  disk   a service on a disk that moves with it: a SAN, LVM or DRBD\n"
                          "  proxy  an address in front of a proxy that runs on all servers\n");
     }
-    return get_answer_from_option_or_prompt(wizard, &shape);
+    return get_answer(wizard, &shape);
 }
 
 /* ---- Questions about the service ---- */
@@ -335,7 +335,7 @@ static bool prompt_share_disk_or_proxy(struct wizard *wizard)
 static bool group_manages_service(const struct config_group *group, const char *unit)
 {
     for (int i = 0; i < group->n_resources; i++) {
-        const char *name = site_get_element_attribute(&group->resource[i], "name");
+        const char *name = site_element_attribute(&group->resource[i], "name");
 
         if (name != NULL && strcmp(name, unit) == 0) {
             return true;
@@ -351,7 +351,7 @@ static bool group_manages_service(const struct config_group *group, const char *
 }
 
 /* Fails if another group manages the service on this server, since it could then run twice. */
-static bool check_service_is_unmanaged(struct wizard *wizard, const struct new_server *server)
+static bool check_unmanaged(struct wizard *wizard, const struct new_server *server)
 {
     for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
         const struct config_group *group = &wizard->existing->group[i];
@@ -368,7 +368,7 @@ static bool check_service_is_unmanaged(struct wizard *wizard, const struct new_s
     return true;
 }
 
-static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
+static bool set_service(struct wizard *wizard, const char *answer)
 {
     int i;
 
@@ -386,8 +386,8 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
                 i == 0 ? answer : wizard->unit, "")) {
             return false;
         }
-        if (!new_has_server_property(server, "LoadState", "loaded") ||
-            new_get_server_property(server, "Id", 0) == NULL) {
+        if (!new_has_property(server, "LoadState", "loaded") ||
+            new_get_property(server, "Id", 0) == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 wizard->on_windows
@@ -395,7 +395,7 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
                     : "%s has no unit %s, or it is masked. Install it on all servers",
                 server->name, answer);
         }
-        if (new_has_server_property(server, "hollow", "yes")) {
+        if (new_has_property(server, "hollow", "yes")) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s only starts other units, and stays active when they die. Name one of those; "
@@ -404,12 +404,12 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
         }
         /* Use the real name: an alias like redis.service vanishes when the unit is disabled. */
         if (i == 0) {
-            text_copy(wizard->unit, sizeof wizard->unit, new_get_server_property(server, "Id", 0));
+            text_copy(wizard->unit, sizeof wizard->unit, new_get_property(server, "Id", 0));
         }
-        server->runs = !new_has_server_property(server, "ActiveState", "inactive") &&
-                       !new_has_server_property(server, "ActiveState", "failed");
-        server->enabled = new_has_server_property(server, "UnitFileState", "enabled");
-        if (!check_service_is_unmanaged(wizard, server)) {
+        server->runs = !new_has_property(server, "ActiveState", "inactive") &&
+                       !new_has_property(server, "ActiveState", "failed");
+        server->enabled = new_has_property(server, "UnitFileState", "enabled");
+        if (!check_unmanaged(wizard, server)) {
             return false;
         }
     }
@@ -418,7 +418,7 @@ static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
 
 /* Prints, as suggested answers, the values of the server property `kind` that at least `least`
  * servers have. Returns the first value, or NULL. */
-static const char *print_choices_found_on_servers(
+static const char *print_suggestions(
     struct wizard *wizard, const char *kind, int least, const char *title)
 {
     json_t *counts = json_object();
@@ -428,15 +428,15 @@ static const char *print_choices_found_on_servers(
     int i, k;
 
     for (i = 0; i < wizard->n_servers; i++) {
-        for (j = 0; (fact = new_get_server_property(&wizard->server[i], kind, j)) != NULL; j++) {
+        for (j = 0; (fact = new_get_property(&wizard->server[i], kind, j)) != NULL; j++) {
             int count = 0;
 
             for (k = 0; k < wizard->n_servers; k++) {
-                count += new_has_server_property(&wizard->server[k], kind, fact);
+                count += new_has_property(&wizard->server[k], kind, fact);
             }
             if (count >= least && json_object_get(counts, fact) == NULL) {
                 json_object_set_new(counts, fact, json_true());
-                names_append_with_comma(list, sizeof list, fact);
+                names_append(list, sizeof list, fact);
                 first = first != NULL ? first : fact;
             }
         }
@@ -465,25 +465,24 @@ static const char *find_service_port(const struct wizard *wizard, const char *ki
     const char *port = NULL;
 
     for (int i = 0; port == NULL && i < wizard->n_servers; i++) {
-        port = new_find_property_value_with_prefix(&wizard->server[i], kind, wizard->unit, ' ');
+        port = new_find_property(&wizard->server[i], kind, wizard->unit, ' ');
     }
     return port;
 }
 
-static bool prompt_service_name(struct wizard *wizard)
+static bool prompt_service(struct wizard *wizard)
 {
-    struct question unit = {
-        "Which service?", "--unit", wizard->args->unit, .set = inspect_and_set_service};
+    struct question unit = {"Which service?", "--unit", wizard->args->unit, .set = set_service};
 
     if (unit.given == NULL) {
-        unit.suggestion = print_choices_found_on_servers(wizard, "unit", 1, "Services found");
-        unit.fallback = new_get_server_property(wizard->server, "smartermail", 0);
+        unit.suggestion = print_suggestions(wizard, "unit", 1, "Services found");
+        unit.fallback = new_get_property(wizard->server, "smartermail", 0);
     }
-    if (!get_answer_from_option_or_prompt(wizard, &unit)) {
+    if (!get_answer(wizard, &unit)) {
         return false;
     }
     if (new_is_smartermail(wizard)) {
-        new_print_detected_smartermail(wizard);
+        new_report_smartermail(wizard);
     }
     return true;
 }
@@ -497,12 +496,12 @@ static bool prompt_probe_port(struct wizard *wizard)
     port.suggestion =
         port.suggestion != NULL ? port.suggestion : find_service_port(wizard, "usual");
     port.suggestion = port.fallback = port.suggestion != NULL ? port.suggestion : NEW_NONE;
-    return get_answer_from_option_or_prompt(wizard, &port);
+    return get_answer(wizard, &port);
 }
 
 /* ---- Storage, address, fence and group name ---- */
 
-static bool inspect_and_set_share_path(struct wizard *wizard, const char *answer)
+static bool set_share_path(struct wizard *wizard, const char *answer)
 {
     int i;
 
@@ -523,14 +522,14 @@ static bool inspect_and_set_share_path(struct wizard *wizard, const char *answer
             return false;
         }
         wizard->share_mounted =
-            wizard->share_mounted && new_has_server_property(&wizard->server[i], "mounted", "yes");
+            wizard->share_mounted && new_has_property(&wizard->server[i], "mounted", "yes");
     }
     text_copy(wizard->share, sizeof wizard->share, answer);
     return true;
 }
 
 /* Checks only the UNC path's syntax. Preflight tests the share later, with the share's login. */
-static bool validate_and_set_unc_path(struct wizard *wizard, const char *answer)
+static bool set_unc_path(struct wizard *wizard, const char *answer)
 {
     const char *name = strncmp(answer, "\\\\", 2) == 0 ? strchr(answer + 2, '\\') : NULL;
 
@@ -546,7 +545,7 @@ static bool validate_and_set_unc_path(struct wizard *wizard, const char *answer)
     return true;
 }
 
-static bool set_share_user_and_password(struct wizard *wizard, const char *answer)
+static bool set_share_login(struct wizard *wizard, const char *answer)
 {
     static const char flag[] = "--share-password-file";
     const char *file = wizard->args->share_password_file;
@@ -558,7 +557,7 @@ static bool set_share_user_and_password(struct wizard *wizard, const char *answe
     if (file == NULL && strcasecmp(answer, wizard->user) == 0) {
         return true;
     }
-    wizard->share_password = file != NULL ? new_read_password_file(wizard, flag, file)
+    wizard->share_password = file != NULL ? new_read_password(wizard, flag, file)
                                           : prompt_windows_password(wizard, answer, flag);
     return wizard->share_password != NULL;
 }
@@ -569,23 +568,22 @@ static bool prompt_windows_share(struct wizard *wizard)
 {
     struct question share = {
         "Which share holds the service's data?", "--share", wizard->args->share,
-        .set = validate_and_set_unc_path};
+        .set = set_unc_path};
     struct question user = {
         "Which account may write to that share?",
         "--share-user",
         wizard->args->share_user,
         wizard->user,
         wizard->user,
-        set_share_user_and_password};
+        set_share_login};
 
-    share.suggestion = print_choices_found_on_servers(
-        wizard, "share", 1, "Share in SmarterMail's failover settings");
+    share.suggestion =
+        print_suggestions(wizard, "share", 1, "Share in SmarterMail's failover settings");
     if (share.suggestion == NULL && !new_uses_nlb_policy(wizard)) {
         share.suggestion = NEW_NONE;
     }
     share.fallback = share.suggestion;
-    return get_answer_from_option_or_prompt(wizard, &share) &&
-           (wizard->share[0] == '\0' || get_answer_from_option_or_prompt(wizard, &user));
+    return get_answer(wizard, &share) && (wizard->share[0] == '\0' || get_answer(wizard, &user));
 }
 
 static bool prompt_share_path(struct wizard *wizard)
@@ -596,38 +594,38 @@ static bool prompt_share_path(struct wizard *wizard)
         wizard->args->share,
         NULL,
         NEW_NONE,
-        inspect_and_set_share_path};
+        set_share_path};
 
     if (share.given == NULL) {
-        share.suggestion = print_choices_found_on_servers(
-            wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion =
+            print_suggestions(wizard, "mount", wizard->n_servers, "Mounted on all servers");
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
-    return get_answer_from_option_or_prompt(wizard, &share);
+    return get_answer(wizard, &share);
 }
 
-static bool prompt_device_and_mount_point(struct wizard *wizard)
+static bool prompt_disk(struct wizard *wizard)
 {
     struct question device = {
         "Which device holds the service's data?", "--device", wizard->args->device,
-        .set = new_inspect_and_set_disk};
+        .set = new_set_disk};
     struct question directory = {
         "On which directory is the device mounted?", "--directory", wizard->args->directory,
-        .set = new_check_and_set_mount_point};
+        .set = new_set_mount_point};
 
     if (device.given == NULL) {
-        device.suggestion = print_choices_found_on_servers(
-            wizard, "disk", wizard->n_servers, "Disks that all servers see");
+        device.suggestion =
+            print_suggestions(wizard, "disk", wizard->n_servers, "Disks that all servers see");
     }
-    if (!get_answer_from_option_or_prompt(wizard, &device)) {
+    if (!get_answer(wizard, &device)) {
         return false;
     }
-    directory.suggestion = directory.fallback = new_get_disk_property(wizard, "target");
-    return get_answer_from_option_or_prompt(wizard, &directory);
+    directory.suggestion = directory.fallback = new_disk_property(wizard, "target");
+    return get_answer(wizard, &directory);
 }
 
 /* Asks whether to enable self-fencing or ARP fencing. The default is no, even with --yes. */
-static bool prompt_whether_to_enable_fencing(struct wizard *wizard)
+static bool prompt_fence(struct wizard *wizard)
 {
     struct question fence = {
         wizard->shape == NEW_PROXY ? "Turn the ARP fence on (y or n)?"
@@ -636,12 +634,11 @@ static bool prompt_whether_to_enable_fencing(struct wizard *wizard)
         wizard->args->fence,
         "n",
         NEW_NONE,
-        new_parse_fence_answer};
+        new_set_fence};
     bool offered = false;
 
-    return (fence.given == NULL || new_parse_fence_answer(wizard, fence.given)) &&
-           new_check_and_explain_fencing(wizard, &offered) &&
-           (!offered || get_answer_from_option_or_prompt(wizard, &fence));
+    return (fence.given == NULL || new_set_fence(wizard, fence.given)) &&
+           new_review_fencing(wizard, &offered) && (!offered || get_answer(wizard, &fence));
 }
 
 static bool set_group_name(struct wizard *wizard, const char *answer)
@@ -660,57 +657,55 @@ static bool set_group_name(struct wizard *wizard, const char *answer)
 }
 
 /* Asks for the floating address. The default is the NLB cluster's address, if there is only one. */
-static bool prompt_floating_address(struct wizard *wizard)
+static bool prompt_address(struct wizard *wizard)
 {
     struct question address = {
         "Which floating address shall clients use (a free one, or none)?", "--address",
-        wizard->args->address, .set = new_set_floating_address};
+        wizard->args->address, .set = new_set_address};
     const char *cluster =
-        print_choices_found_on_servers(wizard, "cluster", 1, "NLB clusters and their interfaces");
+        print_suggestions(wizard, "cluster", 1, "NLB clusters and their interfaces");
     char ip[INET6_ADDRSTRLEN];
 
     if (cluster != NULL) {
         snprintf(ip, sizeof ip, "%.*s", (int)strcspn(cluster, "/"), cluster);
         address.text = "Which address shall clients use?";
         address.suggestion = ip;
-        address.fallback =
-            new_get_server_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
+        address.fallback = new_get_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
     } else if (address.given == NULL) {
-        print_choices_found_on_servers(wizard, "address", 1, "Addresses of the servers");
-        address.suggestion = print_choices_found_on_servers(
+        print_suggestions(wizard, "address", 1, "Addresses of the servers");
+        address.suggestion = print_suggestions(
             wizard, "secondary", 1,
             "Secondary IP addresses, which may already serve as floating addresses");
     }
-    return get_answer_from_option_or_prompt(wizard, &address);
+    return get_answer(wizard, &address);
 }
 
 /* Asks for floating address, probe port and storage. On Windows the address comes first, because
  * the port is not needed for SmarterMail with Network Load Balancing. */
-static bool prompt_address_port_and_storage(struct wizard *wizard)
+static bool prompt_resources(struct wizard *wizard)
 {
     if (wizard->on_windows) {
-        return prompt_floating_address(wizard) &&
+        return prompt_address(wizard) &&
                (new_uses_nlb_policy(wizard) || prompt_probe_port(wizard)) &&
                prompt_windows_share(wizard);
     }
-    return prompt_probe_port(wizard) && prompt_floating_address(wizard) &&
+    return prompt_probe_port(wizard) && prompt_address(wizard) &&
            (wizard->shape != NEW_SHARE || prompt_share_path(wizard)) &&
-           (wizard->shape != NEW_DISK || prompt_device_and_mount_point(wizard));
+           (wizard->shape != NEW_DISK || prompt_disk(wizard));
 }
 
-bool new_ask_all_questions(struct wizard *wizard)
+bool new_prompt_all(struct wizard *wizard)
 {
     char name[sizeof wizard->group] = "mail";
     struct question group = {
         "Name of the group?", "GROUP", args_group_name(wizard->args), name, name, set_group_name};
 
-    if (!prompt_servers_and_log_in(wizard) || !prompt_share_disk_or_proxy(wizard) ||
-        !prompt_service_name(wizard) || !prompt_address_port_and_storage(wizard)) {
+    if (!prompt_servers(wizard) || !prompt_shape(wizard) || !prompt_service(wizard) ||
+        !prompt_resources(wizard)) {
         return false;
     }
     if (!new_is_smartermail(wizard)) {
         snprintf(name, sizeof name, "%.*s", (int)strspn(wizard->unit, ALNUM "-_"), wizard->unit);
     }
-    return prompt_whether_to_enable_fencing(wizard) &&
-           get_answer_from_option_or_prompt(wizard, &group);
+    return prompt_fence(wizard) && get_answer(wizard, &group);
 }

@@ -6,14 +6,13 @@
 
 #include <string.h>
 
-static bool run_script_function_on_server(
+static bool run_function(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
     return wizard->on_windows
                ? new_run_powershell(wizard, server, what, function, first, second, output)
-               : new_run_script_function_as_root(
-                     wizard, server, what, function, first, second, output);
+               : new_ssh_run(wizard, server, what, function, first, second, output);
 }
 
 bool new_inspect_server(
@@ -24,7 +23,7 @@ bool new_inspect_server(
     char *line, *rest;
     json_t *found;
 
-    if (!run_script_function_on_server(wizard, server, what, function, first, second, &output)) {
+    if (!run_function(wizard, server, what, function, first, second, &output)) {
         return false;
     }
     found = json_object();
@@ -36,25 +35,24 @@ bool new_inspect_server(
         if (json_object_get(found, kind) == NULL) {
             json_object_set_new(found, kind, json_array());
         }
-        json_array_append_new(
-            json_object_get(found, kind), text_to_json_string(line != NULL ? line : ""));
+        json_array_append_new(json_object_get(found, kind), text_to_json(line != NULL ? line : ""));
     }
     json_object_update_new(server->facts, found);
     return true;
 }
 
-const char *new_get_server_property(const struct new_server *server, const char *kind, size_t index)
+const char *new_get_property(const struct new_server *server, const char *kind, size_t index)
 {
     return json_string_value(json_array_get(json_object_get(server->facts, kind), index));
 }
 
-const char *new_find_property_value_with_prefix(
+const char *new_find_property(
     const struct new_server *server, const char *kind, const char *prefix, char separator)
 {
     size_t i, len = strlen(prefix);
     const char *fact;
 
-    for (i = 0; (fact = new_get_server_property(server, kind, i)) != NULL; i++) {
+    for (i = 0; (fact = new_get_property(server, kind, i)) != NULL; i++) {
         if (strncmp(fact, prefix, len) == 0 && fact[len] == separator) {
             return fact + len + 1;
         }
@@ -62,9 +60,9 @@ const char *new_find_property_value_with_prefix(
     return NULL;
 }
 
-bool new_has_server_property(const struct new_server *server, const char *kind, const char *text)
+bool new_has_property(const struct new_server *server, const char *kind, const char *text)
 {
-    return new_find_property_value_with_prefix(server, kind, text, '\0') != NULL;
+    return new_find_property(server, kind, text, '\0') != NULL;
 }
 
 /* Adds or removes Baton's line in root's authorized_keys. The "restrict" option disables terminals
@@ -87,11 +85,10 @@ static bool edit_authorized_keys(
             wizard->public_key, wizard->key);
     }
     line[strcspn(line, "\n")] = '\0';
-    return new_run_script_function_as_root(
-        wizard, server, "change root's authorized_keys", function, line, "", output);
+    return new_ssh_run(wizard, server, "change root's authorized_keys", function, line, "", output);
 }
 
-bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server)
+bool new_authorize_key(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
 
@@ -103,19 +100,18 @@ bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server)
     return true;
 }
 
-bool new_revoke_ssh_key(struct wizard *wizard, struct new_server *server)
+bool new_revoke_key(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
 
     return edit_authorized_keys(wizard, server, "remove_authorized_key", &output);
 }
 
-bool new_run_service_action(struct wizard *wizard, struct new_server *server, const char *verb)
+bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
 {
     struct new_output output;
     char what[2 * NEW_WORD_SIZE];
 
     snprintf(what, sizeof what, "%s %s", verb, wizard->unit);
-    return run_script_function_on_server(
-        wizard, server, what, "control_unit", verb, wizard->unit, &output);
+    return run_function(wizard, server, what, "control_unit", verb, wizard->unit, &output);
 }

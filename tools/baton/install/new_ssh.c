@@ -30,7 +30,7 @@ static void read_captured_output(int fd, char *text, size_t size)
     text[n > 0 ? n : 0] = '\0';
 }
 
-static void save_last_error_line(char *text, struct new_output *output)
+static void save_last_error(char *text, struct new_output *output)
 {
     size_t len = strlen(text);
     const char *last;
@@ -72,7 +72,7 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
         dprintf(fd[2], "%s can't be run: %s", argv[0], strerror(err));
     }
     read_captured_output(fd[2], output->out, sizeof output->out);
-    save_last_error_line(output->out, output);
+    save_last_error(output->out, output);
     read_captured_output(fd[1], output->out, sizeof output->out);
     text_replace_controls(output->out, "\n");
     for (i = 0; i < 3; i++) {
@@ -82,7 +82,7 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
     return status == 0;
 }
 
-static int get_ssh_port_or_default(const struct wizard *wizard)
+static int get_port(const struct wizard *wizard)
 {
     return wizard->args->ssh_port != 0 ? (int)wizard->args->ssh_port : 22;
 }
@@ -104,7 +104,7 @@ static bool scan_host_key(
     const char *key;
     char port[16];
 
-    snprintf(port, sizeof port, "%d", get_ssh_port_or_default(wizard));
+    snprintf(port, sizeof port, "%d", get_port(wizard));
     if (!new_run_program(
             (const char *[]){"ssh-keyscan", "-t", type, "-p", port, server->address, NULL}, NULL,
             line)) {
@@ -171,10 +171,10 @@ bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
         wizard, BATON_IO,
         "no ssh server answers at %s port %d. Check the address, and start sshd there or name its "
         "port with --ssh-port. On a Windows server run: Enable-PSRemoting -Force",
-        server->address, get_ssh_port_or_default(wizard));
+        server->address, get_port(wizard));
 }
 
-char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path)
+char *new_read_password(struct wizard *wizard, const char *flag, const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     char line[SECRET_MAX + 1];
@@ -193,26 +193,25 @@ char *new_read_password_file(struct wizard *wizard, const char *flag, const char
 
 /* Reads --password-file and prepares the SSH_ASKPASS script, because ssh takes a password only from
  * a terminal or a program. The script is a memfd, because /tmp may be mounted noexec. */
-bool new_load_password_for_askpass(struct wizard *wizard)
+bool new_prepare_askpass(struct wizard *wizard)
 {
     if (wizard->args->password_file == NULL) {
         return true;
     }
-    wizard->password =
-        new_read_password_file(wizard, "--password-file", wizard->args->password_file);
+    wizard->password = new_read_password(wizard, "--password-file", wizard->args->password_file);
     wizard->askpass = memfd_create("askpass", MFD_CLOEXEC);
     dprintf(wizard->askpass, "%s", new_askpass_sh);
     return wizard->password != NULL;
 }
 
-static void add_ssh_option_and_free(struct ssh_args *words, char *option)
+static void add_option(struct ssh_args *words, char *option)
 {
     ssh_args_add_option(words, option);
     free(option);
 }
 
 /* Adds the key files of the sudo user and of root: under sudo, ssh would find only root's. */
-static void add_admin_identity_files(struct ssh_args *words)
+static void add_identities(struct ssh_args *words)
 {
     static const char *const names[] = {"id_ed25519", "id_ecdsa", "id_rsa"};
     const char *users[] = {getenv("SUDO_USER"), "root"};
@@ -246,16 +245,13 @@ static bool run_ssh(
     char *known_hosts = strdup(wizard->temp_hosts);
     struct config_node node = {
         .ssh = {
-            .user = user,
-            .port = get_ssh_port_or_default(wizard),
-            .identity = key,
-            .known_hosts = known_hosts}};
+            .user = user, .port = get_port(wizard), .identity = key, .known_hosts = known_hosts}};
     bool ok;
 
     /* ssh uses the first ConnectTimeout given; keep it short, because the user is waiting. */
     ssh_args_add_option(words, "ConnectTimeout=10");
-    ssh_args_add_connection_options(words, &node);
-    add_ssh_option_and_free(words, text_format_alloc("HostName=%s", server->address));
+    ssh_args_add_login(words, &node);
+    add_option(words, text_format_alloc("HostName=%s", server->address));
     ssh_args_add(words, server->host);
     if (command != NULL) {
         ssh_args_add(words, command);
@@ -267,24 +263,24 @@ static bool run_ssh(
     return ok;
 }
 
-static void add_ssh_control_path_args(
+static void add_control_path(
     const struct wizard *wizard, const struct new_server *server, struct ssh_args *words)
 {
     ssh_args_add(words, "ssh");
-    add_ssh_option_and_free(
+    add_option(
         words,
         text_format_alloc("ControlPath=%s/%d", wizard->temp_dir, (int)(server - wizard->server)));
 }
 
 /* Runs a command as the login user. The ssh connection is reused, to avoid password prompts. */
-static bool run_as_login_user(
+static bool run_as_user(
     const struct wizard *wizard, const struct new_server *server, const char *command,
     const char *input, struct new_output *output)
 {
     struct ssh_args words = {0};
     bool ok;
 
-    add_ssh_control_path_args(wizard, server, &words);
+    add_control_path(wizard, server, &words);
     ssh_args_add_option(&words, "ControlMaster=auto");
     ssh_args_add_option(
         &words, "ControlPersist=10m"); /* ssh's master exits even if baton is killed. */
@@ -300,7 +296,7 @@ static bool run_as_login_user(
         setenv("BATON_PASSWORD", wizard->password, 1);
         free(askpass);
     }
-    add_admin_identity_files(&words);
+    add_identities(&words);
     ok = run_ssh(wizard, server, &words, NULL, command, input, output);
     unsetenv("BATON_PASSWORD");
     return ok;
@@ -312,12 +308,12 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
     char question[3 * NEW_WORD_SIZE];
     int tries = wizard->password != NULL ? 1 : new_can_prompt(wizard) ? SUDO_TRIES : 0;
 
-    if (run_as_login_user(wizard, server, "sudo -n true", NULL, &output)) {
+    if (run_as_user(wizard, server, "sudo -n true", NULL, &output)) {
         return true;
     }
-    if (!run_as_login_user(wizard, server, "sh -c 'command -v sudo'", NULL, &output)) {
-        bool is_debian = run_as_login_user(wizard, server, "test -e /usr/bin/apt", NULL, &output);
-        bool is_suse = run_as_login_user(wizard, server, "test -e /usr/bin/zypper", NULL, &output);
+    if (!run_as_user(wizard, server, "sh -c 'command -v sudo'", NULL, &output)) {
+        bool is_debian = run_as_user(wizard, server, "test -e /usr/bin/apt", NULL, &output);
+        bool is_suse = run_as_user(wizard, server, "test -e /usr/bin/zypper", NULL, &output);
 
         return new_fail(
             wizard, BATON_REFUSED,
@@ -340,7 +336,7 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
         if (server->password == NULL) {
             return false;
         }
-        if (run_as_login_user(wizard, server, "sudo -S -p '' true", server->password, &output)) {
+        if (run_as_user(wizard, server, "sudo -S -p '' true", server->password, &output)) {
             return true;
         }
     }
@@ -350,13 +346,13 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
         server->host, wizard->user, output.last_error, wizard->user);
 }
 
-bool new_check_ssh_login_and_sudo(struct wizard *wizard, struct new_server *server)
+bool new_ssh_log_in(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
     bool root = strcmp(wizard->user, "root") == 0;
 
     fflush(wizard->out);
-    if (!run_as_login_user(wizard, server, "true", NULL, &output)) {
+    if (!run_as_user(wizard, server, "true", NULL, &output)) {
         return new_fail(
             wizard, BATON_REFUSED, "%s can't log in to %s: %s\n%s", wizard->user, server->host,
             output.last_error,
@@ -366,14 +362,14 @@ bool new_check_ssh_login_and_sudo(struct wizard *wizard, struct new_server *serv
     return root || check_sudo_access(wizard, server);
 }
 
-void new_close_ssh_connection(struct wizard *wizard, struct new_server *server)
+void new_ssh_log_out(struct wizard *wizard, struct new_server *server)
 {
     struct ssh_args words = {0};
     struct new_output output;
     char *socket = text_format_alloc("%s/%d", wizard->temp_dir, (int)(server - wizard->server));
 
     if (access(socket, F_OK) == 0) {
-        add_ssh_control_path_args(wizard, server, &words);
+        add_control_path(wizard, server, &words);
         ssh_args_add(&words, "-Oexit");
         run_ssh(wizard, server, &words, NULL, NULL, NULL, &output);
         unlink(socket);
@@ -383,28 +379,28 @@ void new_close_ssh_connection(struct wizard *wizard, struct new_server *server)
 
 /* Sends the script on stdin, because a login shell that is not a Bourne shell would mangle it as an
  * argument. With -k, sudo always consumes the password line that precedes the script. */
-bool new_run_script_function_as_root(
+bool new_ssh_run(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
     const char *command = strcmp(wizard->user, "root") == 0 ? "sh"
                           : server->password != NULL        ? "sudo -k -S -p '' sh"
                                                             : "sudo -n sh";
-    char *functions = node_script_text_without_main_call();
-    char *call = ssh_shell_quote_argv((const char *[]){function, first, second, NULL});
+    char *functions = node_script_library();
+    char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
         "%s\n%s\n%s%s", server->password != NULL ? server->password : "", functions, new_server_sh,
         call);
-    bool ok = run_as_login_user(wizard, server, command, input, output);
+    bool ok = run_as_user(wizard, server, command, input, output);
 
-    frame_wipe_and_free_string(input);
+    frame_free_string(input);
     free(call);
     free(functions);
     return ok ||
            new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->last_error);
 }
 
-bool new_test_root_ssh_key_login(struct wizard *wizard, const struct new_server *server)
+bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server)
 {
     struct ssh_args words = {0};
     struct new_output output;

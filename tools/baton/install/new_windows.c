@@ -9,12 +9,12 @@
 /* Returns the interface of the server's NLB cluster with this address, or NULL if there is none. */
 static const char *find_nlb_interface(const struct new_server *server, const char *ip)
 {
-    const char *rest = new_find_property_value_with_prefix(server, "cluster", ip, '/');
+    const char *rest = new_find_property(server, "cluster", ip, '/');
 
     return rest != NULL && strchr(rest, ' ') != NULL ? strchr(rest, ' ') + 1 : NULL;
 }
 
-bool new_detect_nlb_cluster(struct wizard *wizard)
+bool new_detect_nlb(struct wizard *wizard)
 {
     struct new_server *server, *end = wizard->server + wizard->n_servers, *outside = NULL;
     bool is_one_name = true;
@@ -29,7 +29,7 @@ bool new_detect_nlb_cluster(struct wizard *wizard)
         }
         is_one_name = is_one_name && (!wizard->has_nlb || !strcmp(wizard->interface, interface));
         text_copy(wizard->interface, sizeof wizard->interface, interface);
-        server->has_address = new_has_server_property(server, "started", wizard->floating);
+        server->has_address = new_has_property(server, "started", wizard->floating);
         wizard->has_nlb = true;
     }
     if (!is_one_name) {
@@ -44,13 +44,13 @@ bool new_detect_nlb_cluster(struct wizard *wizard)
 }
 
 /* Prints an <address> for each address of the NLB cluster, the clients' address first. */
-static void print_nlb_addresses_as_xml(const struct wizard *wizard, FILE *out)
+static void print_nlb_addresses(const struct wizard *wizard, FILE *out)
 {
     const char *interface = find_nlb_interface(wizard->server, wizard->floating), *fact;
     size_t i, len = strlen(wizard->floating);
 
     for (int is_first = 1; is_first >= 0; is_first--) {
-        for (i = 0; (fact = new_get_server_property(wizard->server, "cluster", i)) != NULL; i++) {
+        for (i = 0; (fact = new_get_property(wizard->server, "cluster", i)) != NULL; i++) {
             int end = (int)strcspn(fact, " ");
 
             if (fact[end] == ' ' && strcmp(fact + end + 1, interface) == 0 &&
@@ -61,22 +61,22 @@ static void print_nlb_addresses_as_xml(const struct wizard *wizard, FILE *out)
     }
 }
 
-void new_print_nlb_xml(const struct wizard *wizard, FILE *out)
+void new_print_nlb(const struct wizard *wizard, FILE *out)
 {
-    print_nlb_addresses_as_xml(wizard, out);
+    print_nlb_addresses(wizard, out);
     if (new_uses_nlb_policy(wizard)) {
         return;
     }
     fprintf(out, "      <nlb");
     if (wizard->interface[0] != '\0') {
-        new_print_xml_escaped(out, " interface=\"", wizard->interface, "\"");
+        new_print_escaped(out, " interface=\"", wizard->interface, "\"");
     }
     fprintf(out, "/>\n");
 }
 
 bool new_is_smartermail(const struct wizard *wizard)
 {
-    return new_has_server_property(wizard->server, "smartermail", wizard->unit);
+    return new_has_property(wizard->server, "smartermail", wizard->unit);
 }
 
 bool new_uses_nlb_policy(const struct wizard *wizard)
@@ -84,23 +84,22 @@ bool new_uses_nlb_policy(const struct wizard *wizard)
     return wizard->has_nlb && new_is_smartermail(wizard);
 }
 
-const char *new_get_smartermail_setting(const struct wizard *wizard, const char *kind)
+const char *new_smartermail_setting(const struct wizard *wizard, const char *kind)
 {
-    return new_get_server_property(wizard->owner != NULL ? wizard->owner : wizard->server, kind, 0);
+    return new_get_property(wizard->owner != NULL ? wizard->owner : wizard->server, kind, 0);
 }
 
-static void print_nondefault_setting_xml(
-    FILE *out, const char *name, const char *value, const char *by_default)
+static void print_setting(FILE *out, const char *name, const char *value, const char *by_default)
 {
     if (value != NULL && strcasecmp(value, by_default) != 0) {
         fprintf(out, "      <set name=\"%s\"", name);
-        new_print_xml_escaped(out, " value=\"", value, "\"/>\n");
+        new_print_escaped(out, " value=\"", value, "\"/>\n");
     }
 }
 
 /* Disables the probes of mail ports that the running SmarterMail has not opened. If not even the
  * SMTP port is open, SmarterMail is still starting, and nothing is disabled. */
-static void print_xml_disabling_port_probes(const struct wizard *wizard, FILE *out)
+static void print_disabled_probes(const struct wizard *wizard, FILE *out)
 {
     static const char *const ports[][2] = {
         {"smtp_port", "25"},
@@ -111,53 +110,52 @@ static void print_xml_disabling_port_probes(const struct wizard *wizard, FILE *o
 
     for (size_t i = 0; wizard->owner != NULL && i < sizeof ports / sizeof ports[0]; i++) {
         snprintf(fact, sizeof fact, "%s %s", wizard->unit, ports[i][1]);
-        if (new_has_server_property(wizard->owner, "listens", fact)) {
+        if (new_has_property(wizard->owner, "listens", fact)) {
             continue;
         }
         if (i == 0) {
             return;
         }
-        print_nondefault_setting_xml(out, ports[i][0], "0", "");
+        print_setting(out, ports[i][0], "0", "");
     }
 }
 
-void new_print_smartermail_policy_xml(const struct wizard *wizard, FILE *out)
+void new_print_smartermail(const struct wizard *wizard, FILE *out)
 {
-    const char *pool = new_get_smartermail_setting(wizard, "pool");
-    const char *web_port = new_get_smartermail_setting(wizard, "web_port");
+    const char *pool = new_smartermail_setting(wizard, "pool");
+    const char *web_port = new_smartermail_setting(wizard, "web_port");
 
     fprintf(out, "    <policy file=\"smartermail-nlb.lua\">\n");
-    print_nondefault_setting_xml(out, "interface", wizard->interface, "");
-    print_nondefault_setting_xml(out, "service", wizard->unit, "MailService");
-    print_nondefault_setting_xml(out, "pool", pool != NULL ? pool : "", "SmarterMail");
-    print_nondefault_setting_xml(out, "web_port", web_port != NULL ? web_port : "0", "80");
-    print_nondefault_setting_xml(
-        out, "web_host", new_get_smartermail_setting(wizard, "web_host"), "");
-    print_nondefault_setting_xml(
-        out, "service_folder", new_get_smartermail_setting(wizard, "service_folder"),
+    print_setting(out, "interface", wizard->interface, "");
+    print_setting(out, "service", wizard->unit, "MailService");
+    print_setting(out, "pool", pool != NULL ? pool : "", "SmarterMail");
+    print_setting(out, "web_port", web_port != NULL ? web_port : "0", "80");
+    print_setting(out, "web_host", new_smartermail_setting(wizard, "web_host"), "");
+    print_setting(
+        out, "service_folder", new_smartermail_setting(wizard, "service_folder"),
         "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service");
-    print_nondefault_setting_xml(
-        out, "mail_folder", new_get_smartermail_setting(wizard, "mail_folder"), "C:\\SmarterMail");
-    print_xml_disabling_port_probes(wizard, out);
+    print_setting(
+        out, "mail_folder", new_smartermail_setting(wizard, "mail_folder"), "C:\\SmarterMail");
+    print_disabled_probes(wizard, out);
     fprintf(out, "    </policy>\n");
 }
 
-void new_print_detected_smartermail(const struct wizard *wizard)
+void new_report_smartermail(const struct wizard *wizard)
 {
-    const char *site = new_get_smartermail_setting(wizard, "site");
+    const char *site = new_smartermail_setting(wizard, "site");
 
     fprintf(wizard->out, "%s is SmarterMail", wizard->unit);
     if (site != NULL) {
         fprintf(
             wizard->out, ", with the IIS site %s in the application pool %s", site,
-            new_get_smartermail_setting(wizard, "pool"));
+            new_smartermail_setting(wizard, "pool"));
     }
     fprintf(wizard->out, ".\n");
 }
 
-void new_suggest_init_or_migrate(const struct wizard *wizard)
+void new_suggest_setup(const struct wizard *wizard)
 {
-    const char *mail = new_get_smartermail_setting(wizard, "mail_folder");
+    const char *mail = new_smartermail_setting(wizard, "mail_folder");
     const char *command = mail != NULL ? "migrate" : "init";
     char *config =
         wizard->args->config != NULL ? text_format_alloc(" --config %s", wizard->file) : NULL;

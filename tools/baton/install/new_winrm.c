@@ -14,20 +14,19 @@
 
 EMBED_TEXT(new_server_ps1, BATON_NEW_SERVER_PS1);
 
-bool new_should_use_winrm(const struct wizard *wizard)
+bool new_detect_winrm(const struct wizard *wizard)
 {
     const char *address = wizard->server[0].address;
 
     return wizard->args->winrm_port != 0 ||
            (wizard->args->ssh_port == 0 && wizard->args->host_keys == NULL &&
-            (new_can_connect_tcp(address, 5985, DETECT_S) ||
-             new_can_connect_tcp(address, 5986, DETECT_S)));
+            (new_can_connect(address, 5985, DETECT_S) || new_can_connect(address, 5986, DETECT_S)));
 }
 
-void new_print_winrm_xml(
+void new_print_winrm(
     const struct wizard *wizard, const struct new_server *server, const char *secret, FILE *out)
 {
-    new_print_xml_escaped(out, "<winrm user=\"", wizard->user, "\"");
+    new_print_escaped(out, "<winrm user=\"", wizard->user, "\"");
     fprintf(out, " password=\"%s\"", secret);
     if (strchr(server->host, '.') != NULL && strcmp(server->host, server->address) != 0) {
         fprintf(out, " host=\"%s\"", server->host); /* Kerberos needs the host name */
@@ -39,7 +38,7 @@ void new_print_winrm_xml(
 }
 
 /* Writes a temporary configuration with only this server, named as the administrator typed it. */
-static bool write_one_server_winrm_config(
+static bool write_temporary_config(
     struct wizard *wizard, const struct new_server *server, const char *path)
 {
     char *text = NULL;
@@ -52,10 +51,10 @@ static bool write_one_server_winrm_config(
         "<baton><secret name=\"login\" file=\"password\"/><group name=\"new\">"
         "<resources><service name=\"none\"/></resources><node name=\"%.63s\" address=\"%s\">",
         strchr(server->host, ':') == NULL ? server->host : "server", server->address);
-    new_print_winrm_xml(wizard, server, "login", out);
+    new_print_winrm(wizard, server, "login", out);
     fprintf(out, "</node></group></baton>\n");
     fclose(out);
-    ok = new_write_owner_only_file(wizard, path, text);
+    ok = new_write_private(wizard, path, text);
     free(text);
     return ok;
 }
@@ -65,7 +64,7 @@ struct answer {
     bool is_done, is_ok;
 };
 
-static void store_powershell_result(void *arg, uint64_t request, const struct world_result *result)
+static void on_result(void *arg, uint64_t request, const struct world_result *result)
 {
     struct answer *answer = arg;
     char *to = answer->output->out;
@@ -82,7 +81,7 @@ static void store_powershell_result(void *arg, uint64_t request, const struct wo
     *to = '\0';
 }
 
-static bool run_powershell_and_wait(
+static bool run_script(
     struct context *context, const struct world_pair *env, int n_env, struct new_output *output)
 {
     const char *const argv[] = {"powershell.exe", "-Command", new_server_ps1, NULL};
@@ -95,12 +94,12 @@ static bool run_powershell_and_wait(
     request.u.exec.env = env;
     request.u.exec.n_env = n_env;
     request.u.exec.output_max = sizeof output->out - 1;
-    id = world_start_io_request(context->world, &request, store_powershell_result, &answer);
+    id = world_start(context->world, &request, on_result, &answer);
     while (!answer.is_done && !context->stopped) {
-        context_run_loop_once(context);
+        context_poll(context);
     }
     if (!answer.is_done) {
-        world_cancel_io_request(context->world, id);
+        world_cancel(context->world, id);
         new_interrupted = 1;
     }
     return answer.is_ok;
@@ -136,12 +135,12 @@ bool new_run_powershell(
     bool ok;
 
     output->last_error[0] = '\0';
-    ok = new_write_owner_only_file(wizard, password, wizard->password) &&
-         write_one_server_winrm_config(wizard, server, config) &&
-         context_load_config_and_init_io(&context, config, &wizard->error) == BATON_OK &&
-         (run_powershell_and_wait(&context, env, 3, output) ||
+    ok = new_write_private(wizard, password, wizard->password) &&
+         write_temporary_config(wizard, server, config) &&
+         context_init(&context, config, &wizard->error) == BATON_OK &&
+         (run_script(&context, env, 3, output) ||
           set_winrm_error(wizard, server, what, output->last_error));
-    context_free_policies_and_io(&context);
+    context_fini(&context);
     unlink(config);
     unlink(password);
     free(config);

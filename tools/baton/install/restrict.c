@@ -40,18 +40,18 @@ struct recorder {
     const char *output; /* the stdout that every command returns in a dry run */
 };
 
-static struct recorder *get_recorder_from_world(struct world *world)
+static struct recorder *get_recorder(struct world *world)
 {
     return (struct recorder *)((char *)world - offsetof(struct recorder, context.front));
 }
 
-static void add_request_to_allowlist(struct recorder *recorder, const struct world_request *request)
+static void allow_request(struct recorder *recorder, const struct world_request *request)
 {
     const struct config *config = recorder->context.config;
-    const struct config_node *node = config_find_node(
-        config_find_group(config, request->group), world_request_target_node(request));
+    const struct config_node *node =
+        config_find_node(config_find_group(config, request->group), world_request_node(request));
     bool by_key = node != NULL && node->transport == CONFIG_SSH && !config_node_is_windows(node);
-    char *entry = by_key ? node_request_format_for_allowlist(config, request) : NULL;
+    char *entry = by_key ? node_request_allowlist_entry(config, request) : NULL;
 
     if (entry != NULL) {
         json_object_set_new_nocheck(recorder->allowed, entry, json_true());
@@ -59,22 +59,21 @@ static void add_request_to_allowlist(struct recorder *recorder, const struct wor
     free(entry);
 }
 
-static uint64_t add_to_ssh_allowlist_and_run_request(
+static uint64_t recording_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    add_request_to_allowlist(get_recorder_from_world(world), request);
-    return world_start_io_request(
-        get_recorder_from_world(world)->context.front.behind, request, done, arg);
+    allow_request(get_recorder(world), request);
+    return world_start(get_recorder(world)->context.front.behind, request, done, arg);
 }
 
-static uint64_t queue_request_for_fake_result(
+static uint64_t dry_run_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct recorder *recorder = get_recorder_from_world(world);
+    struct recorder *recorder = get_recorder(world);
     struct dry_request *dry = malloc(sizeof *dry), **at = &recorder->pending;
     int64_t sleep_ms = request->kind == WORLD_SLEEP ? request->timeout_ms : -1;
 
-    add_request_to_allowlist(recorder, request);
+    allow_request(recorder, request);
     while (*at != NULL && (*at)->sleep_ms <= sleep_ms) {
         at = &(*at)->next;
     }
@@ -83,9 +82,9 @@ static uint64_t queue_request_for_fake_result(
     return dry->id;
 }
 
-static void cancel_dry_run_request(struct world *world, uint64_t id)
+static void dry_run_cancel(struct world *world, uint64_t id)
 {
-    struct recorder *recorder = get_recorder_from_world(world);
+    struct recorder *recorder = get_recorder(world);
     struct dry_request *dry;
 
     LL_SEARCH_SCALAR(recorder->pending, dry, id, id);
@@ -95,7 +94,7 @@ static void cancel_dry_run_request(struct world *world, uint64_t id)
     }
 }
 
-static void clear_task_pointer_when_done(void *task, const struct policy_result *result)
+static void on_task_done(void *task, const struct policy_result *result)
 {
     (void)result;
     *(struct policy_task **)task = NULL;
@@ -103,7 +102,7 @@ static void clear_task_pointer_when_done(void *task, const struct policy_result 
 
 /* Completes a policy function's pending I/O requests with fake results. Each set bit of `failures`
  * makes one request fail with the exit code for "not running". */
-static void complete_requests_with_fake_results(
+static void complete_requests(
     struct recorder *recorder, struct policy_task **task, unsigned failures)
 {
     for (int i = 0; *task != NULL && recorder->pending != NULL && i < ANSWERS_MAX; i++) {
@@ -118,7 +117,7 @@ static void complete_requests_with_fake_results(
             .err = ""};
 
         failures >>= next.sleep_ms < 0;
-        cancel_dry_run_request(recorder->context.world, next.id);
+        dry_run_cancel(recorder->context.world, next.id);
         next.done(next.arg, next.id, &result);
     }
     if (*task != NULL) {
@@ -126,7 +125,7 @@ static void complete_requests_with_fake_results(
     }
 }
 
-static void dry_run_policy_function(
+static void dry_run_function(
     struct recorder *recorder, struct policy *policy, int node, enum policy_entry entry, int index)
 {
     int64_t deadline_ms = world_now_ms(recorder->context.world) + DRY_RUN_MS;
@@ -134,33 +133,32 @@ static void dry_run_policy_function(
     struct policy_task *task;
 
     for (unsigned failures = 0; failures < 1U << VARIED_ANSWERS; failures++) {
-        task = policy_start_task(
-            policy, entry, index, node, deadline_ms, clear_task_pointer_when_done, &task, &error);
-        complete_requests_with_fake_results(recorder, &task, failures);
+        task =
+            policy_start_task(policy, entry, index, node, deadline_ms, on_task_done, &task, &error);
+        complete_requests(recorder, &task, failures);
     }
 }
 
-static void add_policy_actions_to_allowlist(
-    struct recorder *recorder, struct policy *policy, int node)
+static void allow_actions(struct recorder *recorder, struct policy *policy, int node)
 {
-    const struct group_rules *rules = &policy_get_parsed_definition(policy)->rules;
+    const struct group_rules *rules = &policy_definition(policy)->rules;
 
     for (int i = 0; i < rules->n_resources; i++) {
-        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
-        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
-        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+        dry_run_function(recorder, policy, node, POLICY_RESOURCE_START, i);
+        dry_run_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+        dry_run_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
     }
-    dry_run_policy_function(recorder, policy, node, POLICY_SYNC, 0);
+    dry_run_function(recorder, policy, node, POLICY_SYNC, 0);
     for (int i = 0; i < rules->n_fences; i++) {
-        dry_run_policy_function(recorder, policy, node, POLICY_FENCE, i);
-        dry_run_policy_function(recorder, policy, node, POLICY_FENCE_STATUS, i);
+        dry_run_function(recorder, policy, node, POLICY_FENCE, i);
+        dry_run_function(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
     for (int i = 0; i < rules->n_remediations; i++) {
-        if (!policy_get_parsed_definition(policy)->rules.remediation[i].restarts) {
-            dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
+        if (!policy_definition(policy)->rules.remediation[i].restarts) {
+            dry_run_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output =
                 "1 stopped: dry run"; /* So that a restart also reaches its start command. */
-            dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
+            dry_run_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output = "";
         }
     }
@@ -168,10 +166,9 @@ static void add_policy_actions_to_allowlist(
 
 /* Adds to the allowlist the commands that find which process listens on the port of a stopped
  * service. Triggers them with fake status output: service stopped, port open. */
-static void add_port_lookups_to_allowlist(
-    struct recorder *recorder, struct policy *policy, int node)
+static void allow_port_lookups(struct recorder *recorder, struct policy *policy, int node)
 {
-    int count = policy_get_parsed_definition(policy)->rules.n_resources;
+    int count = policy_definition(policy)->rules.n_resources;
     char output[2 * GROUP_RESOURCES_MAX * sizeof "999 stopped: dry run"];
 
     recorder->output = output;
@@ -181,22 +178,20 @@ static void add_port_lookups_to_allowlist(
         struct policy_task *task;
 
         for (int i = 1; i <= port_item; i++) {
-            text_appendf_truncating(
-                &answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
+            text_append(&answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
         }
         task = policy_start_task(
             policy, POLICY_STATUS, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
-            clear_task_pointer_when_done, &task, &error);
-        complete_requests_with_fake_results(recorder, &task, 0);
+            on_task_done, &task, &error);
+        complete_requests(recorder, &task, 0);
     }
     recorder->output = "";
 }
 
-static void add_node_requests_to_allowlist(
-    struct recorder *recorder, struct context_group *group, int node)
+static void allow_node_requests(struct recorder *recorder, struct context_group *group, int node)
 {
     struct policy *policy = group->policy;
-    const struct policy_table *table = policy_get_parsed_definition(policy);
+    const struct policy_table *table = policy_definition(policy);
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .group = group->config->name};
     int count;
 
@@ -204,30 +199,30 @@ static void add_node_requests_to_allowlist(
     request.u.fencing_token.epoch = 1;
     for (int op = WORLD_FENCING_TOKEN_READ; op <= WORLD_FENCING_TOKEN_TRY; op++) {
         request.u.fencing_token.op = (enum world_fencing_token_op)op;
-        add_request_to_allowlist(recorder, &request);
+        allow_request(recorder, &request);
     }
-    dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
-    dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 1);
-    add_port_lookups_to_allowlist(recorder, policy, node);
+    dry_run_function(recorder, policy, node, POLICY_STATUS, 0);
+    dry_run_function(recorder, policy, node, POLICY_STATUS, 1);
+    allow_port_lookups(recorder, policy, node);
     for (policy_readiness_checks(policy, &count); count > 0; count--) {
-        dry_run_policy_function(recorder, policy, node, POLICY_CHECK, count - 1);
+        dry_run_function(recorder, policy, node, POLICY_CHECK, count - 1);
     }
     for (policy_cluster_columns(policy, &count); count > 0; count--) {
-        dry_run_policy_function(recorder, policy, node, POLICY_COLUMN, count - 1);
+        dry_run_function(recorder, policy, node, POLICY_COLUMN, count - 1);
     }
-    add_policy_actions_to_allowlist(recorder, policy, node);
+    allow_actions(recorder, policy, node);
     /* A remediation's requests depend on which probes have failed, so fail each probe in turn. */
     for (int i = 0; i < table->rules.n_probes; i++) {
         struct group_health *health = &group->state->node[node].health[i], before = *health;
 
         if (table->probe[i].scripted) {
-            dry_run_policy_function(recorder, policy, node, POLICY_PROBE, i);
+            dry_run_function(recorder, policy, node, POLICY_PROBE, i);
         } else if (!table->rules.probe[i].external) {
-            request = policy_get_probe_request(policy, i, node);
-            add_request_to_allowlist(recorder, &request);
+            request = policy_probe_request(policy, i, node);
+            allow_request(recorder, &request);
         }
         *health = (struct group_health){.status = GROUP_FAIL, .last = GROUP_FAIL, .run = 1};
-        add_policy_actions_to_allowlist(recorder, policy, node);
+        allow_actions(recorder, policy, node);
         *health = before;
     }
 }
@@ -235,8 +230,7 @@ static void add_node_requests_to_allowlist(
 /* Adds to the allowlist the commands saved in the journal: resources that were started under an
  * earlier configuration are still checked and stopped with those. Fake outputs make each command
  * succeed, so that the policy sends the next one. */
-static void add_saved_resource_commands_to_allowlist(
-    struct recorder *recorder, struct context_group *group)
+static void allow_saved_commands(struct recorder *recorder, struct context_group *group)
 {
     struct context *context = &recorder->context;
     char *file = text_format_alloc("%s/" JOURNAL_FILE, context->state);
@@ -247,7 +241,7 @@ static void add_saved_resource_commands_to_allowlist(
 
     if ((access(file, F_OK) == 0 || errno != ENOENT) &&
         (journal_read_start_commands(file, group->config->name, &record.data, &error) != BATON_OK ||
-         loader_load_group_policy(
+         loader_load_group(
              context->config, group->config, context->world, &site, &policy, &error) != BATON_OK)) {
         fprintf(
             stderr, "baton: the allowlist may lack the commands of running resources: %s\n",
@@ -255,16 +249,16 @@ static void add_saved_resource_commands_to_allowlist(
     }
     for (int node = 0; policy != NULL && node < site.n_nodes; node++) {
         policy_bind_group(policy, group->state);
-        policy_bind_saved_start_commands(policy, &record);
-        dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
-        dry_run_policy_function(recorder, policy, node, POLICY_SYNC, 0);
+        policy_bind_start_record(policy, &record);
+        dry_run_function(recorder, policy, node, POLICY_STATUS, 0);
+        dry_run_function(recorder, policy, node, POLICY_SYNC, 0);
         record.changed = false; /* else a resource's start would wait for a journal write */
-        for (int i = 0; i < policy_get_parsed_definition(policy)->rules.n_resources; i++) {
+        for (int i = 0; i < policy_definition(policy)->rules.n_resources; i++) {
             recorder->output = "1 running: dry run";
-            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
+            dry_run_function(recorder, policy, node, POLICY_RESOURCE_START, i);
             recorder->output = "1 stopped: dry run";
-            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
-            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+            dry_run_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+            dry_run_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
         }
         recorder->output = "";
     }
@@ -273,7 +267,7 @@ static void add_saved_resource_commands_to_allowlist(
     free(file);
 }
 
-static char *build_ssh_allowlist_script(json_t *allowed)
+static char *build_script(json_t *allowed)
 {
     char *list, *quoted, *text, *script = node_script_posix.format();
     size_t len;
@@ -285,7 +279,7 @@ static char *build_ssh_allowlist_script(json_t *allowed)
     }
     fputs("\n\n", stream);
     fclose(stream);
-    quoted = ssh_shell_quote_argv((const char *const[]){list, NULL});
+    quoted = ssh_quote_argv((const char *const[]){list, NULL});
     text = text_format_alloc(
         "#!/bin/sh\n# Written by `baton restrict` " BATON_VERSION ": see baton-security(7).\n"
         "baton_allowed=%s\n%s",
@@ -296,10 +290,10 @@ static char *build_ssh_allowlist_script(json_t *allowed)
     return text;
 }
 
-static int save_ssh_allowlist_script(const struct args *args, json_t *allowed)
+static int save_script(const struct args *args, json_t *allowed)
 {
     const char *file = args->arg[0];
-    char *text = build_ssh_allowlist_script(allowed);
+    char *text = build_script(allowed);
     int count = (int)json_object_size(allowed), code = BATON_DONE;
 
     if (count == 0) {
@@ -308,7 +302,7 @@ static int save_ssh_allowlist_script(const struct args *args, json_t *allowed)
     } else if (!save_file(file, text, strlen(text))) {
         code = print_error(args, BATON_NO, "io", "%s: can't be written: %s", file, strerror(errno));
     } else if (args->json) {
-        print_json_and_free(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count));
+        print_owned_json(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count));
     } else {
         printf(
             "%s allows %d requests, which are listed at its top.\n"
@@ -322,7 +316,7 @@ static int save_ssh_allowlist_script(const struct args *args, json_t *allowed)
     return code;
 }
 
-int command_write_ssh_allowlist(const struct args *args)
+int command_restrict(const struct args *args)
 {
     struct recorder recorder = {.allowed = json_object(), .output = ""};
     struct context *context = &recorder.context;
@@ -330,26 +324,26 @@ int command_write_ssh_allowlist(const struct args *args)
     json_t *preflight = NULL;
     int code = BATON_NO;
 
-    if (context_load_config_and_policies(
-            context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) != BATON_OK) {
+    if (context_load(context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
+        BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        context->front.ops.start = add_to_ssh_allowlist_and_run_request;
+        context->front.ops.start = recording_start;
         preflight = preflight_run(args, context);
     }
     if (preflight != NULL) {
-        context->front.ops.start = queue_request_for_fake_result;
-        context->front.ops.cancel = cancel_dry_run_request;
+        context->front.ops.start = dry_run_start;
+        context->front.ops.cancel = dry_run_cancel;
         for (int i = 0; i < context->n_groups; i++) {
             for (int node = 0; node < context->group[i].config->n_nodes; node++) {
-                add_node_requests_to_allowlist(&recorder, &context->group[i], node);
+                allow_node_requests(&recorder, &context->group[i], node);
             }
-            add_saved_resource_commands_to_allowlist(&recorder, &context->group[i]);
+            allow_saved_commands(&recorder, &context->group[i]);
         }
-        code = save_ssh_allowlist_script(args, recorder.allowed);
+        code = save_script(args, recorder.allowed);
     }
     json_decref(preflight);
     json_decref(recorder.allowed);
-    context_free_policies_and_io(context);
+    context_fini(context);
     return code;
 }

@@ -20,7 +20,7 @@ struct cluster {
     struct cell *cell;
 };
 
-static void on_table_cell_result(void *arg, const struct policy_result *result)
+static void on_cell_result(void *arg, const struct policy_result *result)
 {
     struct cell *cell = arg;
 
@@ -30,7 +30,7 @@ static void on_table_cell_result(void *arg, const struct policy_result *result)
     cell->cluster->done++;
 }
 
-static void query_node_for_table_cell(
+static void query_cell(
     struct cluster *cluster, const struct context_group *group, int column, int node,
     const struct policy_check *check)
 {
@@ -46,8 +46,7 @@ static void query_node_for_table_cell(
     }
     cell->task = policy_start_task(
         group->policy, POLICY_COLUMN, column, node,
-        world_now_ms(cluster->context.world) + check->timeout_ms, on_table_cell_result, cell,
-        &error);
+        world_now_ms(cluster->context.world) + check->timeout_ms, on_cell_result, cell, &error);
     if (cell->task == NULL) {
         cell->text = strdup(error.text);
         cluster->done++;
@@ -55,7 +54,7 @@ static void query_node_for_table_cell(
 }
 
 /* Queries the nodes for each cell of the server table, ordered by group, node and column. */
-static void start_queries_for_server_table(struct cluster *cluster)
+static void start_queries(struct cluster *cluster)
 {
     const struct context *context = &cluster->context;
     size_t room = 1;
@@ -72,14 +71,14 @@ static void start_queries_for_server_table(struct cluster *cluster)
 
         for (node = 0; node < group->config->n_nodes; node++) {
             for (column = 0; column < count; column++) {
-                query_node_for_table_cell(cluster, group, column, node, &checks[column]);
+                query_cell(cluster, group, column, node, &checks[column]);
             }
         }
     }
 }
 
 /* Returns the node's state from batond's status, or without a status its configured role. */
-static json_t *node_state_or_configured_role_to_json(const json_t *node, int index)
+static json_t *role_to_json(const json_t *node, int index)
 {
     if (node == NULL) {
         return json_string(index == 0 ? "primary" : "standby");
@@ -90,7 +89,7 @@ static json_t *node_state_or_configured_role_to_json(const json_t *node, int ind
     return json_string(json_text_at(node, "state"));
 }
 
-static json_t *build_server_json(
+static json_t *server_to_json(
     const struct cluster *cluster, const struct context_group *group, const json_t *status,
     int index, int *next)
 {
@@ -106,33 +105,32 @@ static json_t *build_server_json(
             columns,
             json_pack(
                 "{s:s,s:s,s:o,s:s}", "name", checks[column].name, "title", checks[column].title,
-                "value", text_to_json_string(cell->text != NULL ? cell->text : ""), "outcome",
+                "value", text_to_json(cell->text != NULL ? cell->text : ""), "outcome",
                 group_outcome_name(cell->outcome)));
     }
     return json_pack(
         "{s:s,s:s,s:i,s:o,s:o}", "name", node->name, "address", node->address, "priority",
         node->priority, "role",
-        node_state_or_configured_role_to_json(
-            find_json_object_by_field(json_object_get(status, "nodes"), "name", node->name), index),
+        role_to_json(json_find_item(json_object_get(status, "nodes"), "name", node->name), index),
         "columns", columns);
 }
 
-static json_t *build_all_groups_json(const struct cluster *cluster)
+static json_t *groups_to_json(const struct cluster *cluster)
 {
     json_t *groups = json_array();
     int i, node, next = 0;
 
     for (i = 0; i < cluster->context.n_groups; i++) {
         const struct context_group *group = &cluster->context.group[i];
-        const json_t *status = find_json_object_by_field(
-            json_object_get(cluster->status, "groups"), "name", group->config->name);
+        const json_t *status =
+            json_find_item(json_object_get(cluster->status, "groups"), "name", group->config->name);
         json_t *servers = json_array(), *addresses = json_array();
 
         for (int n = 0; n < group->config->n_addresses; n++) {
             json_array_append_new(addresses, json_string(group->config->address[n].ip));
         }
         for (node = 0; node < group->config->n_nodes; node++) {
-            json_array_append_new(servers, build_server_json(cluster, group, status, node, &next));
+            json_array_append_new(servers, server_to_json(cluster, group, status, node, &next));
         }
         json_array_append_new(
             groups, json_pack(
@@ -156,11 +154,11 @@ static void add_server_row(struct libscols_table *table, const json_t *server)
     for (size_t i = 0; i < 4 + json_array_size(columns); i++) {
         const char *text = i < 4 ? fixed[i] : json_text_at(json_array_get(columns, i - 4), "value");
 
-        status_set_table_cell(line, i, text, ansi_colour_for_status(text));
+        status_set_cell(line, i, text, ansi_status_colour(text));
     }
 }
 
-static void print_group_server_table(const json_t *group)
+static void print_group(const json_t *group)
 {
     const json_t *addresses = json_object_get(group, "addresses");
     static const char *const heads[] = {"SERVER", "ADDRESS", "PRIORITY", "ROLE"};
@@ -193,7 +191,7 @@ static void print_group_server_table(const json_t *group)
     scols_unref_table(table);
 }
 
-static void print_server_tables(const struct args *args, const json_t *result)
+static void print_groups(const struct args *args, const json_t *result)
 {
     const json_t *group;
     size_t i;
@@ -207,7 +205,7 @@ static void print_server_tables(const struct args *args, const json_t *result)
         if (i > 0) {
             putchar('\n');
         }
-        print_group_server_table(group);
+        print_group(group);
     }
 }
 
@@ -223,15 +221,15 @@ static void cluster_fini(struct cluster *cluster)
     }
     free(cluster->cell);
     json_decref(cluster->status);
-    context_free_policies_and_io(&cluster->context);
+    context_fini(&cluster->context);
 }
 
-int command_print_server_table(const struct args *args)
+int command_cluster(const struct args *args)
 {
     struct cluster cluster = {0};
     struct baton_error error = {0};
-    enum baton_err err = context_load_config_and_policies(
-        &cluster.context, args->config, args_group_name(args), &error);
+    enum baton_err err =
+        context_load(&cluster.context, args->config, args_group_name(args), &error);
     int code = BATON_DONE;
 
     if (err != BATON_OK) {
@@ -239,18 +237,18 @@ int command_print_server_table(const struct args *args)
         cluster_fini(&cluster);
         return code;
     }
-    start_queries_for_server_table(&cluster);
-    cluster.status = context_fetch_batond_status(args, cluster.context.config, NULL);
+    start_queries(&cluster);
+    cluster.status = context_fetch_status(args, cluster.context.config, NULL);
     while (cluster.done < cluster.n_cells && !cluster.context.stopped) {
-        context_run_loop_once(&cluster.context);
+        context_poll(&cluster.context);
     }
     if (cluster.context.stopped) {
         code =
             print_error(args, BATON_NO, "stopped", "interrupted before all servers had answered");
     } else {
-        json_t *result = build_all_groups_json(&cluster);
+        json_t *result = groups_to_json(&cluster);
 
-        print_server_tables(args, result);
+        print_groups(args, result);
         json_decref(result);
     }
     cluster_fini(&cluster);

@@ -5,7 +5,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-static const char *convert_utc_text_to_local_time(const char *utc, char *text, size_t size)
+static const char *format_local_time(const char *utc, char *text, size_t size)
 {
     int64_t wall_ms;
 
@@ -17,7 +17,7 @@ static void print_last_drill(FILE *out, const json_t *last)
 {
     fprintf(
         out, "  last drill %s%s%s, %s ago: ",
-        ansi_colour_for_status(json_bool_at(last, "ok") ? "ok" : "fail"),
+        ansi_status_colour(json_bool_at(last, "ok") ? "ok" : "fail"),
         json_bool_at(last, "ok") ? "done" : "FAILED", ansi_reset(),
         json_duration_text(last, "for_ms").text);
     if (json_is_integer(json_object_get(last, "failover_ms"))) {
@@ -48,15 +48,15 @@ void status_print_drill(FILE *out, const json_t *group)
     for (i = 0; i < sizeof phases / sizeof phases[0]; i++) {
         if (strcmp(json_text_at(drill, "phase"), phases[i].name) == 0) {
             fprintf(
-                out, "  %sdrill%s  under way: %s\n", ansi_colour_for_status("running"),
-                ansi_reset(), phases[i].words);
+                out, "  %sdrill%s  under way: %s\n", ansi_status_colour("running"), ansi_reset(),
+                phases[i].words);
             return;
         }
     }
     if (json_is_object(planned)) {
         fprintf(
             out, "  drill planned for %s, in %s, %s\n",
-            convert_utc_text_to_local_time(json_text_at(planned, "at"), at, sizeof at),
+            format_local_time(json_text_at(planned, "at"), at, sizeof at),
             json_duration_text(planned, "in_ms").text, json_text_at(planned, "why"));
     }
     if (json_is_object(json_object_get(drill, "last"))) {
@@ -64,7 +64,7 @@ void status_print_drill(FILE *out, const json_t *group)
     }
 }
 
-static void print_drill_schedule(const struct args *args, const json_t *answer)
+static void print_schedule(const struct args *args, const json_t *answer)
 {
     if (args->cancel) {
         printf("%s: the planned drill is cancelled\n", args->arg[0]);
@@ -75,7 +75,7 @@ static void print_drill_schedule(const struct args *args, const json_t *answer)
     print_response_warning(args, answer);
 }
 
-static void print_drill_started_message(const struct args *args, const json_t *answer)
+static void print_started(const struct args *args, const json_t *answer)
 {
     (void)answer;
     printf(
@@ -83,7 +83,7 @@ static void print_drill_started_message(const struct args *args, const json_t *a
         args->arg[0]);
 }
 
-static int prompt_before_fencing_node(const struct args *args, const char *node)
+static int prompt_fence(const struct args *args, const char *node)
 {
     char line[16] = "";
 
@@ -105,27 +105,26 @@ static int prompt_before_fencing_node(const struct args *args, const char *node)
 /* Warns that the drill resets the active node, and asks for confirmation. Adds the node's name to
  * `request`, so that batond resets no other node if the service moves meanwhile. Returns the exit
  * code. */
-static int ask_user_to_confirm_fence_drill(const struct args *args, json_t *request)
+static int confirm_fence_drill(const struct args *args, json_t *request)
 {
-    json_t *preview = build_operator_command_request(args, "drill"), *answer;
+    json_t *preview = move_build_request(args, "drill"), *answer;
     int code;
 
     json_object_set_new(preview, "fence", json_true());
     json_object_set_new(preview, "dry_run", json_true());
-    answer = client_request_and_wait(args, preview, &code);
+    answer = client_request(args, preview, &code);
     if (answer == NULL) {
         return code;
     }
     fprintf(stderr, "WARNING: %s\n", json_text_at(answer, "text"));
-    code = args->yes ? BATON_DONE
-                     : prompt_before_fencing_node(args, json_text_at(answer, "active_node"));
+    code = args->yes ? BATON_DONE : prompt_fence(args, json_text_at(answer, "active_node"));
     json_object_set_new(request, "fence", json_true());
     json_object_set(request, "node", json_object_get(answer, "active_node"));
     json_decref(answer);
     return code;
 }
 
-int command_failover_drill(const struct args *args)
+int command_drill(const struct args *args)
 {
     json_t *request;
     struct baton_error error;
@@ -147,24 +146,24 @@ int command_failover_drill(const struct args *args)
         datetime_parse_future(args->at, datetime_now(), &at_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);
     }
-    request = build_operator_command_request(args, "drill");
-    code = args->test_fence ? ask_user_to_confirm_fence_drill(args, request) : BATON_DONE;
+    request = move_build_request(args, "drill");
+    code = args->test_fence ? confirm_fence_drill(args, request) : BATON_DONE;
     if (code != BATON_DONE) {
         json_decref(request);
         return code;
     }
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
-        return send_command_and_show_progress(args, request);
+        return move_follow(args, request);
     }
     if (args->at != NULL) {
         /* The time is sent in UTC, because batond may use another time zone. */
         json_object_set_new(request, "at", json_string(date_format(at_ms, false, at)));
-        return client_request_and_print(args, request, print_drill_schedule);
+        return client_run_request(args, request, print_schedule);
     }
     if (args->cancel) {
         json_object_set_new(request, "cancel", json_true());
-        return client_request_and_print(args, request, print_drill_schedule);
+        return client_run_request(args, request, print_schedule);
     }
-    return client_request_and_print(args, request, print_drill_started_message);
+    return client_run_request(args, request, print_started);
 }

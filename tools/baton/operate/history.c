@@ -11,7 +11,7 @@
 #define FOLLOW_MS     1000
 #define COLUMNS_MIN   120 /* minimum terminal width for the table layout */
 
-static void append_nonempty_text(char *text, size_t size, const char *before, const char *word)
+static void append_text(char *text, size_t size, const char *before, const char *word)
 {
     size_t used = strlen(text);
 
@@ -21,32 +21,32 @@ static void append_nonempty_text(char *text, size_t size, const char *before, co
 }
 
 /* Formats all fields of a history row except its time, group, kind and node. */
-static void format_history_row_details(const json_t *row, char *text, size_t size)
+static void format_details(const json_t *row, char *text, size_t size)
 {
     bool grant = strcmp(json_text_at(row, "kind"), "grant") == 0;
     char step[96];
 
     text[0] = '\0';
     if (json_text_at(row, "from")[0] != '\0') {
-        append_nonempty_text(text, size, " ", json_text_at(row, "from"));
-        append_nonempty_text(text, size, " -> ", json_text_at(row, "to"));
+        append_text(text, size, " ", json_text_at(row, "from"));
+        append_text(text, size, " -> ", json_text_at(row, "to"));
     }
-    append_nonempty_text(text, size, " ", json_text_at(row, "step"));
+    append_text(text, size, " ", json_text_at(row, "step"));
     /* In history rows of kind "grant" or "note", `name` is only an internal ID, so omit it. */
     if (!grant && strcmp(json_text_at(row, "kind"), "note") != 0) {
-        append_nonempty_text(text, size, " ", json_text_at(row, "name"));
+        append_text(text, size, " ", json_text_at(row, "name"));
     }
-    append_nonempty_text(text, size, " ", json_text_at(row, "probe"));
+    append_text(text, size, " ", json_text_at(row, "probe"));
     if (json_int_at(row, "attempt") > 1) {
         snprintf(step, sizeof step, "(attempt %lld)", (long long)json_int_at(row, "attempt"));
-        append_nonempty_text(text, size, " ", step);
+        append_text(text, size, " ", step);
     }
-    append_nonempty_text(text, size, " ", json_text_at(row, "outcome"));
+    append_text(text, size, " ", json_text_at(row, "outcome"));
     if (grant) {
         snprintf(step, sizeof step, "gets epoch %lld", (long long)json_int_at(row, "epoch"));
-        append_nonempty_text(text, size, " ", step);
+        append_text(text, size, " ", step);
     }
-    append_nonempty_text(text, size, ": ", json_text_at(row, "text"));
+    append_text(text, size, ": ", json_text_at(row, "text"));
 }
 
 /* Formats the row's time, which the journal stores in UTC, in the local time zone. */
@@ -68,7 +68,7 @@ const char *history_format_line(const json_t *row, char *text, size_t size)
             strcmp(kind, "move-begin") == 0 ? "begins" : json_text_at(row, "outcome"),
             json_text_at(row, "text"));
     } else {
-        format_history_row_details(row, words, sizeof words);
+        format_details(row, words, sizeof words);
     }
     snprintf(
         text, size, "%.8s  %s%s%s", format_row_time(row, when, sizeof when) + sizeof "2026-11-24",
@@ -77,35 +77,35 @@ const char *history_format_line(const json_t *row, char *text, size_t size)
 }
 
 /* Prints a row for a narrow terminal: "12-18 21:59:03  server01  …", word-wrapped. */
-static void print_row_for_narrow_terminal(const json_t *row)
+static void print_narrow_row(const json_t *row)
 {
     char line[1024], when[64];
     struct wrap fold;
 
     format_row_time(row, when, sizeof when);
     fprintf(
-        open_word_wrapping_stream(&fold), "%s%.5s%s %s\n", ansi_dim(), when + 5, ansi_reset(),
+        wrap_open(&fold), "%s%.5s%s %s\n", ansi_dim(), when + 5, ansi_reset(),
         history_format_line(row, line, sizeof line));
-    close_word_wrapping_stream(&fold);
+    wrap_close(&fold);
 }
 
-static void print_history_row(const json_t *row)
+static void print_row(const json_t *row)
 {
     char words[1024], when[64];
     const char *outcome = json_text_at(row, "outcome");
     int rows, columns;
 
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     if (stdout_is_tty() && columns < COLUMNS_MIN) {
-        print_row_for_narrow_terminal(row);
+        print_narrow_row(row);
         return;
     }
-    format_history_row_details(row, words, sizeof words);
+    format_details(row, words, sizeof words);
     printf(
         "%s%s%s  %-12s %-11s %-14s %s%s%s\n", ansi_dim(), format_row_time(row, when, sizeof when),
         ansi_reset(), json_text_at(row, "group"), json_text_at(row, "kind"),
-        json_text_at(row, "node"),
-        strcmp(outcome, "fail") == 0 ? ansi_colour_for_status("fail") : "", words, ansi_reset());
+        json_text_at(row, "node"), strcmp(outcome, "fail") == 0 ? ansi_status_colour("fail") : "",
+        words, ansi_reset());
 }
 
 /* The columns of the history in CSV output (RFC 4180). */
@@ -153,7 +153,7 @@ static bool is_csv_requested(const struct args *args)
     return args->format != NULL && strcmp(args->format, "csv") == 0;
 }
 
-static int64_t print_history_rows(const struct args *args, const json_t *rows, int64_t last)
+static int64_t print_rows(const struct args *args, const json_t *rows, int64_t last)
 {
     const json_t *row;
     size_t i;
@@ -168,7 +168,7 @@ static int64_t print_history_rows(const struct args *args, const json_t *rows, i
         } else if (is_csv_requested(args) && !args->json) {
             csv_print_row(row);
         } else if (!args->json) {
-            print_history_row(row);
+            print_row(row);
         }
     }
     if (args->json && !args->follow) {
@@ -179,7 +179,7 @@ static int64_t print_history_rows(const struct args *args, const json_t *rows, i
 }
 
 /* Returns --limit, or by default the maximum if a time range is given, else LIMIT_DEFAULT. */
-static int get_history_row_limit(const struct args *args)
+static int get_limit(const struct args *args)
 {
     return args->limit != 0                             ? (int)args->limit
            : args->since != NULL || args->until != NULL ? LIMIT_MAX
@@ -187,7 +187,7 @@ static int get_history_row_limit(const struct args *args)
 }
 
 /* Reports that no history row matched. A node or probe in the filter may have been renamed. */
-static void print_no_matching_rows_notice(const struct args *args)
+static void print_no_match(const struct args *args)
 {
     const char *what = args->node != NULL ? args->node : args->probe;
 
@@ -200,20 +200,20 @@ static void print_no_matching_rows_notice(const struct args *args)
     }
 }
 
-static int64_t print_initial_history_rows(const struct args *args, const json_t *rows)
+static int64_t print_first_rows(const struct args *args, const json_t *rows)
 {
     if (is_csv_requested(args) && !args->json) {
         csv_print_row(NULL);
     }
     if (json_array_size(rows) == 0 && !args->json) {
-        print_no_matching_rows_notice(args);
+        print_no_match(args);
     }
-    if (args->limit == 0 && json_array_size(rows) >= (size_t)get_history_row_limit(args)) {
+    if (args->limit == 0 && json_array_size(rows) >= (size_t)get_limit(args)) {
         fprintf(
             stderr, "showing only the newest %d rows; for more: --limit N, at most %d\n",
-            get_history_row_limit(args), LIMIT_MAX);
+            get_limit(args), LIMIT_MAX);
     }
-    return print_history_rows(args, rows, 0);
+    return print_rows(args, rows, 0);
 }
 
 /* The time range of the query, in wall-clock milliseconds; 0 means no bound. */
@@ -221,7 +221,7 @@ struct span {
     int64_t since_ms, until_ms;
 };
 
-static int print_history_from_journal_file(const struct args *args, const struct span *span)
+static int print_from_journal(const struct args *args, const struct span *span)
 {
     struct journal_query query = {
         .group = args_group_name(args),
@@ -231,21 +231,21 @@ static int print_history_from_journal_file(const struct args *args, const struct
         .search = args->search,
         .since_ms = span->since_ms,
         .until_ms = span->until_ms,
-        .limit = get_history_row_limit(args),
+        .limit = get_limit(args),
         .observations = args->observations,
     };
     struct baton_error error = {0};
-    json_t *rows = journal_read_history_as_json(args->journal, &query, &error);
+    json_t *rows = journal_read_history(args->journal, &query, &error);
 
     if (rows == NULL) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    print_initial_history_rows(args, rows);
+    print_first_rows(args, rows);
     json_decref(rows);
     return BATON_DONE;
 }
 
-static void set_json_string_unless_null(json_t *request, const char *key, const char *text)
+static void set_optional_string(json_t *request, const char *key, const char *text)
 {
     json_t *value = text != NULL ? json_string(text) : NULL;
 
@@ -255,19 +255,18 @@ static void set_json_string_unless_null(json_t *request, const char *key, const 
 }
 
 /* Builds a request for the newest rows, or for all rows after the ID `after` if that is not 0. */
-static json_t *build_history_request(
-    const struct args *args, const struct span *span, int64_t after)
+static json_t *build_request(const struct args *args, const struct span *span, int64_t after)
 {
-    json_int_t limit = get_history_row_limit(args);
+    json_int_t limit = get_limit(args);
     json_t *request = client_new_request("GET /v1/history", NULL);
 
     json_object_set_new(request, "limit", json_integer(after != 0 ? LIMIT_MAX : limit));
     json_object_set_new(request, "observations", json_boolean(args->observations));
-    set_json_string_unless_null(request, "group", args_group_name(args));
-    set_json_string_unless_null(request, "node", args->node);
-    set_json_string_unless_null(request, "kind", args->kind);
-    set_json_string_unless_null(request, "search", args->search);
-    set_json_string_unless_null(request, "probe", args->probe);
+    set_optional_string(request, "group", args_group_name(args));
+    set_optional_string(request, "node", args->node);
+    set_optional_string(request, "kind", args->kind);
+    set_optional_string(request, "search", args->search);
+    set_optional_string(request, "probe", args->probe);
     if (span->since_ms != 0) {
         json_object_set_new(request, "since", json_integer(span->since_ms));
     }
@@ -291,15 +290,15 @@ static int follow_history(const struct args *args, const struct span *span, int6
         return BATON_UNREACHABLE;
     }
     while (ferror(stdout) == 0) {
-        json_t *answer = client_request_all_pages(
-            client, build_history_request(args, last == 0 ? span : &(struct span){0}, last),
+        json_t *answer = client_request_pages(
+            client, build_request(args, last == 0 ? span : &(struct span){0}, last),
             CLIENT_NO_TIMEOUT, &gone);
 
         if (answer == NULL) {
             code = client_report_closed(args, client, "; the service keeps running");
             break;
         }
-        last = print_history_rows(args, json_object_get(answer, "rows"), last);
+        last = print_rows(args, json_object_get(answer, "rows"), last);
         json_decref(answer);
         poll(NULL, 0, FOLLOW_MS);
     }
@@ -320,7 +319,7 @@ static bool parse_time_option(
     return false;
 }
 
-int command_print_history(const struct args *args)
+int command_history(const struct args *args)
 {
     struct span span = {0};
     int64_t last;
@@ -346,13 +345,13 @@ int command_print_history(const struct args *args)
             args, BATON_USAGE, "usage", "--follow and --until exclude each other: leave one out");
     }
     if (args->journal != NULL) {
-        return print_history_from_journal_file(args, &span);
+        return print_from_journal(args, &span);
     }
-    answer = client_request_and_wait(args, build_history_request(args, &span, 0), &code);
+    answer = client_request(args, build_request(args, &span, 0), &code);
     if (answer == NULL) {
         return code;
     }
-    last = print_initial_history_rows(args, json_object_get(answer, "rows"));
+    last = print_first_rows(args, json_object_get(answer, "rows"));
     json_decref(answer);
     return args->follow ? follow_history(args, &span, last) : BATON_DONE;
 }

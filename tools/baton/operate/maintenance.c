@@ -14,7 +14,7 @@ void status_print_maintenance(FILE *out, const json_t *group, bool advises)
             continue;
         }
         fprintf(
-            out, "  %sMAINTENANCE%s  %s for %s", ansi_colour_for_status("paused"), ansi_reset(),
+            out, "  %sMAINTENANCE%s  %s for %s", ansi_status_colour("paused"), ansi_reset(),
             json_text_at(node, "name"), json_duration_text(node, "maintenance_for_ms").text);
         if (datetime_parse_rfc3339(json_text_at(node, "maintenance_until"), &until_ms)) {
             fprintf(
@@ -32,7 +32,7 @@ void status_print_maintenance(FILE *out, const json_t *group, bool advises)
     }
 }
 
-static void print_maintenance_started(const struct args *args, int64_t until_ms)
+static void print_started(const struct args *args, int64_t until_ms)
 {
     char at[64];
 
@@ -46,7 +46,7 @@ static void print_maintenance_started(const struct args *args, int64_t until_ms)
     printf("baton maintenance %s %s --end\n", args->arg[0], args->arg[1]);
 }
 
-int command_set_node_maintenance(const struct args *args)
+int command_maintenance(const struct args *args)
 {
     struct baton_error error;
     int64_t until_ms = 0;
@@ -62,11 +62,11 @@ int command_set_node_maintenance(const struct args *args)
         datetime_parse_future(args->until, datetime_now(), &until_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--until %s", error.text);
     }
-    request = build_operator_command_request(args, "maintenance");
-    json_object_set_new(request, "node", text_to_json_string(args->arg[1]));
+    request = move_build_request(args, "maintenance");
+    json_object_set_new(request, "node", text_to_json(args->arg[1]));
     if (args->end) {
         json_object_set_new(request, "end", json_true());
-        return send_command_and_print_result(
+        return move_send_command(
             args, request, "maintenance has ended: Baton checks the node again");
     }
     if (args->until != NULL) {
@@ -74,9 +74,9 @@ int command_set_node_maintenance(const struct args *args)
         json_object_set_new(request, "until", json_integer(until_ms));
     }
     json_object_set_new(request, "wait", json_true());
-    code = send_command_and_show_progress(args, request);
+    code = move_follow(args, request);
     if (code == BATON_DONE && !args->json) {
-        print_maintenance_started(args, until_ms);
+        print_started(args, until_ms);
     }
     return code;
 }

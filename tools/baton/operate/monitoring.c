@@ -25,7 +25,7 @@ static void format_connect_error(const struct args *args, int reason, char *why,
 
 /* Returns the monitoring status of a controller that shares groups with others through etcd, but
  * now manages none: OK, unless it runs alone or can't renew its etcd lease. */
-static enum verdict_level rate_health_of_idle_controller(const json_t *pool, char *why, size_t size)
+static enum verdict_level rate_idle_controller(const json_t *pool, char *why, size_t size)
 {
     const char *error = json_text_at(pool, "error");
     bool alone = json_array_size(json_object_get(pool, "running")) < 2;
@@ -41,7 +41,7 @@ static enum verdict_level rate_health_of_idle_controller(const json_t *pool, cha
 }
 
 /* Fetches the groups' status. On failure, returns NULL with a one-line message in `why`. */
-static json_t *fetch_status_from_batond(const struct args *args, char *why, size_t size)
+static json_t *fetch_status(const struct args *args, char *why, size_t size)
 {
     json_t *answer;
     struct args plain = *args;
@@ -54,7 +54,7 @@ static json_t *fetch_status_from_batond(const struct args *args, char *why, size
         format_connect_error(args, errno, why, size);
         return NULL;
     }
-    answer = client_request_all_pages(
+    answer = client_request_pages(
         client, client_new_status_request(args_group_name(args)), RESPONSE_MS, &gone);
     client_close(client);
     if (answer == NULL) {
@@ -69,7 +69,7 @@ static json_t *fetch_status_from_batond(const struct args *args, char *why, size
 
 /* Formats the monitoring status of all groups. Warns if the controllers' configurations differ,
  * because a group may then have no controller even though all groups here are healthy. */
-static char *format_group_health_for_nagios_or_prtg(
+static char *format_check(
     const json_t *answer, enum verdict_format format, enum verdict_level *level, char *why,
     size_t size)
 {
@@ -79,10 +79,10 @@ static char *format_group_health_for_nagios_or_prtg(
     char *text;
 
     if (pool != NULL && json_array_size(groups) == 0) {
-        *level = rate_health_of_idle_controller(pool, why, size);
+        *level = rate_idle_controller(pool, why, size);
         return verdict_format_error(*level, why, format);
     }
-    text = verdict_format_monitoring_output(groups, format, level);
+    text = verdict_format_check(groups, format, level);
     if (*level != VERDICT_OK || other[0] == '\0') {
         return text;
     }
@@ -96,26 +96,26 @@ static char *format_group_health_for_nagios_or_prtg(
     return verdict_format_error(*level, why, format);
 }
 
-int command_nagios_check(const struct args *args)
+int command_check(const struct args *args)
 {
     enum verdict_format format = args->json ? VERDICT_JSON : VERDICT_NAGIOS;
     enum verdict_level level = VERDICT_UNKNOWN;
     char why[512], *text;
     json_t *answer;
 
-    if (args->format != NULL && !verdict_parse_output_format(args->format, &format)) {
+    if (args->format != NULL && !verdict_parse_format(args->format, &format)) {
         print_error(
             args, BATON_USAGE, "usage", "--format takes nagios, prtg or json, not %s",
             args->format);
         return VERDICT_UNKNOWN;
     }
-    answer = fetch_status_from_batond(args, why, sizeof why);
+    answer = fetch_status(args, why, sizeof why);
     if (answer == NULL) {
         text = verdict_format_error(level, why, format);
     } else if (args->n_args > 0) {
-        text = verdict_format_monitoring_output(json_object_get(answer, "groups"), format, &level);
+        text = verdict_format_check(json_object_get(answer, "groups"), format, &level);
     } else {
-        text = format_group_health_for_nagios_or_prtg(answer, format, &level, why, sizeof why);
+        text = format_check(answer, format, &level, why, sizeof why);
     }
     fputs(text, stdout);
     free(text);
@@ -140,7 +140,7 @@ int command_version(const struct args *args)
     }
     running = json_string_value(json_object_get(answer, "version"));
     if (args->json) {
-        print_json_and_free(
+        print_owned_json(
             json_pack("{s:b,s:s,s:s?}", "ok", 1, "baton", BATON_VERSION, "batond", running));
     } else {
         printf("baton %s\n", BATON_VERSION);
@@ -160,10 +160,10 @@ static void print_metrics(const struct args *args, const json_t *answer)
 
 int command_metrics(const struct args *args)
 {
-    return client_request_and_print(args, client_new_request("GET /metrics", NULL), print_metrics);
+    return client_run_request(args, client_new_request("GET /metrics", NULL), print_metrics);
 }
 
-int command_report_external_alarm(const struct args *args)
+int command_alert(const struct args *args)
 {
     json_t *request = client_new_request("POST /v1/groups/{group}/alerts", args->arg[0]);
     const json_t *alert;
@@ -171,15 +171,15 @@ int command_report_external_alarm(const struct args *args)
     bool refused;
     int code;
 
-    json_object_set_new(request, "status", text_to_json_string(args->arg[1]));
+    json_object_set_new(request, "status", text_to_json(args->arg[1]));
     json_object_set_new(request, "source", json_string("baton alert"));
     if (args->node != NULL) {
-        json_object_set_new(request, "node", text_to_json_string(args->node));
+        json_object_set_new(request, "node", text_to_json(args->node));
     }
     if (args->reason != NULL) {
-        json_object_set_new(request, "reason", text_to_json_string(args->reason));
+        json_object_set_new(request, "reason", text_to_json(args->reason));
     }
-    answer = client_request_and_wait(args, request, &code);
+    answer = client_request(args, request, &code);
     if (answer == NULL) {
         return code;
     }
@@ -195,7 +195,7 @@ int command_report_external_alarm(const struct args *args)
     return refused ? BATON_NO : BATON_DONE;
 }
 
-void status_print_last_alert(FILE *out, const json_t *group)
+void status_print_alert(FILE *out, const json_t *group)
 {
     const json_t *alerts = json_object_get(group, "alerts");
     const json_t *last = json_object_get(alerts, "last");
@@ -205,7 +205,7 @@ void status_print_last_alert(FILE *out, const json_t *group)
         return;
     }
     fprintf(
-        out, "  %salarm%s  %s ago: %s; %s", ansi_colour_for_status(firing > 0 ? "fail" : "ok"),
+        out, "  %salarm%s  %s ago: %s; %s", ansi_status_colour(firing > 0 ? "fail" : "ok"),
         ansi_reset(), json_duration_text(last, "for_ms").text, json_text_at(last, "text"),
         json_text_at(last, "result"));
     if (json_text_at(alerts, "wanted")[0] != '\0') {

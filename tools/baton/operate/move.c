@@ -9,7 +9,7 @@
 /* Timeout of `baton reload`; longer than batond may take to validate a configuration twice. */
 #define RELOAD_MS (10 * 60 * 1000)
 
-json_t *build_operator_command_request(const struct args *args, const char *verb)
+json_t *move_build_request(const struct args *args, const char *verb)
 {
     const char *by = getenv("SUDO_USER");
     char route[64];
@@ -18,16 +18,16 @@ json_t *build_operator_command_request(const struct args *args, const char *verb
     snprintf(route, sizeof route, "POST /v1/%s%s", args->n_args > 0 ? "groups/{group}/" : "", verb);
     request = client_new_request(route, args_group_name(args));
     if (args->reason != NULL) {
-        json_object_set_new(request, "reason", text_to_json_string(args->reason));
+        json_object_set_new(request, "reason", text_to_json(args->reason));
     }
     if (by != NULL && by[0] != '\0') { /* root is a shared account; record who ran sudo */
-        json_object_set_new(request, "by", text_to_json_string(by));
+        json_object_set_new(request, "by", text_to_json(by));
     }
     return request;
 }
 
 /* Prints one step of a move, without a total, because steps are added while the move runs. */
-static void print_move_step(const json_t *step)
+static void print_step(const json_t *step)
 {
     const char *status = json_text_at(step, "status");
     bool running = strcmp(status, "running") == 0;
@@ -36,16 +36,16 @@ static void print_move_step(const json_t *step)
     /* On a terminal, the result of a step overwrites its "running" line. */
     printf("%s", ansi_is_enabled() ? "\r\033[K" : "");
     printf(
-        "  %s%s%s %lld. %s on %s", ansi_colour_for_status(status), get_step_symbol(status),
+        "  %s%s%s %lld. %s on %s", ansi_status_colour(status), get_step_symbol(status),
         ansi_reset(), (long long)json_int_at(step, "step") + 1,
         format_step_name(step, words, sizeof words), json_text_at(step, "node"));
-    print_step_attempt_and_result(stdout, step, !running);
+    print_step_result(stdout, step, !running);
     if (!running || !ansi_is_enabled()) {
         putchar('\n');
     }
 }
 
-static void print_move_event(const json_t *line)
+static void print_event(const json_t *line)
 {
     const char *event = json_text_at(line, "event");
     const char *target = json_text_at(line, "target");
@@ -57,14 +57,14 @@ static void print_move_event(const json_t *line)
         }
         printf(" to %s\n", target[0] != '\0' ? target : "nobody");
     } else if (strcmp(event, "forwarded") == 0) {
-        peers_print_forwarding_notice(line, json_text_at(line, "group"));
+        peers_print_forwarded(line, json_text_at(line, "group"));
         printf("\n");
     } else if (strcmp(event, "answer") == 0) {
         printf("  answer: %s\n", json_text_at(line, "text"));
     } else if (strcmp(event, "waiting") == 0) {
         printf("%s: %s\n", json_text_at(line, "group"), json_text_at(line, "text"));
     } else if (strcmp(event, "step") == 0) {
-        print_move_step(line);
+        print_step(line);
     } else if (
         strcmp(json_text_at(line, "notice"), "transition") != 0 &&
         strcmp(json_text_at(line, "notice"), "drilled") != 0) { /* the result repeats it */
@@ -75,7 +75,7 @@ static void print_move_event(const json_t *line)
     fflush(stdout);
 }
 
-static int print_move_result(const struct args *args, const json_t *line)
+static int print_result(const struct args *args, const json_t *line)
 {
     if (!json_bool_at(line, "ok")) {
         return client_report_error(args, line);
@@ -108,7 +108,7 @@ static void on_interrupt(int number)
     interrupted = 1;
 }
 
-int send_command_and_show_progress(const struct args *args, json_t *request)
+int move_follow(const struct args *args, json_t *request)
 {
     struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
     struct client *client = client_open(args);
@@ -137,11 +137,11 @@ int send_command_and_show_progress(const struct args *args, json_t *request)
                 " before the command was complete. A move that was under way is resumed or "
                 "cancelled when batond starts again; see: baton status");
         } else if (json_object_get(line, "ok") != NULL) {
-            code = print_move_result(args, line);
+            code = print_result(args, line);
         } else if (line != NULL && args->json) {
             print_json_line(line);
         } else if (line != NULL) {
-            print_move_event(line);
+            print_event(line);
         }
         json_decref(line);
     }
@@ -149,23 +149,23 @@ int send_command_and_show_progress(const struct args *args, json_t *request)
     return code;
 }
 
-static void print_move_started_message(const struct args *args, const json_t *answer)
+static void print_started(const struct args *args, const json_t *answer)
 {
     if (json_bool_at(answer, "forwarded")) {
-        peers_print_forwarding_notice(answer, args->arg[0]);
+        peers_print_forwarded(answer, args->arg[0]);
     } else {
         printf("the %s of %s has begun", json_text_at(answer, "kind"), args->arg[0]);
     }
     printf("; follow it with: baton status %s --watch\n", args->arg[0]);
 }
 
-static int send_failover_or_failback(const struct args *args, json_t *request)
+static int request_move(const struct args *args, json_t *request)
 {
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
-        return send_command_and_show_progress(args, request);
+        return move_follow(args, request);
     }
-    return client_request_and_print(args, request, print_move_started_message);
+    return client_run_request(args, request, print_started);
 }
 
 int command_failover(const struct args *args)
@@ -177,25 +177,25 @@ int command_failover(const struct args *args)
             args, BATON_USAGE, "usage",
             "--force may move the service to an unhealthy node, so it needs --reason TEXT");
     }
-    request = build_operator_command_request(args, "failover");
+    request = move_build_request(args, "failover");
     if (args->to != NULL) {
-        json_object_set_new(request, "to", text_to_json_string(args->to));
+        json_object_set_new(request, "to", text_to_json(args->to));
     }
     if (args->force) {
         json_object_set_new(request, "force", json_true());
     }
-    return send_failover_or_failback(args, request);
+    return request_move(args, request);
 }
 
 int command_failback(const struct args *args)
 {
-    return send_failover_or_failback(args, build_operator_command_request(args, "failback"));
+    return request_move(args, move_build_request(args, "failback"));
 }
 
-int send_command_and_print_result(const struct args *args, json_t *request, const char *done)
+int move_send_command(const struct args *args, json_t *request, const char *done)
 {
     int code;
-    json_t *answer = client_request_and_wait(args, request, &code);
+    json_t *answer = client_request(args, request, &code);
 
     if (answer == NULL) {
         return code;
@@ -214,17 +214,16 @@ int send_command_and_print_result(const struct args *args, json_t *request, cons
 
 int command_pause(const struct args *args)
 {
-    json_t *request = build_operator_command_request(args, "pause");
+    json_t *request = move_build_request(args, "pause");
 
     json_object_set_new(request, "wait", json_true());
-    return send_command_and_show_progress(args, request);
+    return move_follow(args, request);
 }
 
 int command_resume(const struct args *args)
 {
-    return send_command_and_print_result(
-        args, build_operator_command_request(args, "resume"),
-        "resumed: the policy can move the service again");
+    return move_send_command(
+        args, move_build_request(args, "resume"), "resumed: the policy can move the service again");
 }
 
 int command_confirm_stopped(const struct args *args)
@@ -240,25 +239,24 @@ int command_confirm_stopped(const struct args *args)
             "not, the service will run on two nodes",
             args->arg[1]);
     }
-    request = build_operator_command_request(args, "confirm-stopped");
-    json_object_set_new(request, "node", text_to_json_string(args->arg[1]));
+    request = move_build_request(args, "confirm-stopped");
+    json_object_set_new(request, "node", text_to_json(args->arg[1]));
     snprintf(done, sizeof done, "%.63s is recorded as stopped", args->arg[1]);
-    code = send_command_and_print_result(args, request, done);
-    return code == BATON_DONE && !args->json ? status_fetch_and_print_summary(args) : code;
+    code = move_send_command(args, request, done);
+    return code == BATON_DONE && !args->json ? status_show_summary(args) : code;
 }
 
-int command_announce_floating_ip(const struct args *args)
+int command_announce(const struct args *args)
 {
-    return send_command_and_print_result(
-        args, build_operator_command_request(args, "announce"),
-        "the floating address is announced again");
+    return move_send_command(
+        args, move_build_request(args, "announce"), "the floating address is announced again");
 }
 
 int command_reload(const struct args *args)
 {
     int code;
     json_t *answer = client_request_with_timeout(
-               args, build_operator_command_request(args, "reload"), RELOAD_MS, &code),
+               args, move_build_request(args, "reload"), RELOAD_MS, &code),
            *warning;
     size_t i;
 

@@ -4,12 +4,12 @@
 
 #include <string.h>
 
-static void print_which_peer_controls_group(FILE *out, const json_t *peers)
+static void print_controller(FILE *out, const json_t *peers)
 {
     fprintf(out, "  this is %s; ", json_text_at(peers, "self"));
     if (json_int_at(peers, "stale_ms") > 0) {
         fprintf(
-            out, "%sno update from the other nodes for %s%s\n", ansi_colour_for_status("fail"),
+            out, "%sno update from the other nodes for %s%s\n", ansi_status_colour("fail"),
             json_duration_text(peers, "stale_ms").text, ansi_reset());
     } else if (json_text_at(json_object_get(peers, "failsafe"), "active_node")[0] != '\0') {
         fputs("this node won't take over while the active node asks to serve without etcd\n", out);
@@ -17,11 +17,10 @@ static void print_which_peer_controls_group(FILE *out, const json_t *peers)
         fprintf(
             out,
             "%setcd names an active node that is not configured here%s, so no node takes over\n",
-            ansi_colour_for_status("fail"), ansi_reset());
+            ansi_status_colour("fail"), ansi_reset());
     } else if (!json_bool_at(peers, "has_snapshot")) {
         fprintf(
-            out, "%setcd has not answered yet%s\n", ansi_colour_for_status("unknown"),
-            ansi_reset());
+            out, "%setcd has not answered yet%s\n", ansi_status_colour("unknown"), ansi_reset());
     } else if (json_text_at(peers, "owner")[0] == '\0') {
         fputs("no node owns the group: each batond decides whether its node takes over\n", out);
     } else if (strcmp(json_text_at(peers, "owner"), json_text_at(peers, "self")) == 0) {
@@ -31,7 +30,7 @@ static void print_which_peer_controls_group(FILE *out, const json_t *peers)
     }
 }
 
-static void print_group_lease(FILE *out, const json_t *peers)
+static void print_lease(FILE *out, const json_t *peers)
 {
     const json_t *lease = json_object_get(peers, "lease");
     bool mine = json_bool_at(peers, "is_owner");
@@ -40,7 +39,7 @@ static void print_group_lease(FILE *out, const json_t *peers)
     if (mine && json_is_integer(json_object_get(lease, "valid_for_ms"))) {
         fprintf(out, "valid for another %s; ", json_duration_text(lease, "valid_for_ms").text);
     } else if (mine) {
-        fprintf(out, "%smay have expired%s; ", ansi_colour_for_status("fail"), ansi_reset());
+        fprintf(out, "%smay have expired%s; ", ansi_status_colour("fail"), ansi_reset());
     }
     if (json_is_integer(json_object_get(lease, "renewed_ago_ms"))) {
         fprintf(out, "renewed %s ago", json_duration_text(lease, "renewed_ago_ms").text);
@@ -55,22 +54,22 @@ static void print_group_lease(FILE *out, const json_t *peers)
         (long long)json_int_at(lease, "failures"));
     if (json_text_at(lease, "error")[0] != '\0') {
         fprintf(
-            out, "              %s%s%s\n", ansi_colour_for_status("fail"),
-            json_text_at(lease, "error"), ansi_reset());
+            out, "              %s%s%s\n", ansi_status_colour("fail"), json_text_at(lease, "error"),
+            ansi_reset());
     } else if (json_text_at(lease, "refusal")[0] != '\0') {
         fprintf(
-            out, "              %setcd rejects writes%s: %s\n", ansi_colour_for_status("fail"),
+            out, "              %setcd rejects writes%s: %s\n", ansi_status_colour("fail"),
             ansi_reset(), json_text_at(lease, "refusal"));
     }
 }
 
-static void print_guardian_process_status(FILE *out, const json_t *peers)
+static void print_guardian(FILE *out, const json_t *peers)
 {
     const json_t *guardian = json_object_get(peers, "guardian");
 
     if (json_text_at(guardian, "error")[0] != '\0') {
         fprintf(
-            out, "    guardian  %snone%s: %s\n", ansi_colour_for_status("fail"), ansi_reset(),
+            out, "    guardian  %snone%s: %s\n", ansi_status_colour("fail"), ansi_reset(),
             json_text_at(guardian, "error"));
     } else if (json_bool_at(guardian, "armed")) {
         fprintf(
@@ -79,19 +78,19 @@ static void print_guardian_process_status(FILE *out, const json_t *peers)
     }
 }
 
-static void print_etcd_outage_status(FILE *out, const json_t *peers)
+static void print_etcd_outage(FILE *out, const json_t *peers)
 {
     const json_t *failsafe = json_object_get(peers, "failsafe");
 
     if (json_bool_at(failsafe, "serves")) {
         fprintf(
             out, "    failsafe  %setcd is unreachable%s; all other nodes consented %s ago\n",
-            ansi_colour_for_status("unknown"), ansi_reset(),
+            ansi_status_colour("unknown"), ansi_reset(),
             json_duration_text(failsafe, "consent_age_ms").text);
     } else if (json_bool_at(failsafe, "requesting")) {
         fprintf(
             out, "    failsafe  %setcd is unreachable%s; asking the other nodes for consent\n",
-            ansi_colour_for_status("unknown"), ansi_reset());
+            ansi_status_colour("unknown"), ansi_reset());
     }
     if (json_text_at(failsafe, "error")[0] != '\0') {
         fprintf(out, "              %s\n", json_text_at(failsafe, "error"));
@@ -105,10 +104,10 @@ void peers_print_status(FILE *out, const json_t *group)
     if (!json_is_object(peers)) {
         return;
     }
-    print_which_peer_controls_group(out, peers);
-    print_group_lease(out, peers);
-    print_guardian_process_status(out, peers);
-    print_etcd_outage_status(out, peers);
+    print_controller(out, peers);
+    print_lease(out, peers);
+    print_guardian(out, peers);
+    print_etcd_outage(out, peers);
     if (json_is_integer(json_object_get(peers, "consent_given_for_ms"))) {
         fprintf(
             out, "    consent   this node has promised not to take over for %s\n",
@@ -126,7 +125,7 @@ const char *peers_format_liveness(const json_t *node, char *text, size_t size)
     return text;
 }
 
-void peers_print_forwarding_notice(const json_t *answer, const char *group)
+void peers_print_forwarded(const json_t *answer, const char *group)
 {
     const char *owner = json_text_at(answer, "owner");
 

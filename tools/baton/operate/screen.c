@@ -17,26 +17,26 @@ static struct termios saved_termios;
 static bool has_tty;   /* stdin is a terminal */
 static char typed[64]; /* unprocessed input; key repeat delivers several keys at once */
 
-static void on_quit_signal(int number)
+static void on_quit(int number)
 {
     (void)number;
     must_quit = 1;
 }
 
-static void set_suspend_flag_on_signal(int number)
+static void on_suspend(int number)
 {
     (void)number;
     must_suspend = 1;
 }
 
 /* Does nothing: SIGWINCH only has to interrupt poll, since each redraw queries the size. */
-static void interrupt_poll_on_terminal_resize(int number)
+static void on_resize(int number)
 {
     (void)number;
 }
 
 /* Writes `text` to stdout, after any buffered output. */
-static void flush_and_write_stdout(const char *text, size_t len)
+static void write_stdout(const char *text, size_t len)
 {
     fflush(stdout);
     save_write_all(STDOUT_FILENO, text, len);
@@ -50,29 +50,29 @@ static void enter_alternate_screen(void)
         raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
         tcsetattr(STDIN_FILENO, TCSANOW, &raw);
     }
-    flush_and_write_stdout(ENTER, sizeof ENTER - 1);
+    write_stdout(ENTER, sizeof ENTER - 1);
 }
 
-void screen_enter_fullscreen(void)
+void screen_enter(void)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-    struct sigaction action = {.sa_handler = on_quit_signal}; /* signals must interrupt poll */
+    struct sigaction action = {.sa_handler = on_quit}; /* signals must interrupt poll */
     size_t i;
 
     for (i = 0; i < sizeof ends / sizeof ends[0]; i++) {
         sigaction(ends[i], &action, NULL);
     }
-    action.sa_handler = set_suspend_flag_on_signal;
+    action.sa_handler = on_suspend;
     sigaction(SIGTSTP, &action, NULL);
-    action.sa_handler = interrupt_poll_on_terminal_resize;
+    action.sa_handler = on_resize;
     sigaction(SIGWINCH, &action, NULL);
     has_tty = tcgetattr(STDIN_FILENO, &saved_termios) == 0;
     enter_alternate_screen();
 }
 
-void screen_leave_fullscreen(void)
+void screen_leave(void)
 {
-    flush_and_write_stdout(LEAVE, sizeof LEAVE - 1);
+    write_stdout(LEAVE, sizeof LEAVE - 1);
     if (has_tty) {
         tcsetattr(STDIN_FILENO, TCSANOW, &saved_termios);
     }
@@ -112,7 +112,7 @@ static enum screen_key read_key(void)
     return SCREEN_OTHER;
 }
 
-enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms)
+enum screen_key screen_wait(int fd, int wait_ms)
 {
     struct pollfd wait[2] = {{.fd = STDIN_FILENO, .events = POLLIN}, {.fd = fd, .events = POLLIN}};
 
@@ -121,7 +121,7 @@ enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms)
     }
     if (must_suspend) { /* Ctrl-Z: restore the shell's screen until the process is continued */
         must_suspend = 0;
-        screen_leave_fullscreen();
+        screen_leave();
         raise(SIGSTOP);
         enter_alternate_screen();
     }
@@ -129,7 +129,7 @@ enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms)
 }
 
 /* Writes the whole frame at once, so that a partial frame is never visible. */
-int screen_draw_scrolled_text(const char *text, int top, const char *foot)
+int screen_draw(const char *text, int top, const char *foot)
 {
     int rows, columns, lines = 0, row;
     char *frame = NULL;
@@ -137,7 +137,7 @@ int screen_draw_scrolled_text(const char *text, int top, const char *foot)
     const char *at;
     FILE *out;
 
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     for (at = strchr(text, '\n'); at != NULL; at = strchr(at + 1, '\n')) {
         lines++;
     }
@@ -161,7 +161,7 @@ int screen_draw_scrolled_text(const char *text, int top, const char *foot)
                                : "",
         ansi_reset());
     fclose(out);
-    flush_and_write_stdout(frame, size);
+    write_stdout(frame, size);
     free(frame);
     return top;
 }

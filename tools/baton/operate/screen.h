@@ -16,15 +16,15 @@ enum screen_key {
     SCREEN_OTHER
 };
 
-void screen_enter_fullscreen(void);
-void screen_leave_fullscreen(void);
+void screen_enter(void);
+void screen_leave(void);
 
 /* Waits up to `wait_ms` for a key, a resize, or input on `fd` (-1: none). Also returns SCREEN_LEAVE
  * after a termination signal. */
-enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms);
+enum screen_key screen_wait(int fd, int wait_ms);
 
 /* Draws `text` from line `top` on, with `foot` in the last row. The lines must fit the width.
  * Returns `top`, clamped so that the view does not scroll past the last full page. */
-int screen_draw_scrolled_text(const char *text, int top, const char *foot);
+int screen_draw(const char *text, int top, const char *foot);
 
 #endif

@@ -20,7 +20,7 @@ enum {
     COLUMNS
 };
 
-void status_set_table_cell(
+void status_set_cell(
     struct libscols_line *line, size_t column, const char *text, const char *colour)
 {
     scols_line_set_data(line, column, text);
@@ -66,23 +66,22 @@ static void add_node_row(struct libscols_table *table, const json_t *node)
     snprintf(
         name, sizeof name, "%s %s", json_bool_at(node, "owns_group") ? "*" : " ",
         json_text_at(node, "name"));
-    status_set_table_cell(line, NODE, name, json_bool_at(node, "owns_group") ? ansi_bold() : "");
-    status_set_table_cell(line, STATE, state, ansi_colour_for_status(state));
-    status_set_table_cell(line, SINCE, json_duration_text(node, "for_ms").text, "");
-    status_set_table_cell(
+    status_set_cell(line, NODE, name, json_bool_at(node, "owns_group") ? ansi_bold() : "");
+    status_set_cell(line, STATE, state, ansi_status_colour(state));
+    status_set_cell(line, SINCE, json_duration_text(node, "for_ms").text, "");
+    status_set_cell(
         line, HEALTHY, json_text_at(node, "healthy"),
-        ansi_colour_for_status(json_text_at(node, "healthy")));
-    status_set_table_cell(line, STATUS, json_text_at(node, "status"), "");
-    status_set_table_cell(
+        ansi_status_colour(json_text_at(node, "healthy")));
+    status_set_cell(line, STATUS, json_text_at(node, "status"), "");
+    status_set_cell(
         line, PEER, peers_format_liveness(node, own, sizeof own),
-        json_bool_at(node, "alive") ? "" : ansi_colour_for_status("fail"));
-    status_set_table_cell(line, PROBES, summarize_probes(node, probes, sizeof probes), "");
-    status_set_table_cell(line, REASON, json_text_at(node, "health_why"), "");
+        json_bool_at(node, "alive") ? "" : ansi_status_colour("fail"));
+    status_set_cell(line, PROBES, summarize_probes(node, probes, sizeof probes), "");
+    status_set_cell(line, REASON, json_text_at(node, "health_why"), "");
 }
 
 /* Prints the node table with the reason below each unhealthy node, to keep the table narrow. */
-static void print_node_table_with_reasons(
-    FILE *out, struct libscols_table *table, const json_t *nodes)
+static void print_node_table(FILE *out, struct libscols_table *table, const json_t *nodes)
 {
     char *text = NULL, *line, *save = NULL;
     size_t i = 0;
@@ -104,7 +103,7 @@ static void print_node_table_with_reasons(
 
 /* Prints the nodes whose status check failed. Such a node may be healthy, but can't be confirmed
  * stopped in a move. */
-static void print_failed_status_checks(FILE *out, const json_t *nodes)
+static void print_failed_checks(FILE *out, const json_t *nodes)
 {
     const json_t *node;
     size_t i;
@@ -120,7 +119,7 @@ static void print_failed_status_checks(FILE *out, const json_t *nodes)
     }
 }
 
-static void print_node_status_table(FILE *out, const json_t *group)
+static void print_nodes(FILE *out, const json_t *group)
 {
     static const char *const heads[COLUMNS] = {"  NODE", "STATE", "FOR",    "HEALTHY",
                                                "STATUS", "PEER",  "PROBES", "WHY"};
@@ -145,17 +144,17 @@ static void print_node_status_table(FILE *out, const json_t *group)
     if (stdout_is_tty()) {
         /* keep libsmartcols from truncating columns to the terminal's width */
         scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER);
-        print_node_table_with_reasons(out, table, nodes);
+        print_node_table(out, table, nodes);
     } else {
         scols_print_table(table);
     }
     scols_unref_table(table);
-    print_failed_status_checks(out, nodes);
+    print_failed_checks(out, nodes);
 }
 
 /* ---- The table of resources ---- */
 
-static bool is_running_or_stopped(const json_t *resource)
+static bool is_settled(const json_t *resource)
 {
     const char *state = json_text_at(resource, "state");
 
@@ -164,26 +163,26 @@ static bool is_running_or_stopped(const json_t *resource)
 
 /* Sets a resource's table cell, e.g. to "running". On an unreachable node that is "was running",
  * until a fence or an operator has confirmed that the node is stopped. */
-static void set_resource_state_table_cell(
+static void set_resource_cell(
     struct libscols_line *line, size_t column, const json_t *node, const json_t *resource)
 {
     const char *state = json_text_at(resource, "state");
     bool known = strcmp(state, "unknown") != 0;
     bool old = known && strcmp(json_text_at(node, "status"), "unknown") == 0 &&
                !json_bool_at(node, "answers");
-    bool timed = known && !old && !is_running_or_stopped(resource);
+    bool timed = known && !old && !is_settled(resource);
     char text[128];
 
     if (old && json_bool_at(node, "clear")) {
-        status_set_table_cell(line, column, "confirmed stopped", "");
+        status_set_cell(line, column, "confirmed stopped", "");
         return;
     }
     snprintf(
         text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
         timed ? json_duration_text(resource, "for_ms").text : "");
-    status_set_table_cell(
+    status_set_cell(
         line, column, text,
-        timed ? ansi_colour_for_status(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
+        timed ? ansi_status_colour(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
 }
 
 /* Prints details that don't fit a cell: resource errors, failed starts, unexpected listeners. */
@@ -195,7 +194,7 @@ static void print_resource_errors(FILE *out, const json_t *node)
 
     json_array_foreach(json_object_get(node, "resources"), i, resource)
     {
-        if (!is_running_or_stopped(resource) && json_text_at(resource, "detail")[0] != '\0') {
+        if (!is_settled(resource) && json_text_at(resource, "detail")[0] != '\0') {
             fprintf(
                 out, "  %s on %s: %s\n", json_text_at(resource, "name"), name,
                 json_text_at(resource, "detail"));
@@ -214,7 +213,7 @@ static void print_resource_errors(FILE *out, const json_t *node)
     }
 }
 
-static bool are_two_addresses_in_same_state(const json_t *nodes, size_t first, size_t second)
+static bool are_addresses_alike(const json_t *nodes, size_t first, size_t second)
 {
     const json_t *node;
     size_t i;
@@ -234,7 +233,7 @@ static bool are_two_addresses_in_same_state(const json_t *nodes, size_t first, s
 }
 
 /* Prints a table of resources by nodes. Five or more addresses in the same state share a row. */
-static void print_resource_state_table(FILE *out, const json_t *nodes)
+static void print_resources(FILE *out, const json_t *nodes)
 {
     const json_t *first = json_object_get(json_array_get(nodes, 0), "resources"), *node, *resource;
     struct libscols_table *table = scols_new_table();
@@ -251,7 +250,7 @@ static void print_resource_state_table(FILE *out, const json_t *nodes)
         char name[128], more[32] = "";
         size_t alike = 0;
 
-        while (are_two_addresses_in_same_state(nodes, row, row + alike + 1)) {
+        while (are_addresses_alike(nodes, row, row + alike + 1)) {
             alike++;
         }
         if (alike >= 4) {
@@ -259,10 +258,10 @@ static void print_resource_state_table(FILE *out, const json_t *nodes)
             row += alike;
         }
         snprintf(name, sizeof name, "  %s%s", json_text_at(resource, "name"), more);
-        status_set_table_cell(line, 0, name, "");
+        status_set_cell(line, 0, name, "");
         json_array_foreach(nodes, i, node)
         {
-            set_resource_state_table_cell(
+            set_resource_cell(
                 line, i + 1, node, json_array_get(json_object_get(node, "resources"), row));
         }
     }
@@ -280,13 +279,13 @@ static void print_resource_state_table(FILE *out, const json_t *nodes)
     }
 }
 
-static void print_what_group_waits_for(FILE *out, const json_t *wait)
+static void print_wait(FILE *out, const json_t *wait)
 {
     if (!json_is_object(wait)) {
         return;
     }
     fprintf(
-        out, "  %swaiting%s  %s on %s, for %s", ansi_colour_for_status("running"), ansi_reset(),
+        out, "  %swaiting%s  %s on %s, for %s", ansi_status_colour("running"), ansi_reset(),
         json_text_at(wait, "what"), json_text_at(wait, "node"),
         json_duration_text(wait, "for_ms").text);
     if (json_object_get(wait, "due_in_ms") != NULL) {
@@ -298,13 +297,13 @@ static void print_what_group_waits_for(FILE *out, const json_t *wait)
 /* ---- The header of a group ---- */
 
 /* Prints the group's state and its cause, and the advice on a separate line. */
-static void print_group_summary_line(FILE *out, const json_t *group, struct verdict *verdict)
+static void print_headline(FILE *out, const json_t *group, struct verdict *verdict)
 {
     static const char *const colours[] = {"ok", "paused", "fail", "unknown"};
 
-    verdict_evaluate_group_status(group, verdict);
+    verdict_compute(group, verdict);
     fprintf(
-        out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_colour_for_status(colours[verdict->level]),
+        out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_status_colour(colours[verdict->level]),
         json_text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
         verdict->level == VERDICT_OK || verdict->busy ? " Nothing to do." : "");
     if (verdict->advice[0] != '\0') {
@@ -312,14 +311,14 @@ static void print_group_summary_line(FILE *out, const json_t *group, struct verd
     }
 }
 
-static void print_what_shadow_mode_would_do(FILE *out, const json_t *group)
+static void print_shadow_move(FILE *out, const json_t *group)
 {
     const json_t *would = json_object_get(group, "would");
 
     if (!json_bool_at(group, "shadow")) {
         return;
     }
-    fprintf(out, "  %sSHADOW%s  takes no action", ansi_colour_for_status("paused"), ansi_reset());
+    fprintf(out, "  %sSHADOW%s  takes no action", ansi_status_colour("paused"), ansi_reset());
     if (!json_is_object(would)) {
         fputs("; batond would not have moved the service so far\n", out);
         return;
@@ -338,16 +337,16 @@ static void print_move_restrictions(FILE *out, const json_t *group, const struct
 {
     const json_t *blocked = json_object_get(group, "blocked");
 
-    print_what_shadow_mode_would_do(out, group);
+    print_shadow_move(out, group);
     if (json_bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
         fprintf(
             out, "  %sPAUSED%s  %s\n    to do: baton resume %s, when the work is done\n",
-            ansi_colour_for_status("paused"), ansi_reset(), json_text_at(group, "paused_why"),
+            ansi_status_colour("paused"), ansi_reset(), json_text_at(group, "paused_why"),
             json_text_at(group, "name"));
     }
     if (json_is_object(blocked)) {
         fprintf(
-            out, "  %sBLOCKED%s (%s) for %s\n", ansi_colour_for_status("blocked"), ansi_reset(),
+            out, "  %sBLOCKED%s (%s) for %s\n", ansi_status_colour("blocked"), ansi_reset(),
             json_text_at(blocked, "name"), json_duration_text(blocked, "for_ms").text);
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
@@ -368,11 +367,11 @@ static void print_move_steps(FILE *out, const json_t *steps)
         bool waits = strcmp(status, "pending") == 0;
 
         fprintf(
-            out, "    %s%s%s %s%s%s on %s", ansi_colour_for_status(status),
+            out, "    %s%s%s %s%s%s on %s", ansi_status_colour(status),
             waits ? " " : get_step_symbol(status), ansi_reset(), waits ? ansi_dim() : "",
             format_step_name(step, words, sizeof words), waits ? ansi_reset() : "",
             json_text_at(step, "node"));
-        print_step_attempt_and_result(out, step, true);
+        print_step_result(out, step, true);
         fputc('\n', out);
     }
 }
@@ -387,7 +386,7 @@ static void print_current_move(FILE *out, const json_t *move)
         return;
     }
     fprintf(
-        out, "  %snow%s  %s", ansi_colour_for_status("running"), ansi_reset(),
+        out, "  %snow%s  %s", ansi_status_colour("running"), ansi_reset(),
         json_text_at(move, "kind"));
     if (json_text_at(move, "from")[0] != '\0') {
         fprintf(out, " from %s", json_text_at(move, "from"));
@@ -411,7 +410,7 @@ static void print_current_move(FILE *out, const json_t *move)
     }
 }
 
-static void print_why_service_does_not_move(FILE *out, const json_t *group, const char *indent)
+static void print_reasons(FILE *out, const json_t *group, const char *indent)
 {
     const json_t *why;
     size_t i;
@@ -433,7 +432,7 @@ static void print_why_service_does_not_move(FILE *out, const json_t *group, cons
 }
 
 /* Prints how many readiness checks passed, and the first check that did not. */
-static void print_failover_readiness(FILE *out, const json_t *group, bool names_first)
+static void print_readiness(FILE *out, const json_t *group, bool names_first)
 {
     const json_t *readiness = json_object_get(group, "readiness"), *check, *first = NULL;
     int count = 0, asked = 0, ok = 0;
@@ -458,7 +457,7 @@ static void print_failover_readiness(FILE *out, const json_t *group, bool names_
     }
     fprintf(
         out, "  %s%s%s  %d of %d checks passed",
-        ansi_colour_for_status(first == NULL ? "ok" : json_text_at(first, "outcome")),
+        ansi_status_colour(first == NULL ? "ok" : json_text_at(first, "outcome")),
         first == NULL ? asked == count ? "ready" : "ready so far"
         : strcmp(json_text_at(first, "outcome"), "fail") == 0 ? "NOT READY"
                                                               : "failover readiness unknown",
@@ -476,26 +475,26 @@ static void print_failover_readiness(FILE *out, const json_t *group, bool names_
     fputc('\n', out);
 }
 
-static void print_group_status(FILE *out, const json_t *group)
+static void print_group(FILE *out, const json_t *group)
 {
     const json_t *move = json_object_get(group, "move");
     const json_t *moves = json_object_get(group, "moves");
     struct verdict verdict;
 
-    print_group_summary_line(out, group, &verdict);
+    print_headline(out, group, &verdict);
     print_move_restrictions(out, group, &verdict);
-    print_node_status_table(out, group);
-    print_resource_state_table(out, json_object_get(group, "nodes"));
+    print_nodes(out, group);
+    print_resources(out, json_object_get(group, "nodes"));
     print_current_move(out, move);
-    print_what_group_waits_for(out, json_object_get(group, "waiting"));
-    status_print_last_alert(out, group);
+    print_wait(out, json_object_get(group, "waiting"));
+    status_print_alert(out, group);
     /* If failovers are blocked, the group's summary line has already given the reason. */
     if (!json_is_object(move) && json_array_size(json_object_get(group, "why")) > 0 &&
         !json_is_object(json_object_get(group, "blocked"))) {
         fprintf(out, "  why the service does not move\n");
-        print_why_service_does_not_move(out, group, "    ");
+        print_reasons(out, group, "    ");
     }
-    print_failover_readiness(
+    print_readiness(
         out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
     status_print_drill(out, group);
     fprintf(out, "  epoch %lld", (long long)json_int_at(group, "epoch"));
@@ -512,7 +511,7 @@ static void print_group_status(FILE *out, const json_t *group)
 }
 
 /* Prints how many groups this controller manages, and which other controllers manage the rest. */
-static void print_controller_pool_summary(FILE *out, const json_t *pool)
+static void print_pool(FILE *out, const json_t *pool)
 {
     const json_t *running = json_object_get(pool, "running"), *name;
     const char *self = json_text_at(pool, "self");
@@ -552,11 +551,11 @@ void status_print(FILE *out, const json_t *status)
         if (i > 0) {
             fputc('\n', out);
         }
-        print_group_status(out, group);
+        print_group(out, group);
     }
     if (pool != NULL) {
         fputs(json_array_size(groups) > 0 ? "\n" : "", out);
-        print_controller_pool_summary(out, pool);
+        print_pool(out, pool);
     } else if (json_array_size(groups) == 0) {
         fputs("batond is running, but its configuration has no enabled group\n", out);
     }
@@ -567,28 +566,28 @@ static void print_wrapped_status(const struct args *args, const json_t *answer)
     struct wrap fold;
 
     (void)args;
-    status_print(open_word_wrapping_stream(&fold), answer);
-    close_word_wrapping_stream(&fold);
+    status_print(wrap_open(&fold), answer);
+    wrap_close(&fold);
 }
 
 int command_status(const struct args *args)
 {
     if (args->watch) {
-        return watch_status_continuously(args);
+        return watch_status(args);
     }
-    return client_request_and_print(
+    return client_run_request(
         args, client_new_status_request(args_group_name(args)), print_wrapped_status);
 }
 
-int status_fetch_and_print_summary(const struct args *args)
+int status_show_summary(const struct args *args)
 {
     struct verdict verdict;
     int code;
-    json_t *answer = client_request_and_wait(
-        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
+    json_t *answer =
+        client_request(args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
 
     if (answer != NULL) {
-        print_group_summary_line(stdout, json_object_get(answer, "group"), &verdict);
+        print_headline(stdout, json_object_get(answer, "group"), &verdict);
     }
     json_decref(answer);
     return code;
@@ -599,27 +598,27 @@ static void print_failover_blockers(const struct args *args, const json_t *answe
     const json_t *group = json_object_get(answer, "group");
     struct verdict verdict;
     struct wrap fold;
-    FILE *out = open_word_wrapping_stream(&fold);
+    FILE *out = wrap_open(&fold);
 
     (void)args;
-    print_group_summary_line(out, group, &verdict);
+    print_headline(out, group, &verdict);
     print_move_restrictions(out, group, &verdict);
     print_current_move(out, json_object_get(group, "move"));
-    print_what_group_waits_for(out, json_object_get(group, "waiting"));
-    status_print_last_alert(out, group);
+    print_wait(out, json_object_get(group, "waiting"));
+    status_print_alert(out, group);
     if (json_is_object(json_object_get(group, "decision"))) {
         fprintf(out, "  now  %s\n", json_text_at(json_object_get(group, "decision"), "why"));
     }
     if (json_array_size(json_object_get(group, "why")) == 0) {
         fprintf(out, "  the policy has not been evaluated yet; try again in a moment\n");
     }
-    print_why_service_does_not_move(out, group, "  ");
+    print_reasons(out, group, "  ");
     status_print_drill(out, group);
-    close_word_wrapping_stream(&fold);
+    wrap_close(&fold);
 }
 
-int command_explain_no_failover(const struct args *args)
+int command_why(const struct args *args)
 {
-    return client_request_and_print(
+    return client_run_request(
         args, client_new_request("GET /v1/groups/{group}", args->arg[0]), print_failover_blockers);
 }

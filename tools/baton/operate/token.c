@@ -17,11 +17,11 @@ static enum baton_err parse_expiry(const char *text, int64_t *wall_ms, struct ba
                      text);
 }
 
-static json_t *build_api_token_request(const char *route, const struct args *args)
+static json_t *build_request(const char *route, const struct args *args)
 {
     json_t *request = client_new_request(route, NULL);
 
-    json_object_set_new(request, "name", text_to_json_string(args->arg[0]));
+    json_object_set_new(request, "name", text_to_json(args->arg[0]));
     return request;
 }
 
@@ -35,7 +35,7 @@ static void print_new_token(const struct args *args, const json_t *answer)
     }
 }
 
-int command_api_token_add(const struct args *args)
+int command_token_add(const struct args *args)
 {
     struct baton_error error;
     int64_t expires_ms = 0;
@@ -49,12 +49,12 @@ int command_api_token_add(const struct args *args)
     if (args->expires != NULL && parse_expiry(args->expires, &expires_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--expires %s", error.text);
     }
-    request = build_api_token_request("POST /v1/tokens", args);
-    json_object_set_new(request, "role", text_to_json_string(args->role));
+    request = build_request("POST /v1/tokens", args);
+    json_object_set_new(request, "role", text_to_json(args->role));
     if (args->expires != NULL) {
         json_object_set_new(request, "expires_ms", json_integer((json_int_t)expires_ms));
     }
-    return client_request_and_print(args, request, print_new_token);
+    return client_run_request(args, request, print_new_token);
 }
 
 static void print_token_revoked(const struct args *args, const json_t *answer)
@@ -63,10 +63,10 @@ static void print_token_revoked(const struct args *args, const json_t *answer)
     printf("%s: the token is revoked\n", args->arg[0]);
 }
 
-int command_api_token_remove(const struct args *args)
+int command_token_remove(const struct args *args)
 {
-    return client_request_and_print(
-        args, build_api_token_request("POST /v1/tokens/remove", args), print_token_revoked);
+    return client_run_request(
+        args, build_request("POST /v1/tokens/remove", args), print_token_revoked);
 }
 
 static void print_api_address(const json_t *api)
@@ -135,8 +135,7 @@ static void print_token_list(const struct args *args, const json_t *answer)
     }
 }
 
-int command_api_token_list(const struct args *args)
+int command_token_list(const struct args *args)
 {
-    return client_request_and_print(
-        args, client_new_request("GET /v1/tokens", NULL), print_token_list);
+    return client_run_request(args, client_new_request("GET /v1/tokens", NULL), print_token_list);
 }

@@ -25,7 +25,7 @@ struct watch {
     int top; /* index of the first visible line */
 };
 
-static void send_event_stream_request(const struct args *args, struct client *client)
+static void request_events(const struct args *args, struct client *client)
 {
     client_send(client, client_new_request("GET /v1/events", args_group_name(args)));
 }
@@ -37,7 +37,7 @@ static int subscribe_to_events(const struct args *args, struct client *client)
     json_t *answer;
     bool gone;
 
-    send_event_stream_request(args, client);
+    request_events(args, client);
     answer = client_receive(client, 10000, &gone);
     if (answer == NULL) {
         code = client_report_no_response(args, client, gone);
@@ -64,7 +64,7 @@ static void print_event(const struct args *args, const json_t *line)
     fflush(stdout);
 }
 
-static int print_events_until_closed(const struct args *args, struct client *client)
+static int follow_events(const struct args *args, struct client *client)
 {
     while (ferror(stdout) == 0) {
         bool gone;
@@ -81,13 +81,13 @@ static int print_events_until_closed(const struct args *args, struct client *cli
     return BATON_DONE;
 }
 
-static void send_status_request(struct watch *watch)
+static void request_status(struct watch *watch)
 {
     client_send(watch->client, client_new_request("GET /v1/groups", args_group_name(watch->args)));
 }
 
 /* Stores batond's response for display. After the history has arrived, requests the status. */
-static void store_history_or_status_response(struct watch *watch, json_t *answer)
+static void handle_response(struct watch *watch, json_t *answer)
 {
     watch->pending = json_object_get(answer, "rows") != NULL;
     snprintf(
@@ -96,7 +96,7 @@ static void store_history_or_status_response(struct watch *watch, json_t *answer
     if (watch->pending) {
         json_decref(watch->rows);
         watch->rows = answer;
-        send_status_request(watch);
+        request_status(watch);
     } else if (json_bool_at(answer, "ok")) {
         json_decref(watch->status);
         watch->status = answer;
@@ -106,7 +106,7 @@ static void store_history_or_status_response(struct watch *watch, json_t *answer
     }
 }
 
-static void close_batond_connections(struct watch *watch)
+static void disconnect(struct watch *watch)
 {
     client_close(watch->events);
     client_close(watch->client);
@@ -116,20 +116,20 @@ static void close_batond_connections(struct watch *watch)
 }
 
 /* Connects to batond unless already connected. Returns false if batond is not running. */
-static bool ensure_connected_to_batond(struct watch *watch)
+static bool ensure_connected(struct watch *watch)
 {
     if (watch->client != NULL || !client_can_connect(watch->args->socket)) {
         return watch->client != NULL;
     }
     if (watch->events == NULL && (watch->events = client_open(watch->args)) != NULL) {
-        send_event_stream_request(watch->args, watch->events);
+        request_events(watch->args, watch->events);
     }
     watch->client = watch->events != NULL ? client_open(watch->args) : NULL;
     watch->rows_stale = true;
     return watch->client != NULL;
 }
 
-static void request_update_if_due(struct watch *watch, int64_t now_ms)
+static void request_update(struct watch *watch, int64_t now_ms)
 {
     bool due = now_ms - watch->requested_ms >= (watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
 
@@ -137,9 +137,9 @@ static void request_update_if_due(struct watch *watch, int64_t now_ms)
         return;
     }
     watch->requested_ms = now_ms;
-    watch->ended = !ensure_connected_to_batond(watch);
+    watch->ended = !ensure_connected(watch);
     if (watch->ended) {
-        close_batond_connections(watch);
+        disconnect(watch);
         watch->changed = false;
         return;
     }
@@ -149,20 +149,20 @@ static void request_update_if_due(struct watch *watch, int64_t now_ms)
         json_object_set_new(request, "limit", json_integer(ROWS));
         client_send(watch->client, request);
     } else {
-        send_status_request(watch);
+        request_status(watch);
     }
     watch->pending = true;
     watch->changed = watch->rows_stale = false;
 }
 
 /* Processes pending responses and events. Returns true if any arrived or batond disconnected. */
-static bool read_responses_and_events(struct watch *watch)
+static bool read_updates(struct watch *watch)
 {
     bool gone = false, received = false;
     json_t *line;
 
     while (watch->pending && (line = client_receive(watch->client, 0, &gone)) != NULL) {
-        store_history_or_status_response(watch, line);
+        handle_response(watch, line);
         received = true;
     }
     while (!gone && watch->events != NULL &&
@@ -171,12 +171,12 @@ static bool read_responses_and_events(struct watch *watch)
         json_decref(line);
     }
     if (gone) {
-        close_batond_connections(watch);
+        disconnect(watch);
     }
     return received || gone;
 }
 
-static const char *get_batond_down_consequence_text(const json_t *status)
+static const char *describe_daemon_loss(const json_t *status)
 {
     const json_t *group = json_array_get(json_object_get(status, "groups"), 0);
 
@@ -192,19 +192,19 @@ static void print_connection_warning(FILE *out, const struct watch *watch, int64
     char age[64];
 
     if (watch->error[0] != '\0') {
-        fprintf(out, "%s%s%s\n\n", ansi_colour_for_status("fail"), watch->error, ansi_reset());
+        fprintf(out, "%s%s%s\n\n", ansi_status_colour("fail"), watch->error, ansi_reset());
     } else if (watch->ended || silent_ms > TIMEOUT_MS) {
         fprintf(
             out, "%sbatond %s%s. This status is from %s ago. %s See: systemctl status batond\n\n",
-            ansi_colour_for_status("fail"), watch->ended ? "has ended" : "does not answer",
+            ansi_status_colour("fail"), watch->ended ? "has ended" : "does not answer",
             ansi_reset(), date_format_duration(silent_ms / 1000 * 1000, age, sizeof age),
-            get_batond_down_consequence_text(watch->status));
+            describe_daemon_loss(watch->status));
     }
 }
 
 /* Returns false for history rows that the watch screen omits: single steps of a failover, and
  * changes of the group's owner. */
-static bool is_history_row_shown(const json_t *row)
+static bool is_row_shown(const json_t *row)
 {
     const char *kind = json_text_at(row, "kind");
 
@@ -218,12 +218,12 @@ static void print_recent_history(FILE *out, const json_t *rows, int room, int co
     int n = 0;
 
     while (first > 0 && n < room) {
-        n += is_history_row_shown(json_array_get(rows, --first));
+        n += is_row_shown(json_array_get(rows, --first));
     }
     for (; first < i; first++) {
         const json_t *row = json_array_get(rows, first);
 
-        if (is_history_row_shown(row)) {
+        if (is_row_shown(row)) {
             fputs("  ", out);
             wrap_print_truncated(out, history_format_line(row, text, sizeof text), columns - 2);
             fputc('\n', out);
@@ -253,7 +253,7 @@ static void print_keyboard_help(FILE *out, const struct args *args)
         ansi_bold(), ansi_reset(), group, group, group, group, group, group);
 }
 
-static void watch_draw_status_screen(struct watch *watch)
+static void draw_screen(struct watch *watch)
 {
     int rows, columns, lines = 0;
     char *text = NULL, *folded = NULL, foot[96] = "";
@@ -262,7 +262,7 @@ static void watch_draw_status_screen(struct watch *watch)
     struct tm local;
     FILE *out = open_memstream(&text, &size), *fits;
 
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     if (watch->help) {
         print_keyboard_help(out, watch->args);
     } else {
@@ -284,16 +284,16 @@ static void watch_draw_status_screen(struct watch *watch)
     if (localtime_r(&now, &local) != NULL) {
         strftime(foot, sizeof foot, "%H:%M:%S  q: quit  ?: help", &local);
     }
-    watch->top = screen_draw_scrolled_text(folded, watch->top, foot);
+    watch->top = screen_draw(folded, watch->top, foot);
     free(text);
     free(folded);
 }
 
-static bool handle_scroll_help_or_quit_key(struct watch *watch, enum screen_key key)
+static bool handle_key(struct watch *watch, enum screen_key key)
 {
     int rows, columns;
 
-    get_terminal_size(&rows, &columns);
+    wrap_terminal_size(&rows, &columns);
     switch (key) {
     case SCREEN_LEAVE:
         return false;
@@ -322,29 +322,29 @@ static bool handle_scroll_help_or_quit_key(struct watch *watch, enum screen_key 
     return true;
 }
 
-static void run_status_screen_loop(struct watch *watch)
+static void run_screen(struct watch *watch)
 {
     enum screen_key key = SCREEN_NONE;
 
-    screen_enter_fullscreen();
-    while (handle_scroll_help_or_quit_key(watch, key)) {
-        request_update_if_due(watch, client_now_ms());
+    screen_enter();
+    while (handle_key(watch, key)) {
+        request_update(watch, client_now_ms());
         if (watch->status != NULL || watch->client == NULL) {
-            watch_draw_status_screen(watch);
+            draw_screen(watch);
         }
         do {
-            key = screen_wait_for_key_or_fd(
+            key = screen_wait(
                 watch->client != NULL ? client_fd(watch->pending ? watch->client : watch->events)
                                       : -1,
                 watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
-        } while (key == SCREEN_NONE && read_responses_and_events(watch) && watch->pending);
+        } while (key == SCREEN_NONE && read_updates(watch) && watch->pending);
     }
-    screen_leave_fullscreen();
+    screen_leave();
     json_decref(watch->status);
     json_decref(watch->rows);
 }
 
-int watch_status_continuously(const struct args *args)
+int watch_status(const struct args *args)
 {
     struct watch watch = {.args = args, .events = client_open(args), .rows_stale = true};
     int code;
@@ -355,10 +355,10 @@ int watch_status_continuously(const struct args *args)
     code = subscribe_to_events(args, watch.events);
     if (code == BATON_DONE && stdout_is_tty() && !args->json) {
         watch.answered_ms = client_now_ms();
-        run_status_screen_loop(&watch);
+        run_screen(&watch);
     } else if (code == BATON_DONE) {
-        code = print_events_until_closed(args, watch.events);
+        code = follow_events(args, watch.events);
     }
-    close_batond_connections(&watch);
+    disconnect(&watch);
     return code;
 }

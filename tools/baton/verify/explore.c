@@ -14,13 +14,13 @@
 
 static volatile sig_atomic_t stop;
 
-static void set_stop_flag_on_signal(int number)
+static void on_signal(int number)
 {
     (void)number;
     stop = 1;
 }
 
-static void print_fault_search_progress(void *arg, const struct explore_progress *progress)
+static void print_progress(void *arg, const struct explore_progress *progress)
 {
     char left[64] = "", level[64];
 
@@ -48,7 +48,7 @@ static void print_fault_search_progress(void *arg, const struct explore_progress
 
 /* Prints the policy failure that the fault search found. If the scenario file could not be written,
  * `out` is NULL and the scenario is printed too, because finding it may have taken days. */
-static void print_found_policy_failure(
+static void print_failure(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_failure *failure = &result->failure;
@@ -72,7 +72,7 @@ static void print_found_policy_failure(
         args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
 }
 
-static void print_no_failure_found(const struct args *args, const struct explore_result *result)
+static void print_success(const struct args *args, const struct explore_result *result)
 {
     if (result->livelock[0] != '\0') {
         printf("The policy never settles: %s.\n", result->livelock);
@@ -100,7 +100,7 @@ static void print_no_failure_found(const struct args *args, const struct explore
     }
 }
 
-static void print_fault_search_statistics(const struct explore_result *result)
+static void print_statistics(const struct explore_result *result)
 {
     const struct explore_progress *done = &result->done;
     char age[64];
@@ -116,7 +116,7 @@ static void print_fault_search_statistics(const struct explore_result *result)
         date_format_duration(result->bound_ms, age, sizeof age));
 }
 
-static void print_fault_search_result(
+static void print_result(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_progress *done = &result->done;
@@ -143,21 +143,21 @@ static void print_fault_search_result(
                     result->failure.untried ? json_null() : json_boolean(result->failure.replays),
                     "scenario", result->failure.scenario, "summary", result->failure.summary));
         }
-        print_json_and_free(object);
+        print_owned_json(object);
         return;
     }
     if (result->failed) {
-        print_found_policy_failure(args, result, out);
+        print_failure(args, result, out);
     } else {
-        print_no_failure_found(args, result);
+        print_success(args, result);
     }
     if (args->verbose) {
-        print_fault_search_statistics(result);
+        print_statistics(result);
     }
 }
 
 /* Prints the simulation speed to stderr, so that stdout stays the same for the same seed. */
-static void print_simulation_speed(const struct explore_result *result)
+static void print_speed(const struct explore_result *result)
 {
     char age[64];
 
@@ -168,7 +168,7 @@ static void print_simulation_speed(const struct explore_result *result)
 }
 
 /* Saves the result of the fault search, if the state directory exists and is writable. */
-static void save_fault_search_result(
+static void save_result(
     const struct args *args, struct simulation *stage, const struct explore_result *result)
 {
     const char *state = stage->config->state_directory;
@@ -186,17 +186,16 @@ static void save_fault_search_result(
     if (result->interrupted || args->lua != NULL || access(state, W_OK) != 0) {
         return;
     }
-    simulation_fill_run_setup(stage, &run);
-    if (run.load(
-            run.load_arg, loader_get_noop_io_interface(), NULL, &stage->site, &policy, &error) ==
+    simulation_fill_setup(stage, &run);
+    if (run.load(run.load_arg, loader_stub_world(), NULL, &stage->site, &policy, &error) ==
         BATON_OK) {
-        explored.digest = hash_policy_and_config(policy, &stage->site);
+        explored.digest = policy_trial_hash(policy, &stage->site);
         if (result->failed) {
             snprintf(
                 explored.text, sizeof explored.text, "%s: %.200s",
                 explore_failure_name(result->failure.kind), result->failure.text);
         }
-        last_exploration_save_result(state, stage->site.group, &explored, &error);
+        last_exploration_save(state, stage->site.group, &explored, &error);
     }
     policy_free(policy);
     if (error.text[0] != '\0') {
@@ -204,8 +203,7 @@ static void save_fault_search_result(
     }
 }
 
-static int save_scenario_and_print_result(
-    const struct args *args, const struct explore_result *result)
+static int report_result(const struct args *args, const struct explore_result *result)
 {
     const char *out = args->out != NULL ? args->out : "failure.lua";
 
@@ -217,10 +215,10 @@ static int save_scenario_and_print_result(
         fprintf(stderr, "baton: %s: can't be written: %s\n", out, strerror(errno));
         out = NULL;
     }
-    print_fault_search_result(args, result, out);
+    print_result(args, result, out);
     if (args->verbose) {
         fflush(stdout);
-        print_simulation_speed(result);
+        print_speed(result);
     }
     if (result->interrupted) {
         return BATON_INTERRUPTED;
@@ -228,9 +226,9 @@ static int save_scenario_and_print_result(
     return result->failed ? BATON_NO : BATON_DONE;
 }
 
-int command_search_policy_faults(const struct args *args)
+int command_explore(const struct args *args)
 {
-    struct sigaction action = {.sa_handler = set_stop_flag_on_signal};
+    struct sigaction action = {.sa_handler = on_signal};
     struct explore_setup setup = {
         .faults = (int)args->faults,
         .depth = (int)args->depth,
@@ -245,22 +243,21 @@ int command_search_policy_faults(const struct args *args)
     struct simulation *stage = NULL;
     int code;
 
-    if (simulation_load_from_config(args->arg[0], args->group, args->lua, &stage, &error) !=
-        BATON_OK) {
+    if (simulation_load_config(args->arg[0], args->group, args->lua, &stage, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    simulate_warn_of_config_problems(stage);
-    simulation_fill_run_setup(stage, &setup.run);
+    simulate_print_warnings(stage);
+    simulation_fill_setup(stage, &setup.run);
     if (isatty(STDERR_FILENO)) {
-        setup.progress = print_fault_search_progress;
+        setup.progress = print_progress;
     }
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     if (explore(&setup, &result, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        save_fault_search_result(args, stage, &result);
-        code = save_scenario_and_print_result(args, &result);
+        save_result(args, stage, &result);
+        code = report_result(args, &result);
     }
     explore_result_fini(&result);
     simulation_free(stage);

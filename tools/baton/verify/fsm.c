@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static char *call_formatter_into_new_string(size_t (*print)(char *, size_t))
+static char *format_to_string(size_t (*print)(char *, size_t))
 {
     size_t size = print(NULL, 0) + 1;
     char *text = malloc(size);
@@ -24,7 +24,7 @@ static char *call_formatter_into_new_string(size_t (*print)(char *, size_t))
 }
 
 /* Renders the graph as SVG on stdout by piping it through Graphviz's dot. */
-static int render_svg_with_graphviz(const struct args *args, const char *graph)
+static int render_svg(const struct args *args, const char *graph)
 {
     char *const argv[] = {(char *)"dot", (char *)"-Tsvg", NULL};
     posix_spawn_file_actions_t actions;
@@ -46,7 +46,7 @@ static int render_svg_with_graphviz(const struct args *args, const char *graph)
             args, BATON_NO, "not-found",
             "svg is drawn by Graphviz, and `dot` can't be run (%s): %s install graphviz, or use "
             "--format dot and draw it elsewhere",
-            strerror(failed), spawn_get_distro_package_manager_name());
+            strerror(failed), spawn_package_manager());
     }
     written = save_write_all(pipe_fd[1], graph, strlen(graph));
     close(pipe_fd[1]);
@@ -56,14 +56,14 @@ static int render_svg_with_graphviz(const struct args *args, const char *graph)
     return BATON_DONE;
 }
 
-int command_print_state_machine(const struct args *args)
+int command_fsm(const struct args *args)
 {
     const char *format = args->format == NULL ? "text" : args->format;
     int code = BATON_DONE;
     char *text;
 
     if (args->json) {
-        print_json_and_free(args->decisions ? decision_table_to_json() : fsm_transitions_to_json());
+        print_owned_json(args->decisions ? fsm_json_decisions() : fsm_json_transitions());
         return BATON_DONE;
     }
     if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
@@ -75,12 +75,12 @@ int command_print_state_machine(const struct args *args)
             args, BATON_USAGE, "usage",
             "--decisions prints a table, not a graph: use text or --json");
     }
-    text = call_formatter_into_new_string(
+    text = format_to_string(
         args->decisions               ? decision_print_text
         : strcmp(format, "text") == 0 ? fsm_print_text
                                       : fsm_print_dot);
     if (strcmp(format, "svg") == 0) {
-        code = render_svg_with_graphviz(args, text);
+        code = render_svg(args, text);
     } else {
         fputs(text, stdout);
     }

@@ -15,7 +15,7 @@ static const char *const role_names[] = {
 static const char *const states[] = {
     [HOOKS_ON] = "on", [HOOKS_OFF] = "off", [HOOKS_NOT_RUN] = "off", [HOOKS_REFUSED] = "refused"};
 
-static json_t *hook_file_to_json(const char *folder, const struct hooks_file *file, bool *ok)
+static json_t *file_to_json(const char *folder, const struct hooks_file *file, bool *ok)
 {
     char path[4096], complaint[200] = "";
     const char *state = states[file->state], *why = file->why;
@@ -33,7 +33,7 @@ static json_t *hook_file_to_json(const char *folder, const struct hooks_file *fi
         file->state != HOOKS_OFF && why[0] != '\0' ? why : NULL);
 }
 
-static json_t *hook_event_to_json(
+static json_t *event_to_json(
     const char *directory, const char *event, const char *when, enum hook_role role, bool *ok)
 {
     char path[4096];
@@ -50,7 +50,7 @@ static json_t *hook_event_to_json(
     }
     *ok = *ok && refused == NULL;
     for (i = 0; i < folder.n; i++) {
-        json_array_append_new(files, hook_file_to_json(path, &folder.file[i], ok));
+        json_array_append_new(files, file_to_json(path, &folder.file[i], ok));
     }
     object = json_pack(
         "{s:s,s:s,s:s,s:s?,s:o}", "event", event, "when", when, "role", role_names[role], "refused",
@@ -60,7 +60,7 @@ static json_t *hook_event_to_json(
 }
 
 /* Adds the hook directories of custom events, which a policy defines. */
-static void add_custom_hook_events_to_json(const char *directory, json_t *events, bool *ok)
+static void add_custom_events(const char *directory, json_t *events, bool *ok)
 {
     struct dirent **entry = NULL;
     int i, n = scandir(directory, &entry, NULL, alphasort);
@@ -71,10 +71,10 @@ static void add_custom_hook_events_to_json(const char *directory, json_t *events
 
         if (len > 2 && name[0] != '.' && strcmp(name + len - 2, ".d") == 0) {
             name[len - 2] = '\0';
-            if (find_json_object_by_field(events, "event", name) == NULL) {
+            if (json_find_item(events, "event", name) == NULL) {
                 json_array_append_new(
                     events,
-                    hook_event_to_json(
+                    event_to_json(
                         directory, name, "custom event, run by a policy", HOOKS_CONFIRM, ok));
             }
         }
@@ -83,7 +83,7 @@ static void add_custom_hook_events_to_json(const char *directory, json_t *events
     free(entry);
 }
 
-static void add_hook_table_row(
+static void add_row(
     struct libscols_table *table, const char *event, const char *when, const char *hook)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
@@ -94,13 +94,13 @@ static void add_hook_table_row(
 }
 
 /* Returns true if the hook is enabled, or has a problem that prevents it from running. */
-static bool is_hook_enabled_or_broken(const json_t *hook)
+static bool is_shown(const json_t *hook)
 {
     return strcmp(json_text_at(hook, "state"), "off") != 0 || json_text_at(hook, "why")[0] != '\0';
 }
 
 /* Adds the table rows of an event: one for each hook that is shown. */
-static void add_table_rows_for_hook_event(struct libscols_table *table, const json_t *event)
+static void add_event_rows(struct libscols_table *table, const json_t *event)
 {
     const char *name = json_text_at(event, "event"), *when = json_text_at(event, "when");
     const json_t *hook;
@@ -112,23 +112,23 @@ static void add_table_rows_for_hook_event(struct libscols_table *table, const js
     {
         const char *why = json_text_at(hook, "why");
 
-        if (is_hook_enabled_or_broken(hook)) {
+        if (is_shown(hook)) {
             snprintf(
                 text, sizeof text, "%s%s%s", json_text_at(hook, "name"), why[0] != '\0' ? ": " : "",
                 why);
-            add_hook_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+            add_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
             lines++;
         }
     }
     if (json_text_at(event, "refused")[0] != '\0') {
         snprintf(text, sizeof text, "hook directory: %s", json_text_at(event, "refused"));
-        add_hook_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+        add_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
     } else if (lines == 0) {
-        add_hook_table_row(table, name, when, "-");
+        add_row(table, name, when, "-");
     }
 }
 
-static void print_hooks_table(const json_t *result)
+static void print_table(const json_t *result)
 {
     struct libscols_table *table = scols_new_table();
     const json_t *event;
@@ -140,13 +140,13 @@ static void print_hooks_table(const json_t *result)
     scols_table_set_column_separator(table, "  ");
     json_array_foreach(json_object_get(result, "events"), i, event)
     {
-        add_table_rows_for_hook_event(table, event);
+        add_event_rows(table, event);
     }
     scols_print_table(table);
     scols_unref_table(table);
 }
 
-static void print_event_and_its_hooks(FILE *out, const json_t *event)
+static void print_event(FILE *out, const json_t *event)
 {
     const char *refused = json_text_at(event, "refused");
     const json_t *hook;
@@ -159,10 +159,10 @@ static void print_event_and_its_hooks(FILE *out, const json_t *event)
     {
         const char *state = json_text_at(hook, "state"), *why = json_text_at(hook, "why");
 
-        if (is_hook_enabled_or_broken(hook)) {
+        if (is_shown(hook)) {
             fprintf(
                 out, "%14s%s%s%s%s%s\n", "",
-                ansi_colour_for_status(
+                ansi_status_colour(
                     strcmp(state, "on") == 0    ? "ok"
                     : strcmp(state, "off") == 0 ? "unknown"
                                                 : "fail"),
@@ -171,7 +171,7 @@ static void print_event_and_its_hooks(FILE *out, const json_t *event)
     }
     if (refused[0] != '\0') {
         fprintf(
-            out, "%14s%shook directory%s: %s\n", "", ansi_colour_for_status("fail"), ansi_reset(),
+            out, "%14s%shook directory%s: %s\n", "", ansi_status_colour("fail"), ansi_reset(),
             refused);
     }
 }
@@ -180,24 +180,24 @@ static void print_hooks(const json_t *result)
 {
     const json_t *event;
     struct wrap fold;
-    FILE *out = open_word_wrapping_stream(&fold);
+    FILE *out = wrap_open(&fold);
     size_t i;
 
     if (stdout_is_tty()) {
         json_array_foreach(json_object_get(result, "events"), i, event)
         {
-            print_event_and_its_hooks(out, event);
+            print_event(out, event);
         }
     } else {
-        print_hooks_table(result);
+        print_table(result);
     }
     fprintf(
         out, "\nHooks are in %s/EVENT.d and run as %s. Try them: baton hooks test EVENT\n",
         json_text_at(result, "directory"), json_text_at(result, "user"));
-    close_word_wrapping_stream(&fold);
+    wrap_close(&fold);
 }
 
-int command_list_hooks(const struct args *args)
+int command_hooks(const struct args *args)
 {
     struct baton_error error = {0};
     struct config *config = NULL;
@@ -215,11 +215,11 @@ int command_list_hooks(const struct args *args)
         const struct hooks_event *event = &hooks_events[i];
 
         json_array_append_new(
-            events, hook_event_to_json(
-                        config->hooks_directory, event->name, event->when, event->role, &ok));
+            events,
+            event_to_json(config->hooks_directory, event->name, event->when, event->role, &ok));
     }
-    add_custom_hook_events_to_json(config->hooks_directory, events, &ok);
-    hooks_look_up_user_account(NULL, true, &user, NULL);
+    add_custom_events(config->hooks_directory, events, &ok);
+    hooks_find_user(NULL, true, &user, NULL);
     result = json_pack(
         "{s:b,s:s,s:s,s:o}", "ok", ok, "directory", config->hooks_directory, "user",
         config->hooks_user != NULL ? config->hooks_user

@@ -32,11 +32,11 @@ struct test {
 
 /* Chooses sample values for a hook's variables. Uses the real active node if batond reports one, so
  * that testing a hook that points traffic at the active node changes nothing. */
-static enum baton_err fill_sample_hook_values(struct test *test, struct baton_error *error)
+static enum baton_err choose_samples(struct test *test, struct baton_error *error)
 {
     const struct context_group *group = &test->context.group[0];
-    const json_t *status = find_json_object_by_field(
-        json_object_get(test->status, "groups"), "name", group->config->name);
+    const json_t *status =
+        json_find_item(json_object_get(test->status, "groups"), "name", group->config->name);
     struct sample *sample = &test->sample;
     const char *wanted = test->args->n_args > 1 ? test->args->arg[1] : NULL;
     int i;
@@ -67,13 +67,13 @@ static enum baton_err fill_sample_hook_values(struct test *test, struct baton_er
 
 /* Fills `fact` with the environment variables that batond would pass to a hook for this event.
  * Returns their number. */
-static int make_hook_variables(const struct test *test, struct world_pair *fact)
+static int make_variables(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};
     static const char *const moves[] = {"before-move", "failover", "failback", "completed",
                                         "cancelled",   "failed",   "up",       NULL};
     const struct sample *sample = &test->sample;
-    bool is_move = is_in_name_list(sample->event, moves),
+    bool is_move = is_name_listed(sample->event, moves),
          is_down = strcmp(sample->event, "down") == 0;
     const struct site *site = &test->context.group[0].site;
     bool moved = strcmp(sample->event, "transition") == 0;
@@ -84,7 +84,7 @@ static int make_hook_variables(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"NODE", sample->node};
     fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->owner};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
-    if (hooks_classify_notify_veto_or_confirm(sample->event) == HOOKS_CONFIRM) {
+    if (hooks_event_kind(sample->event) == HOOKS_CONFIRM) {
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
         fact[n++] = (struct world_pair){"STATE", sample->state};
         fact[n++] = (struct world_pair){"FLOATING", site->floating};
@@ -99,8 +99,8 @@ static int make_hook_variables(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"BLOCKED", sample->blocked};
         fact[n++] = (struct world_pair){"FROM", moved ? "Standby" : ""};
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};
-        fact[n++] = (struct world_pair){"MOVE", is_in_name_list(sample->event, back) ? "failback"
-                                                                                     : "failover"};
+        fact[n++] = (struct world_pair){"MOVE", is_name_listed(sample->event, back) ? "failback"
+                                                                                    : "failover"};
         fact[n++] = (struct world_pair){"UNTIL", ""};
         fact[n++] = (struct world_pair){"WHY", "a test by baton hooks test: nothing has happened"};
         fact[n++] = (struct world_pair){"HEADLINE", ""};
@@ -138,7 +138,7 @@ static const char *get_hook_user(const struct test *test)
     return user != NULL ? user : "?";
 }
 
-static void print_hook_test_heading(const struct test *test)
+static void print_heading(const struct test *test)
 {
     const struct sample *sample = &test->sample;
 
@@ -156,18 +156,18 @@ static void print_hook_result(const json_t *hook)
     bool ok = json_bool_at(hook, "ok");
     char exit_text[32] = "no answer";
     struct wrap fold;
-    FILE *out = open_word_wrapping_stream(&fold);
+    FILE *out = wrap_open(&fold);
 
     if (json_is_integer(code)) {
         snprintf(exit_text, sizeof exit_text, "exit %lld", (long long)json_integer_value(code));
     }
     fprintf(
-        out, "  %s%-9s%s  %-24s %8s%s%s\n", ansi_colour_for_status(ok ? "ok" : "fail"), exit_text,
+        out, "  %s%-9s%s  %-24s %8s%s%s\n", ansi_status_colour(ok ? "ok" : "fail"), exit_text,
         ansi_reset(), json_text_at(hook, "name"), json_duration_text(hook, "ms").text,
         json_is_integer(code) ? "" : "  ", json_is_integer(code) ? "" : detail);
     print_hook_output(out, json_text_at(hook, "out"));
     print_hook_output(out, json_text_at(hook, "err"));
-    close_word_wrapping_stream(&fold);
+    wrap_close(&fold);
     fflush(stdout);
 }
 
@@ -176,10 +176,10 @@ static void on_hook_end(void *arg, const struct world_hook_end *end)
     struct test *test = arg;
     json_t *code = end->exited ? json_integer(end->code) : json_null();
     json_t *hook = json_pack(
-        "{s:o,s:b,s:o,s:I,s:o,s:o,s:o}", "name", text_to_json_string(end->name), "ok",
+        "{s:o,s:b,s:o,s:I,s:o,s:o,s:o}", "name", text_to_json(end->name), "ok",
         end->exited && (end->code == 0 || end->code == HOOKS_EXIT_SKIP), "code", code, "ms",
-        (json_int_t)(end->took_us / 1000), "detail", text_to_json_string(end->detail), "out",
-        text_to_json_string(end->out), "err", text_to_json_string(end->err));
+        (json_int_t)(end->took_us / 1000), "detail", text_to_json(end->detail), "out",
+        text_to_json(end->out), "err", text_to_json(end->err));
 
     if (!test->args->json) {
         print_hook_result(hook);
@@ -187,7 +187,7 @@ static void on_hook_end(void *arg, const struct world_hook_end *end)
     json_array_append_new(test->hooks, hook);
 }
 
-static void on_all_hooks_end(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_end(void *arg, uint64_t request, const struct world_result *result)
 {
     struct test *test = arg;
 
@@ -200,25 +200,25 @@ static void on_all_hooks_end(void *arg, uint64_t request, const struct world_res
 static void run_test_hooks(struct test *test)
 {
     struct world *world = test->context.world;
-    const struct policy_table *table = policy_get_parsed_definition(test->context.group[0].policy);
+    const struct policy_table *table = policy_definition(test->context.group[0].policy);
     struct world_pair fact[HOOKS_FACTS_MAX];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
-    if (hooks_classify_notify_veto_or_confirm(test->sample.event) == HOOKS_VETO) {
+    if (hooks_event_kind(test->sample.event) == HOOKS_VETO) {
         request.timeout_ms = table->rules.status_deadline_ms;
-    } else if (hooks_classify_notify_veto_or_confirm(test->sample.event) == HOOKS_CONFIRM) {
+    } else if (hooks_event_kind(test->sample.event) == HOOKS_CONFIRM) {
         request.timeout_ms = POLICY_HOOK_MS;
     }
     request.group = test->sample.group;
     request.u.hook.event = test->sample.event;
     request.u.hook.wall_ms = world->ops->wall_ms(world);
     request.u.hook.fact = fact;
-    request.u.hook.n_facts = make_hook_variables(test, fact);
+    request.u.hook.n_facts = make_variables(test, fact);
     request.u.hook.ended = on_hook_end;
     request.u.hook.ended_arg = test;
-    world_start_io_request(world, &request, on_all_hooks_end, test);
+    world_start(world, &request, on_request_end, test);
     while (!test->ended && !test->context.stopped) {
-        context_run_loop_once(&test->context);
+        context_poll(&test->context);
     }
 }
 
@@ -230,16 +230,15 @@ static void set_hook_user(struct test *test, uid_t daemon)
     struct hooks_user user;
 
     if (config->hooks_user == NULL) {
-        hooks_look_up_user_account(NULL, false, &user, NULL);
-        config->hooks_user = config_take_string_ownership(
-            config, user.name[0] != '\0'
-                        ? strdup(user.name)
-                        : context_lookup_user_name(geteuid() == 0 ? daemon : geteuid()));
+        hooks_find_user(NULL, false, &user, NULL);
+        config->hooks_user = config_adopt_text(
+            config, user.name[0] != '\0' ? strdup(user.name)
+                                         : context_user_name(geteuid() == 0 ? daemon : geteuid()));
         live_set_config(test->context.front.behind, config);
     }
 }
 
-static int report_hook_test_result(struct test *test)
+static int report_result(struct test *test)
 {
     const struct args *args = test->args;
     const struct sample *sample = &test->sample;
@@ -262,7 +261,7 @@ static int report_hook_test_result(struct test *test)
         ok = ok && json_bool_at(hook, "ok");
     }
     if (args->json) {
-        print_json_and_free(json_pack(
+        print_owned_json(json_pack(
             "{s:b,s:s,s:s,s:s,s:s,s:s,s:b,s:O}", "ok", ok, "event", sample->event, "group",
             sample->group, "node", sample->node, "active_node", sample->owner, "user",
             get_hook_user(test), "really", args->really, "hooks", test->hooks));
@@ -272,12 +271,11 @@ static int report_hook_test_result(struct test *test)
 
 /* Checks that the event exists and may be tested. Returns BATON_DONE, or prints an error and
  * returns its exit code. */
-static int check_hook_event_may_be_tested(const struct args *args)
+static int check_event(const struct args *args)
 {
     const char *event = args->arg[0];
 
-    if (hooks_classify_notify_veto_or_confirm(event) != HOOKS_CONFIRM ||
-        (args->really && args->n_args > 1)) {
+    if (hooks_event_kind(event) != HOOKS_CONFIRM || (args->really && args->n_args > 1)) {
         return BATON_DONE;
     }
     if (names_find(NAMES_OF(hooks_events, (int)hooks_n_events), event) < 0 && !args->really) {
@@ -300,29 +298,29 @@ int command_hooks_test(const struct args *args)
     struct baton_error error = {0};
     uid_t daemon = geteuid();
     enum baton_err err;
-    int code = check_hook_event_may_be_tested(args);
+    int code = check_event(args);
 
     if (code != BATON_DONE) {
         json_decref(test.hooks);
         return code;
     }
-    err = context_load_config_and_policies(&test.context, args->config, args->group, &error);
+    err = context_load(&test.context, args->config, args->group, &error);
     if (err == BATON_OK) {
-        test.status = context_fetch_batond_status(args, test.context.config, &daemon);
-        err = fill_sample_hook_values(&test, &error);
+        test.status = context_fetch_status(args, test.context.config, &daemon);
+        err = choose_samples(&test, &error);
     }
     if (err != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
         set_hook_user(&test, daemon);
         if (!args->json) {
-            print_hook_test_heading(&test);
+            print_heading(&test);
         }
         run_test_hooks(&test);
-        code = report_hook_test_result(&test);
+        code = report_result(&test);
     }
     json_decref(test.status);
     json_decref(test.hooks);
-    context_free_policies_and_io(&test.context);
+    context_fini(&test.context);
     return code;
 }

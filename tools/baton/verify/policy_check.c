@@ -28,8 +28,7 @@ static void fill_example_group(struct site *site)
 }
 
 /* Overrides the policy's parameters with the --set NAME=VALUE options, stored in `pair`. */
-static void override_policy_settings(
-    const struct args *args, struct site *site, struct world_pair *pair)
+static void override_settings(const struct args *args, struct site *site, struct world_pair *pair)
 {
     size_t n = 0, i;
 
@@ -49,7 +48,7 @@ static void override_policy_settings(
     site->n_params = (int)n;
 }
 
-static const struct config_group *find_group_using_policy_file(
+static const struct config_group *find_policy_group(
     const struct args *args, const struct config *config)
 {
     char file[4096], other[4096];
@@ -73,7 +72,7 @@ static const struct config_group *find_group_using_policy_file(
 
 static bool has_address_resource(const struct policy *policy)
 {
-    const struct policy_table *table = policy_get_parsed_definition(policy);
+    const struct policy_table *table = policy_definition(policy);
 
     for (int i = 0; i < table->rules.n_resources; i++) {
         if (table->rules.resource[i].address) {
@@ -84,15 +83,11 @@ static bool has_address_resource(const struct policy *policy)
 }
 
 /* Removes the floating address from the example group if the policy does not manage one. */
-static void drop_unused_floating_address(
-    const struct args *args, const char *lua, struct site *site)
+static void drop_unused_address(const struct args *args, const char *lua, struct site *site)
 {
     struct site narrow = *site;
     struct loader_options want = {
-        .file = args->arg[0],
-        .lua_directory = lua,
-        .site = site,
-        .world = loader_get_noop_io_interface()};
+        .file = args->arg[0], .lua_directory = lua, .site = site, .world = loader_stub_world()};
     struct policy *policy = NULL;
 
     if (loader_load_policy(&want, &policy, NULL) == BATON_OK && has_address_resource(policy)) {
@@ -108,7 +103,7 @@ static void drop_unused_floating_address(
     }
 }
 
-static json_t *action_timeout_and_retries_to_json(const struct group_action_rules *action)
+static json_t *action_to_json(const struct group_action_rules *action)
 {
     return json_pack(
         "{s:s,s:I,s:i,s:I}", "name", action->name, "deadline_ms", (json_int_t)action->deadline_ms,
@@ -117,7 +112,7 @@ static json_t *action_timeout_and_retries_to_json(const struct group_action_rule
 
 static json_t *policy_to_json(const struct policy *policy)
 {
-    const struct policy_table *table = policy_get_parsed_definition(policy);
+    const struct policy_table *table = policy_definition(policy);
     json_t *object = json_pack("{s:b,s:s}", "ok", 1, "file", policy_file(policy));
     json_t *array = json_array();
     int i;
@@ -143,8 +138,7 @@ static json_t *policy_to_json(const struct policy *policy)
     json_object_set_new(object, "transitions", array);
     array = json_array();
     for (i = 0; i < table->rules.n_remediations; i++) {
-        json_array_append_new(
-            array, action_timeout_and_retries_to_json(&table->rules.remediation[i].action));
+        json_array_append_new(array, action_to_json(&table->rules.remediation[i].action));
     }
     json_object_set_new(object, "remediation", array);
     array = json_array();
@@ -157,7 +151,7 @@ static json_t *policy_to_json(const struct policy *policy)
     json_object_set_new(object, "resources", array);
     array = json_array();
     for (i = 0; i < table->rules.n_fences; i++) {
-        json_array_append_new(array, action_timeout_and_retries_to_json(&table->rules.fence[i]));
+        json_array_append_new(array, action_to_json(&table->rules.fence[i]));
     }
     json_object_set_new(object, "fence", array);
     return object;
@@ -225,7 +219,7 @@ struct checking {
     bool progress;
 };
 
-static void erase_progress_line(const struct checking *checking)
+static void clear_progress(const struct checking *checking)
 {
     if (checking->progress) {
         fputs("\r\033[K", stderr);
@@ -233,7 +227,7 @@ static void erase_progress_line(const struct checking *checking)
 }
 
 /* Prints a policy's lint warning immediately, because the fault search that follows is slow. */
-static void on_policy_warning(void *arg, const char *file, int line, const char *text)
+static void on_warning(void *arg, const char *file, int line, const char *text)
 {
     struct checking *checking = arg;
 
@@ -245,13 +239,13 @@ static void on_policy_warning(void *arg, const char *file, int line, const char 
         checking->warnings, json_pack("{s:s,s:i,s:s}", "file", file, "line", line, "text", text));
 }
 
-static void on_fault_search_progress(void *arg, const struct explore_progress *progress)
+static void on_progress(void *arg, const struct explore_progress *progress)
 {
-    erase_progress_line(arg);
+    clear_progress(arg);
     fprintf(stderr, "%lld runs, %.0f a second", (long long)progress->runs, progress->runs_a_second);
 }
 
-static json_t *fault_search_result_to_json(const struct policy_trial *trial)
+static json_t *trial_to_json(const struct policy_trial *trial)
 {
     const struct explore_result *result = &trial->result;
     json_t *found = json_null();
@@ -269,11 +263,11 @@ static json_t *fault_search_result_to_json(const struct policy_trial *trial)
         "took_ms", (json_int_t)result->took_ms, "complete", result->complete, "found", found);
 }
 
-static void print_fault_search_findings(const struct args *args, const struct policy_trial *trial)
+static void print_findings(const struct args *args, const struct policy_trial *trial)
 {
     char text[POLICY_TRIAL_TEXT_MAX];
 
-    policy_trial_format_summary(trial, text, sizeof text);
+    policy_trial_summarize(trial, text, sizeof text);
     printf("  exploration\n    %s\n", text);
     if (!trial->explored || !trial->result.failed) {
         return;
@@ -299,7 +293,7 @@ static enum baton_err save_failing_scenario(
     return BATON_OK;
 }
 
-static const char *format_policy_verdict(const struct policy_trial *trial, char *text, size_t size)
+static const char *format_verdict(const struct policy_trial *trial, char *text, size_t size)
 {
     if (trial->explored && trial->result.failed) {
         return "loads, but fails under simulated faults";
@@ -319,11 +313,11 @@ static const char *format_policy_verdict(const struct policy_trial *trial, char 
 }
 
 /* Prints the result of the policy check. Returns the exit code. */
-static int print_policy_check_result(
+static int print_result(
     const struct args *args, const struct checking *checking, const struct policy_trial *trial)
 {
     struct baton_error error = {0};
-    enum baton_err err = policy_trial_get_failure_error(trial, &error);
+    enum baton_err err = policy_trial_error(trial, &error);
     json_t *object = policy_to_json(trial->policy);
     char words[64];
 
@@ -336,7 +330,7 @@ static int print_policy_check_result(
             policy_file(trial->policy), trial->warnings, trial->warnings == 1 ? "" : "s");
     }
     json_object_set(object, "warnings", checking->warnings);
-    json_object_set_new(object, "exploration", fault_search_result_to_json(trial));
+    json_object_set_new(object, "exploration", trial_to_json(trial));
     if (args->json && err != BATON_OK) {
         json_object_set_new(object, "ok", json_false());
         json_object_set_new(
@@ -346,8 +340,8 @@ static int print_policy_check_result(
     if (args->json) {
         print_json(object);
     } else {
-        print_policy_summary(object, format_policy_verdict(trial, words, sizeof words));
-        print_fault_search_findings(args, trial);
+        print_policy_summary(object, format_verdict(trial, words, sizeof words));
+        print_findings(args, trial);
     }
     json_decref(object);
     if (err != BATON_OK && !args->json) {
@@ -357,7 +351,7 @@ static int print_policy_check_result(
 }
 
 /* Checks the policy and returns the exit code. `config` is NULL without --config. */
-static int lint_and_simulate_policy(
+static int check_policy(
     const struct args *args, const char *lua, const struct config *config,
     const struct policy_limits *limits, const struct site *site)
 {
@@ -375,18 +369,18 @@ static int lint_and_simulate_policy(
         .peers = config != NULL ? config->peers : NULL,
         .faults = (int)args->faults,
         .time_ms = args->time_s * 1000,
-        .found = on_policy_warning,
-        .progress = checking.progress ? on_fault_search_progress : NULL,
+        .found = on_warning,
+        .progress = checking.progress ? on_progress : NULL,
         .arg = &checking,
     };
     struct baton_error error = {0};
     struct policy_trial trial;
-    enum baton_err err = policy_trial_lint_and_simulate(&setup, &trial, &error);
+    enum baton_err err = policy_trial_run(&setup, &trial, &error);
     int code;
 
-    erase_progress_line(&checking);
+    clear_progress(&checking);
     code = err == BATON_OK
-               ? print_policy_check_result(args, &checking, &trial)
+               ? print_result(args, &checking, &trial)
                : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     policy_trial_fini(&trial);
     json_decref(checking.warnings);
@@ -404,28 +398,28 @@ int command_policy_check(const struct args *args)
     int code;
 
     if (args->config == NULL) {
-        char *lua = args->lua != NULL ? strdup(args->lua) : config_shipped_file_path("lua");
+        char *lua = args->lua != NULL ? strdup(args->lua) : config_shipped_path("lua");
 
         fill_example_group(&site);
-        override_policy_settings(args, &site, pair);
-        drop_unused_floating_address(args, lua, &site);
-        code = lint_and_simulate_policy(args, lua, NULL, &limits, &site);
+        override_settings(args, &site, pair);
+        drop_unused_address(args, lua, &site);
+        code = check_policy(args, lua, NULL, &limits, &site);
         free(lua);
         return code;
     }
     if (config_load(args->config, &config, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    group = find_group_using_policy_file(args, config);
+    group = find_policy_group(args, config);
     if (group == NULL) {
         code = print_error(
             args, BATON_NO, "not-found", "%s has no group %s", args->config,
             args->group == NULL ? "at all" : args->group);
     } else {
-        config_describe_group_for_policy(config, group, &site);
-        override_policy_settings(args, &site, pair);
+        config_describe_group(config, group, &site);
+        override_settings(args, &site, pair);
         limits = (struct policy_limits){group->memory_max, group->instructions_max};
-        code = lint_and_simulate_policy(
+        code = check_policy(
             args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);
     }
     config_free(config);

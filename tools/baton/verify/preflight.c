@@ -29,17 +29,17 @@ struct run {
     struct readiness *readiness;
 };
 
-static void check_age_of_last_drill(const struct run *run, struct readiness_fact_result *word)
+static void check_last_drill(const struct run *run, struct readiness_fact_result *word)
 {
     const struct context *context = run->preflight->context;
     struct baton_error error = {0};
     int64_t drilled_ms = 0;
     char *file = text_format_alloc("%s/" JOURNAL_FILE, context->state);
     enum baton_err err =
-        journal_get_last_planned_move_time(file, run->group->config->name, &drilled_ms, &error);
+        journal_last_planned_move(file, run->group->config->name, &drilled_ms, &error);
 
     free(file);
-    readiness_check_last_drill_age(
+    readiness_check_drill(
         run->group->config->name, context->config->peers != NULL, drilled_ms,
         context->world->ops->wall_ms(context->world), word);
     if (err != BATON_OK && err != BATON_NOT_FOUND) {
@@ -47,8 +47,7 @@ static void check_age_of_last_drill(const struct run *run, struct readiness_fact
     }
 }
 
-static void run_controller_side_check(
-    void *arg, enum readiness_fact fact, struct readiness_fact_result *word)
+static void run_local_check(void *arg, enum readiness_fact fact, struct readiness_fact_result *word)
 {
     const struct run *run = arg;
     const struct context *context = run->preflight->context;
@@ -60,16 +59,16 @@ static void run_controller_side_check(
         etcd_health_check(run->preflight->etcd_health, fact, &run->group->site, word);
         return;
     case READINESS_FENCE:
-        readiness_check_fencing_configured(context->config, run->group->policy, word);
+        readiness_check_fencing(context->config, run->group->policy, word);
         return;
     case READINESS_DRILL:
-        check_age_of_last_drill(run, word);
+        check_last_drill(run, word);
         return;
     case READINESS_CERTIFICATES:
         certificate_expiry_check(run->preflight->expiry, run->group->config, word);
         return;
     default:
-        readiness_check_policy_explored(
+        readiness_check_explored(
             context->state, context->config->file, run->group->policy, &run->group->site, INT64_MAX,
             word);
     }
@@ -80,7 +79,7 @@ static bool is_progress_shown(const struct preflight *preflight)
     return !preflight->args->json && ansi_is_enabled();
 }
 
-static void count_and_show_finished_check(
+static void on_check_done(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct run *run = arg;
@@ -95,13 +94,13 @@ static void count_and_show_finished_check(
         item->node != GROUP_NOBODY ? ": " : "", item->title);
     if (is_progress_shown(preflight)) {
         printf(
-            "\r\033[K%s▸%s %d of %d  %.60s", ansi_colour_for_status("running"), ansi_reset(),
+            "\r\033[K%s▸%s %d of %d  %.60s", ansi_status_colour("running"), ansi_reset(),
             preflight->done, preflight->total, last);
         fflush(stdout);
     }
 }
 
-static void start_preflight_checks(struct preflight *preflight)
+static void start_checks(struct preflight *preflight)
 {
     struct context *context = preflight->context;
     int i;
@@ -118,28 +117,28 @@ static void start_preflight_checks(struct preflight *preflight)
             .world = context->world,
             .n_nodes = context->group[i].config->n_nodes,
             .self = context->group[i].self,
-            .fencing_tokens = config_uses_fencing_tokens(context->config, context->group[i].config),
+            .fencing_tokens = config_uses_tokens(context->config, context->group[i].config),
             .certificates =
                 certificate_expiry_check(preflight->expiry, context->group[i].config, &early) > 0,
             .preflight = true,
             .etcd = preflight->etcd_health != NULL,
-            .fact = run_controller_side_check,
-            .on_change = count_and_show_finished_check,
+            .fact = run_local_check,
+            .on_change = on_check_done,
             .arg = run,
         };
 
         run->preflight = preflight;
         run->group = &context->group[i];
         run->readiness = readiness_new(&setup);
-        preflight->total += readiness_get_total_check_count(run->readiness);
+        preflight->total += readiness_count(run->readiness);
     }
-    while ((certificate_expiry_is_fetching(preflight->expiry) ||
-            etcd_health_is_query_pending(preflight->etcd_health)) &&
+    while ((certificate_expiry_is_pending(preflight->expiry) ||
+            etcd_health_is_pending(preflight->etcd_health)) &&
            !context->stopped) {
-        context_run_loop_once(context);
+        context_poll(context);
     }
     for (i = 0; i < context->n_groups; i++) {
-        readiness_run_all_checks(preflight->run[i].readiness, CONCURRENT_CHECKS);
+        readiness_run_all(preflight->run[i].readiness, CONCURRENT_CHECKS);
     }
 }
 
@@ -166,7 +165,7 @@ static json_t *preflight_to_json(const struct preflight *preflight)
         const struct run *run = &preflight->run[i];
         json_t *group = json_pack("{s:s}", "group", context->group[i].config->name);
         json_t *checks =
-            control_readiness_to_json(run->readiness, context->group[i].state, context->world);
+            control_json_readiness(run->readiness, context->group[i].state, context->world);
 
         ok = ok && json_bool_at(checks, "ok");
         json_object_update(group, checks);
@@ -181,9 +180,9 @@ json_t *preflight_run(const struct args *args, struct context *context)
     struct preflight preflight = {.args = args, .context = context};
     json_t *result = NULL;
 
-    start_preflight_checks(&preflight);
+    start_checks(&preflight);
     while (preflight.done < preflight.total && !context->stopped) {
-        context_run_loop_once(context);
+        context_poll(context);
     }
     if (is_progress_shown(&preflight)) {
         printf("\r\033[K");
@@ -199,7 +198,7 @@ json_t *preflight_run(const struct args *args, struct context *context)
     return result;
 }
 
-static int print_preflight_result(const struct args *args, json_t *result)
+static int print_result(const struct args *args, json_t *result)
 {
     int code = json_bool_at(result, "ok") ? BATON_DONE : BATON_NO;
 
@@ -216,11 +215,10 @@ int command_preflight(const struct args *args)
 {
     struct context context;
     struct baton_error error = {0};
-    int code = context_load_config_and_policies(
-                   &context, args->config, args_group_name(args), &error) == BATON_OK
-                   ? print_preflight_result(args, preflight_run(args, &context))
+    int code = context_load(&context, args->config, args_group_name(args), &error) == BATON_OK
+                   ? print_result(args, preflight_run(args, &context))
                    : print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
 
-    context_free_policies_and_io(&context);
+    context_fini(&context);
     return code;
 }

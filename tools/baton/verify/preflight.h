@@ -1,7 +1,7 @@
 /* `baton preflight`: preflight.c runs the checks, and preflight_text.c prints the result.
  *
  * The result is the JSON that --json prints: {"ok","groups":[{"group","ok","at","checks":[…]}]},
- * see control_readiness_to_json. */
+ * see control_json_readiness. */
 #ifndef BATON_VERIFY_PREFLIGHT_H
 #define BATON_VERIFY_PREFLIGHT_H
 

@@ -14,7 +14,7 @@ struct preflight_grid {
     int count, ok, fail, unknown;
 };
 
-static void collect_nodes_and_count_outcomes(struct preflight_grid *grid, const json_t *group)
+static void fill_grid(struct preflight_grid *grid, const json_t *group)
 {
     const json_t *check;
     size_t i;
@@ -40,8 +40,7 @@ static void collect_nodes_and_count_outcomes(struct preflight_grid *grid, const 
 }
 
 /* Returns the check `name` of a node (-1: of the group), or NULL if there is none. */
-static const json_t *find_check_by_name_and_node(
-    const struct preflight_grid *grid, const char *name, int node)
+static const json_t *find_check(const struct preflight_grid *grid, const char *name, int node)
 {
     const char *wanted = node >= 0 ? grid->node[node] : "";
     const json_t *check;
@@ -59,7 +58,7 @@ static const json_t *find_check_by_name_and_node(
 
 /* Returns true if the check's outcome is unknown because its node is unreachable, which the check
  * "reached" already reports. */
-static bool is_due_to_unreachable_node(const struct preflight_grid *grid, const json_t *check)
+static bool is_unreachable(const struct preflight_grid *grid, const json_t *check)
 {
     const json_t *other;
     size_t i;
@@ -112,7 +111,7 @@ static void print_outcome_symbol(const json_t *check, const char *head)
 
     printf(
         "%*s%s%s%s%*s  ", before, "",
-        check != NULL ? ansi_colour_for_status(json_text_at(check, "outcome")) : "",
+        check != NULL ? ansi_status_colour(json_text_at(check, "outcome")) : "",
         get_outcome_symbol(check), check != NULL ? ansi_reset() : "", width - SYMBOL_WIDTH - before,
         "");
 }
@@ -133,13 +132,13 @@ static bool is_check_ok(const json_t *check)
 }
 
 /* Returns a check's result text if it passed with the same text on all nodes, else "". */
-static const char *find_detail_shared_by_nodes(const struct preflight_grid *grid, const char *name)
+static const char *find_shared_detail(const struct preflight_grid *grid, const char *name)
 {
     const char *detail = NULL;
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = find_check_by_name_and_node(grid, name, node);
+        const json_t *check = find_check(grid, name, node);
 
         if (!is_check_ok(check) || (check != NULL && detail != NULL &&
                                     strcmp(json_text_at(check, "detail"), detail) != 0)) {
@@ -152,13 +151,12 @@ static const char *find_detail_shared_by_nodes(const struct preflight_grid *grid
 
 static void print_check_row(const struct preflight_grid *grid, const json_t *check)
 {
-    const char *name = json_text_at(check, "name"),
-               *detail = find_detail_shared_by_nodes(grid, name);
+    const char *name = json_text_at(check, "name"), *detail = find_shared_detail(grid, name);
     int node;
 
-    print_outcome_symbol(find_check_by_name_and_node(grid, name, -1), GROUP_HEAD);
+    print_outcome_symbol(find_check(grid, name, -1), GROUP_HEAD);
     for (node = 0; node < grid->n_nodes; node++) {
-        print_outcome_symbol(find_check_by_name_and_node(grid, name, node), grid->node[node]);
+        print_outcome_symbol(find_check(grid, name, node), grid->node[node]);
     }
     printf("%s", json_text_at(check, "title"));
     if (detail[0] != '\0') {
@@ -169,30 +167,28 @@ static void print_check_row(const struct preflight_grid *grid, const json_t *che
 
 /* Returns true if a preflight check's details are printed for each node even though it passed. They
  * show how Baton logs in to each Windows server. */
-static bool must_print_detail_per_node(const struct preflight_grid *grid, const char *name)
+static bool needs_node_details(const struct preflight_grid *grid, const char *name)
 {
     return (strcmp(name, "login") == 0 || strcmp(name, "reached") == 0) &&
-           find_check_by_name_and_node(grid, "login", 0) != NULL &&
-           find_detail_shared_by_nodes(grid, name)[0] == '\0';
+           find_check(grid, "login", 0) != NULL && find_shared_detail(grid, name)[0] == '\0';
 }
 
 /* Prints the detail and advice of failed checks, unwrapped so that commands can be copied. */
-static void print_failure_details_and_advice(
-    const struct preflight_grid *grid, const char *name, int indent)
+static void print_details(const struct preflight_grid *grid, const char *name, int indent)
 {
     const char *last_advice = "";
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = find_check_by_name_and_node(grid, name, node);
+        const json_t *check = find_check(grid, name, node);
         const char *advice = json_text_at(check, "advice");
 
-        if (check == NULL || (is_check_ok(check) && !must_print_detail_per_node(grid, name)) ||
-            is_due_to_unreachable_node(grid, check)) {
+        if (check == NULL || (is_check_ok(check) && !needs_node_details(grid, name)) ||
+            is_unreachable(grid, check)) {
             continue;
         }
         printf(
-            "%*s%s%s%s%s%s\n", indent, "", ansi_colour_for_status(json_text_at(check, "outcome")),
+            "%*s%s%s%s%s%s\n", indent, "", ansi_status_colour(json_text_at(check, "outcome")),
             node >= 0 ? grid->node[node] : "", node >= 0 ? ": " : "", json_text_at(check, "detail"),
             ansi_reset());
         if (advice[0] != '\0' && strcmp(advice, last_advice) != 0) {
@@ -202,14 +198,14 @@ static void print_failure_details_and_advice(
     }
 }
 
-static void print_group_preflight_table(const json_t *group)
+static void print_group(const json_t *group)
 {
     const json_t *check, *checks = json_object_get(group, "checks");
     struct preflight_grid grid;
     size_t i;
     int node;
 
-    collect_nodes_and_count_outcomes(&grid, group);
+    fill_grid(&grid, group);
     printf(
         "%s%s%s  %d of %d passed", ansi_bold(), json_text_at(group, "group"), ansi_reset(), grid.ok,
         grid.count);
@@ -226,11 +222,10 @@ static void print_group_preflight_table(const json_t *group)
     printf("\n");
     json_array_foreach(checks, i, check)
     {
-        if (find_json_object_by_field(checks, "name", json_text_at(check, "name")) ==
+        if (json_find_item(checks, "name", json_text_at(check, "name")) ==
             check) { /* print one row per check name */
             print_check_row(&grid, check);
-            print_failure_details_and_advice(
-                &grid, json_text_at(check, "name"), get_title_indent(&grid));
+            print_details(&grid, json_text_at(check, "name"), get_title_indent(&grid));
         }
     }
 }
@@ -245,6 +240,6 @@ void preflight_print_tables(const json_t *result)
         if (i > 0) {
             putchar('\n');
         }
-        print_group_preflight_table(group);
+        print_group(group);
     }
 }

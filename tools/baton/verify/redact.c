@@ -64,12 +64,12 @@ static size_t get_word_length(const char *text)
     return len;
 }
 
-static bool are_words_equal_ignoring_case(const char *word, size_t len, const char *other)
+static bool is_same_word(const char *word, size_t len, const char *other)
 {
     return strlen(other) == len && strncasecmp(word, other, len) == 0;
 }
 
-static bool is_exempt_from_redaction(const char *word, size_t len)
+static bool is_exempt(const char *word, size_t len)
 {
     char *spaced = text_format_alloc(" %.*s ", (int)len, word);
     bool found = strcasestr(common, spaced) != NULL;
@@ -80,7 +80,7 @@ static bool is_exempt_from_redaction(const char *word, size_t len)
 
 /* Returns the placeholder that replaces `word` in a redacted report. If there is none yet, creates
  * one if `kind` is given and the word is not exempt; otherwise returns NULL. */
-static const char *get_or_create_placeholder(
+static const char *ensure_placeholder(
     struct redact *redact, const char *word, size_t len, const char *kind)
 {
     struct name *name;
@@ -88,12 +88,12 @@ static const char *get_or_create_placeholder(
 
     LL_FOREACH(redact->names, name)
     {
-        if (are_words_equal_ignoring_case(word, len, name->word)) {
+        if (is_same_word(word, len, name->word)) {
             return name->placeholder;
         }
         number += kind != NULL && strcmp(name->kind, kind) == 0;
     }
-    if (kind == NULL || is_exempt_from_redaction(word, len)) {
+    if (kind == NULL || is_exempt(word, len)) {
         return NULL;
     }
     name = calloc(1, sizeof *name);
@@ -103,7 +103,7 @@ static const char *get_or_create_placeholder(
 }
 
 /* Returns the length of the IP or MAC address at the start of `text`, or 0. */
-static size_t get_ip_or_mac_length(const char *text)
+static size_t get_address_length(const char *text)
 {
     size_t len = strspn(text, "0123456789abcdefABCDEF:."), four = strspn(text, "0123456789.");
     char copy[64], bytes[sizeof(struct in6_addr)];
@@ -125,24 +125,23 @@ static size_t get_ip_or_mac_length(const char *text)
 
 /* Registers each word of `text` as a name to redact. Of a dotted name the first label is
  * registered, because Windows uses both the short and the qualified form. */
-static void register_words_to_redact(
-    struct redact *redact, const char *kind, const char *text, size_t len)
+static void add_words(struct redact *redact, const char *kind, const char *text, size_t len)
 {
     for (size_t at = 0; at < len;) {
         size_t word = get_word_length(text + at), first = strcspn(text + at, ".");
 
-        if (get_ip_or_mac_length(text + at) > 0) {
-            word = get_ip_or_mac_length(text + at);
+        if (get_address_length(text + at) > 0) {
+            word = get_address_length(text + at);
         } else if (word > 0) {
-            get_or_create_placeholder(redact, text + at, first < word ? first : word, kind);
+            ensure_placeholder(redact, text + at, first < word ? first : word, kind);
         }
         at += word > 0 ? word : 1;
     }
 }
 
-void add_names_to_redact(struct redact *redact, const char *kind, const char *text)
+void redact_add_names(struct redact *redact, const char *kind, const char *text)
 {
-    register_words_to_redact(redact, kind, text, text != NULL ? strlen(text) : 0);
+    add_words(redact, kind, text, text != NULL ? strlen(text) : 0);
 }
 
 /* Returns true for a likely NetBIOS name: upper case with a digit or punctuation, like ACMEMX7. */
@@ -153,7 +152,7 @@ static bool is_netbios_name(const char *word, size_t len)
 }
 
 /* Returns true if `at` directly follows "computer " at the start of a line. */
-static bool follows_computer_name_prefix(const char *text, const char *at)
+static bool is_computer_name(const char *text, const char *at)
 {
     static const char label[] = "computer ";
     size_t len = sizeof label - 1, before = (size_t)(at - text);
@@ -162,7 +161,7 @@ static bool follows_computer_name_prefix(const char *text, const char *at)
            (before == len || text[before - len - 1] == '\n');
 }
 
-void detect_names_to_redact(struct redact *redact, const char *text)
+void redact_detect_names(struct redact *redact, const char *text)
 {
     for (const char *at = text; *at != '\0';) {
         size_t len = get_word_length(at);
@@ -170,18 +169,18 @@ void detect_names_to_redact(struct redact *redact, const char *text)
         bool in_path = at > text && at[-1] == '\\';
 
         if (len > 0 && in_path && at - text >= 2 && at[-2] == '\\') {
-            register_words_to_redact(redact, "host", at, len);
+            add_words(redact, "host", at, len);
         } else if (len > 0 && *rest == '@') {
-            register_words_to_redact(redact, "account", at, len);
-        } else if (len > 1 && *rest == '\\' && !in_path && !is_exempt_from_redaction(at, len)) {
-            register_words_to_redact(redact, "domain", at, len);
-            register_words_to_redact(redact, "account", rest + 1, strcspn(rest + 1, NAME_ENDS));
+            add_words(redact, "account", at, len);
+        } else if (len > 1 && *rest == '\\' && !in_path && !is_exempt(at, len)) {
+            add_words(redact, "domain", at, len);
+            add_words(redact, "account", rest + 1, strcspn(rest + 1, NAME_ENDS));
         } else if (len > 0 && in_path) {
             size_t part = strcspn(at, NAME_ENDS);
 
-            register_words_to_redact(redact, "folder", at, at[part] == '\\' ? part : len);
-        } else if (is_netbios_name(at, len) || follows_computer_name_prefix(text, at)) {
-            register_words_to_redact(redact, "host", at, len);
+            add_words(redact, "folder", at, at[part] == '\\' ? part : len);
+        } else if (is_netbios_name(at, len) || is_computer_name(text, at)) {
+            add_words(redact, "host", at, len);
         }
         at += len > 0 ? len : 1;
     }
@@ -191,12 +190,12 @@ void detect_names_to_redact(struct redact *redact, const char *text)
 static void redact_hyphenated_word(struct redact *redact, FILE *out, const char *word, size_t len)
 {
     for (const char *end = word + len; word < end;) {
-        size_t address = get_ip_or_mac_length(word),
+        size_t address = get_address_length(word),
                part = address > 0 ? address : strcspn(word, "-_");
         const char *known;
 
         part = part == 0 ? 1 : part < (size_t)(end - word) ? part : (size_t)(end - word);
-        known = get_or_create_placeholder(redact, word, part, address > 0 ? "address" : NULL);
+        known = ensure_placeholder(redact, word, part, address > 0 ? "address" : NULL);
         fprintf(
             out, "%.*s", (int)(known != NULL ? strlen(known) : part), known != NULL ? known : word);
         word += part;
@@ -208,19 +207,17 @@ static void write_redacted_word(struct redact *redact, FILE *out, const char *wo
     const char *dot = memchr(word, '.', len),
                *ending = dot != NULL ? (char *)memrchr(word, '.', len) + 1 : NULL;
     size_t first = dot != NULL ? (size_t)(dot - word) : len;
-    const char *known = get_or_create_placeholder(redact, word, first, NULL),
+    const char *known = ensure_placeholder(redact, word, first, NULL),
                *dash = memrchr(word, '-', len);
     bool is_domain = dot != NULL && isalpha((unsigned char)*ending) != 0 &&
-                     !is_exempt_from_redaction(ending, (size_t)(word + len - ending));
+                     !is_exempt(ending, (size_t)(word + len - ending));
 
     if (strncmp(word, DOMAIN_SID, strlen(DOMAIN_SID)) == 0) {
         fprintf(out, DOMAIN_SID "0-0-0%.*s", (int)(word + len - dash), dash);
     } else if (is_domain && known != NULL) {
-        fprintf(
-            out, "%s.%s.example", known,
-            get_or_create_placeholder(redact, dot, len - first, "zone"));
+        fprintf(out, "%s.%s.example", known, ensure_placeholder(redact, dot, len - first, "zone"));
     } else if (is_domain) {
-        fprintf(out, "%s.example", get_or_create_placeholder(redact, word, len, "name"));
+        fprintf(out, "%s.example", ensure_placeholder(redact, word, len, "name"));
     } else if (known != NULL) {
         fprintf(out, "%s%.*s", known, (int)(len - first), word + first);
     } else {
@@ -228,14 +225,13 @@ static void write_redacted_word(struct redact *redact, FILE *out, const char *wo
     }
 }
 
-void write_redacted_text(struct redact *redact, FILE *out, const char *text, bool script)
+void redact_write(struct redact *redact, FILE *out, const char *text, bool script)
 {
     bool quoted = false;
 
     while (*text != '\0') {
-        size_t len = get_ip_or_mac_length(text);
-        const char *address =
-            len > 0 ? get_or_create_placeholder(redact, text, len, "address") : NULL;
+        size_t len = get_address_length(text);
+        const char *address = len > 0 ? ensure_placeholder(redact, text, len, "address") : NULL;
 
         if (address != NULL) {
             fputs(address, out);

@@ -57,8 +57,7 @@ static char *read_scenario_file(const char *file, size_t *len, struct baton_erro
 }
 
 /* Reads and parses all scenario files. `error` receives one line for each invalid file. */
-static enum baton_err read_and_validate_scenarios(
-    struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
     int count = args->n_args - 1, wrong = 0, i;
@@ -76,7 +75,7 @@ static enum baton_err read_and_validate_scenarios(
             scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, &own) !=
                 BATON_OK) {
             wrong++;
-            text_appendf_truncating(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
+            text_append(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
             error->code = wrong > 1 ? error->code : own.code;
         }
         scenario_free(scenario);
@@ -84,8 +83,7 @@ static enum baton_err read_and_validate_scenarios(
     return error->code;
 }
 
-static void print_result_and_add_to_reports(
-    struct scenario_batch *sim, const struct run_summary *summary)
+static void report_result(struct scenario_batch *sim, const struct run_summary *summary)
 {
     const struct args *args = sim->args;
     bool alone = args->n_args == 2;
@@ -96,26 +94,26 @@ static void print_result_and_add_to_reports(
     sim->passed += summary->passed;
     sim->total++;
     if (sim->json != NULL) {
-        report_json_add_scenario(sim->json, summary);
+        report_json_add(sim->json, summary);
     } else {
         if (alone || args->all || !summary->passed) {
             report_print_timeline(summary);
         }
-        report_print_pass_or_fail(summary, alone || args->all || !summary->passed);
+        report_print_verdict(summary, alone || args->all || !summary->passed);
         if (!alone && (args->all || !summary->passed)) {
             putchar('\n');
         }
     }
     if (sim->junit != NULL) {
-        report_junit_add_scenario(sim->junit, summary);
+        report_junit_add(sim->junit, summary);
     }
     if (sim->html != NULL) {
-        report_html_add_scenario(sim->html, summary);
+        report_html_add(sim->html, summary);
     }
 }
 
 /* Runs a scenario like run_scenario, but shows the progress of a long one on a terminal. */
-static enum baton_err run_scenario_showing_progress(
+static enum baton_err run_with_progress(
     struct run *run, const struct scenario *scenario, struct baton_error *error)
 {
     bool terminal = isatty(STDERR_FILENO) == 1, more = true;
@@ -124,7 +122,7 @@ static enum baton_err run_scenario_showing_progress(
     int64_t steps;
 
     for (steps = 1; more && code == BATON_OK; steps++) {
-        code = run_simulate_next_event(run, scenario->end_ms, &more, error);
+        code = run_next_event(run, scenario->end_ms, &more, error);
         if (terminal && steps % STEPS_SHOWN == 0) {
             fprintf(
                 stderr, "\r\033[K%s of %s",
@@ -152,14 +150,14 @@ static enum baton_err simulate_scenario(
     struct baton_error broken = {0};
     enum baton_err code;
 
-    simulation_fill_run_setup(sim->stage, &setup);
+    simulation_fill_setup(sim->stage, &setup);
     code = run_new(&setup, &run, error);
     if (code != BATON_OK) {
         return code;
     }
-    code = run_scenario_showing_progress(run, scenario, &broken);
-    run_summary_build_from_run(&summary, run, code, &broken);
-    print_result_and_add_to_reports(sim, &summary);
+    code = run_with_progress(run, scenario, &broken);
+    run_summary_init(&summary, run, code, &broken);
+    report_result(sim, &summary);
     run_summary_fini(&summary);
     run_free(run);
     return BATON_OK;
@@ -175,7 +173,7 @@ static void print_batch_progress(int done, int total, const char *file)
     }
 }
 
-static enum baton_err simulate_all_scenarios(struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err simulate_all(struct scenario_batch *sim, struct baton_error *error)
 {
     int count = sim->args->n_args - 1, i;
     enum baton_err code = BATON_OK;
@@ -195,7 +193,7 @@ static enum baton_err simulate_all_scenarios(struct scenario_batch *sim, struct 
     return code;
 }
 
-static enum baton_err save_report_file(
+static enum baton_err save_report(
     const char *file, const char *text, size_t len, struct baton_error *error)
 {
     if (text == NULL) {
@@ -208,27 +206,25 @@ static enum baton_err save_report_file(
     return BATON_OK;
 }
 
-static enum baton_err save_junit_and_html_reports(
-    struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err save_reports(struct scenario_batch *sim, struct baton_error *error)
 {
     enum baton_err code = BATON_OK;
     const char *text;
     size_t len;
 
     if (sim->junit != NULL) {
-        text = report_junit_build_document(sim->junit, &len);
-        code = save_report_file(sim->args->junit, text, len, error);
+        text = report_junit_build(sim->junit, &len);
+        code = save_report(sim->args->junit, text, len, error);
     }
     if (sim->html != NULL && code == BATON_OK) {
-        text = report_html_build_page(sim->html, &len);
-        code = save_report_file(sim->args->html, text, len, error);
+        text = report_html_build(sim->html, &len);
+        code = save_report(sim->args->html, text, len, error);
     }
     return code;
 }
 
 /* Refuses a report file that is also an input file, as when the argument of --junit is missing. */
-static enum baton_err reject_report_overwriting_input(
-    const struct args *args, struct baton_error *error)
+static enum baton_err check_report_paths(const struct args *args, struct baton_error *error)
 {
     const char *report[] = {args->junit, args->html};
     int i, k;
@@ -245,48 +241,46 @@ static enum baton_err reject_report_overwriting_input(
     return BATON_OK;
 }
 
-void simulate_warn_of_config_problems(struct simulation *stage)
+void simulate_print_warnings(struct simulation *stage)
 {
     struct run_setup run = {0};
     struct policy *policy = NULL;
     char text[FACTS_HOOK_TEXT_MAX];
 
-    etcd_placement_warn_of_quorum_risk(stage->config, stage->group, &stage->store);
-    simulation_fill_run_setup(stage, &run);
+    etcd_placement_warn(stage->config, stage->group, &stage->store);
+    simulation_fill_setup(stage, &run);
     /* Ignore a policy that fails to load, because the simulation reports that error. */
-    if (run.load(run.load_arg, loader_get_noop_io_interface(), NULL, &stage->site, &policy, NULL) ==
+    if (run.load(run.load_arg, loader_stub_world(), NULL, &stage->site, &policy, NULL) ==
             BATON_OK &&
-        readiness_is_required_hook_missing(
-            stage->config->hooks_directory, policy, text, sizeof text)) {
+        readiness_lacks_hook(stage->config->hooks_directory, policy, text, sizeof text)) {
         fprintf(
-            stderr, "%s:%d: warning: %s\n", policy_file(policy),
-            policy_get_top_level_table_line(policy), text);
+            stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_definition_line(policy),
+            text);
     }
     policy_free(policy);
 }
 
-static enum baton_err run_scenario_batch(struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err run_batch(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
-    enum baton_err code = reject_report_overwriting_input(args, error);
+    enum baton_err code = check_report_paths(args, error);
 
-    code =
-        code != BATON_OK
-            ? code
-            : simulation_load_from_config(args->arg[0], args->group, args->lua, &sim->stage, error);
+    code = code != BATON_OK
+               ? code
+               : simulation_load_config(args->arg[0], args->group, args->lua, &sim->stage, error);
     if (code != BATON_OK) {
         return code;
     }
     sim->json = args->json ? report_json_new() : NULL;
     sim->junit = args->junit != NULL ? report_junit_new() : NULL;
     sim->html = args->html != NULL ? report_html_new(args->n_args == 2) : NULL;
-    simulate_warn_of_config_problems(sim->stage);
-    code = read_and_validate_scenarios(sim, error);
-    code = code == BATON_OK ? simulate_all_scenarios(sim, error) : code;
-    return code == BATON_OK ? save_junit_and_html_reports(sim, error) : code;
+    simulate_print_warnings(sim->stage);
+    code = load_scenarios(sim, error);
+    code = code == BATON_OK ? simulate_all(sim, error) : code;
+    return code == BATON_OK ? save_reports(sim, error) : code;
 }
 
-static void free_scenario_batch(struct scenario_batch *sim)
+static void free_batch(struct scenario_batch *sim)
 {
     int i;
 
@@ -306,10 +300,10 @@ int command_simulate(const struct args *args)
     struct scenario_batch sim = {.args = args};
     struct baton_error error = {0};
     int64_t begun_ms = client_now_ms();
-    enum baton_err code = run_scenario_batch(&sim, &error);
+    enum baton_err code = run_batch(&sim, &error);
 
     if (code != BATON_OK) {
-        free_scenario_batch(&sim);
+        free_batch(&sim);
         return print_error(args, BATON_NO, baton_err_name(code), "%s", error.text);
     }
     if (sim.json != NULL) {
@@ -327,7 +321,7 @@ int command_simulate(const struct args *args)
     if (sim.first_failure[0] != '\0') {
         fprintf(stderr, "baton: %s\n", sim.first_failure);
     }
-    free_scenario_batch(&sim);
+    free_batch(&sim);
     if (code != BATON_OK) {
         return print_error(NULL, BATON_NO, baton_err_name(code), "%s", error.text);
     }

@@ -29,8 +29,7 @@ struct support {
     struct redact *redact;
 };
 
-static void record_windows_command_result(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_command_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct exchange *exchange = arg;
 
@@ -41,7 +40,7 @@ static void record_windows_command_result(
     exchange->done(exchange->arg, request, result);
 }
 
-static uint64_t start_and_log_windows_command(
+static uint64_t recording_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct support *support =
@@ -55,10 +54,10 @@ static uint64_t start_and_log_windows_command(
     for (int i = 0; request->kind == WORLD_EXEC && i < support->context.n_groups; i++) {
         const struct config_group *group = support->context.group[i].config;
 
-        node = node != NULL ? node : config_find_node(group, world_request_target_node(request));
+        node = node != NULL ? node : config_find_node(group, world_request_node(request));
     }
     if (node == NULL || !config_node_is_windows(node)) {
-        return world_start_io_request(live, request, done, arg);
+        return world_start(live, request, done, arg);
     }
     exchange = calloc(1, sizeof *exchange);
     *exchange = (struct exchange){
@@ -69,10 +68,10 @@ static uint64_t start_and_log_windows_command(
     }
     fclose(words);
     LL_APPEND(support->exchanges, exchange);
-    return world_start_io_request(live, request, record_windows_command_result, exchange);
+    return world_start(live, request, on_command_done, exchange);
 }
 
-static void collect_names_to_redact(struct support *support)
+static void collect_names(struct support *support)
 {
     struct redact *redact = support->redact;
     const struct exchange *exchange;
@@ -84,35 +83,34 @@ static void collect_names_to_redact(struct support *support)
         for (int n = 0; n < group->n_nodes; n++) {
             const struct config_node *node = &group->node[n];
 
-            add_names_to_redact(redact, "node", node->name);
-            add_names_to_redact(redact, "host", node->address);
-            add_names_to_redact(redact, "host", node->winrm.host);
-            add_names_to_redact(redact, "host", node->ssh.host);
-            add_names_to_redact(redact, "account", node->winrm.user);
-            add_names_to_redact(redact, "account", node->ssh.user);
+            redact_add_names(redact, "node", node->name);
+            redact_add_names(redact, "host", node->address);
+            redact_add_names(redact, "host", node->winrm.host);
+            redact_add_names(redact, "host", node->ssh.host);
+            redact_add_names(redact, "account", node->winrm.user);
+            redact_add_names(redact, "account", node->ssh.user);
         }
         for (int h = 0; h < group->n_hosts; h++) {
-            add_names_to_redact(redact, "host", group->host[h].name);
-            add_names_to_redact(redact, "host", group->host[h].address);
-            add_names_to_redact(redact, "host", group->host[h].winrm.host);
-            add_names_to_redact(redact, "account", group->host[h].winrm.user);
+            redact_add_names(redact, "host", group->host[h].name);
+            redact_add_names(redact, "host", group->host[h].address);
+            redact_add_names(redact, "host", group->host[h].winrm.host);
+            redact_add_names(redact, "account", group->host[h].winrm.user);
         }
-        add_names_to_redact(redact, "group", group->name);
-        add_names_to_redact(redact, "share", group->share);
-        add_names_to_redact(redact, "account", group->share_user);
+        redact_add_names(redact, "group", group->name);
+        redact_add_names(redact, "share", group->share);
+        redact_add_names(redact, "account", group->share_user);
     }
     if (uname(&machine) == 0) {
-        add_names_to_redact(redact, "controller", machine.nodename);
+        redact_add_names(redact, "controller", machine.nodename);
     }
     LL_FOREACH(support->exchanges, exchange)
     {
-        detect_names_to_redact(redact, exchange->answer != NULL ? exchange->answer : "");
+        redact_detect_names(redact, exchange->answer != NULL ? exchange->answer : "");
     }
 }
 
 /* Writes redacted text. Secrets are masked before names, because a secret may contain a name. */
-static void write_without_secrets_or_names(
-    struct support *support, FILE *out, const char *text, bool script)
+static void write_redacted(struct support *support, FILE *out, const char *text, bool script)
 {
     const struct config *config = support->context.config;
     char secret[SECRET_MAX + 1], why[384], *copy = strdup(text);
@@ -125,7 +123,7 @@ static void write_without_secrets_or_names(
     explicit_bzero(secret, sizeof secret);
     text_repair_utf8(copy);
     text_replace_controls(copy, "\n\t");
-    write_redacted_text(support->redact, out, copy, script);
+    redact_write(support->redact, out, copy, script);
     fputs(copy[0] != '\0' && copy[strlen(copy) - 1] == '\n' ? "" : "\n", out);
     free(copy);
 }
@@ -145,14 +143,13 @@ static void write_preflight_results(struct support *support, FILE *out, const js
                 json_text_at(check, "detail"));
 
             fprintf(out, "%-8s%-17s", json_text_at(check, "outcome"), json_text_at(check, "name"));
-            write_without_secrets_or_names(support, out, line, false);
+            write_redacted(support, out, line, false);
             free(line);
         }
     }
 }
 
-static char *format_support_report(
-    struct support *support, const json_t *result, size_t *len, int *count)
+static char *format_report(struct support *support, const json_t *result, size_t *len, int *count)
 {
     const struct exchange *exchange;
     struct utsname machine = {0};
@@ -160,7 +157,7 @@ static char *format_support_report(
     FILE *out = open_memstream(&text, len);
 
     uname(&machine);
-    collect_names_to_redact(support);
+    collect_names(support);
     fprintf(
         out, "== Versions\nbaton %s\n%s %s %s\n%s\n\n== Checks\n", BATON_VERSION, machine.sysname,
         machine.release, machine.machine, curl_version());
@@ -168,28 +165,26 @@ static char *format_support_report(
     LL_FOREACH(support->exchanges, exchange)
     {
         fprintf(out, "\n== Command %d to ", ++*count);
-        write_without_secrets_or_names(support, out, exchange->node, false);
-        write_without_secrets_or_names(support, out, exchange->question, true);
+        write_redacted(support, out, exchange->node, false);
+        write_redacted(support, out, exchange->question, true);
         fputs("-- Result: ", out);
-        write_without_secrets_or_names(
-            support, out, exchange->answer != NULL ? exchange->answer : "none", false);
+        write_redacted(support, out, exchange->answer != NULL ? exchange->answer : "none", false);
     }
     fclose(out);
     return text;
 }
 
-static int save_support_report(
-    const struct args *args, struct support *support, const json_t *result)
+static int save_report(const struct args *args, struct support *support, const json_t *result)
 {
     const char *file = args->arg[0];
     int count = 0, code = BATON_DONE;
     size_t len = 0;
-    char *text = format_support_report(support, result, &len, &count);
+    char *text = format_report(support, result, &len, &count);
 
     if (!save_file(file, text, len)) {
         code = print_error(args, BATON_NO, "io", "%s: can't be written: %s", file, strerror(errno));
     } else if (args->json) {
-        print_json_and_free(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "questions", count));
+        print_owned_json(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "questions", count));
     } else {
         printf(
             "%s has %d commands sent to Windows servers, and their output.\n"
@@ -200,7 +195,7 @@ static int save_support_report(
     return code;
 }
 
-int command_write_support_report(const struct args *args)
+int command_support(const struct args *args)
 {
     struct support support = {.redact = redact_new()};
     struct baton_error error = {0};
@@ -208,17 +203,17 @@ int command_write_support_report(const struct args *args)
     json_t *result = NULL;
     int code;
 
-    if (context_load_config_and_policies(
+    if (context_load(
             &support.context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
         BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        support.context.front.ops.start = start_and_log_windows_command;
+        support.context.front.ops.start = recording_start;
         result = preflight_run(args, &support.context);
-        code = result != NULL ? save_support_report(args, &support, result) : BATON_NO;
+        code = result != NULL ? save_report(args, &support, result) : BATON_NO;
     }
     json_decref(result);
-    context_free_policies_and_io(&support.context);
+    context_fini(&support.context);
     LL_FOREACH_SAFE(support.exchanges, exchange, next)
     {
         free(exchange->question);

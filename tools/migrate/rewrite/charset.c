@@ -126,7 +126,7 @@ int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4])
 
 /* Returns the code point of a single byte: 0 if it is unassigned, CHARSET_INVALID if it is part of
  * a multibyte sequence. */
-static int32_t convert_byte_to_code_point(iconv_t converter, int byte)
+static int32_t decode_byte(iconv_t converter, int byte)
 {
     char in = (char)byte, *from = &in;
     uint8_t out[4];
@@ -142,7 +142,7 @@ static int32_t convert_byte_to_code_point(iconv_t converter, int byte)
 
 /* Fills the table of a single-byte encoding. Returns false if iconv does not know the encoding, or
  * if it is not a single-byte superset of ASCII. */
-static bool fill_charset_table(const char *name, struct charset *out)
+static bool fill_table(const char *name, struct charset *out)
 {
     iconv_t converter = iconv_open("UTF-16BE", name);
     bool fits = true;
@@ -151,7 +151,7 @@ static bool fill_charset_table(const char *name, struct charset *out)
         return false;
     }
     for (int byte = 1; byte < 256 && fits; byte++) {
-        int32_t c = convert_byte_to_code_point(converter, byte);
+        int32_t c = decode_byte(converter, byte);
 
         fits = byte < 0x80 ? c == byte : c == 0 || c >= 0x80;
         if (byte >= 0x80) {
@@ -177,7 +177,7 @@ bool charset_find(const char *name, struct charset *out)
     *out = (struct charset){.kind = CHARSET_TABLE};
     snprintf(out->name, sizeof out->name, "%s", name);
     /* To iconv, an empty name means the locale's encoding, and a slash starts options. */
-    return name[0] != '\0' && strchr(name, '/') == NULL && fill_charset_table(name, out);
+    return name[0] != '\0' && strchr(name, '/') == NULL && fill_table(name, out);
 }
 
 int64_t charset_count_newlines(const struct charset *charset, const uint8_t *at, size_t len)

@@ -11,7 +11,7 @@ static bool is_letter(uint32_t c)
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
 }
 
-static bool can_char_extend_path(const struct drive *drive, uint32_t c)
+static bool extends_path(const struct drive *drive, uint32_t c)
 {
     if (drive->n < 3 && drive->path[0] != '/') {
         return drive->n == 1 ? c == ':' : c == '/' || c == '\\';
@@ -31,24 +31,23 @@ static void append_path_char(struct drive *drive, uint32_t c)
     }
 }
 
-void path_detector_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c)
+void drive_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c)
 {
     struct drive *drive = &rewrite->drive;
 
     if (drive->on_path == NULL) {
         return;
     }
-    if (drive->n > 0 && !can_char_extend_path(drive, c)) {
-        path_detector_report_path(rewrite);
+    if (drive->n > 0 && !extends_path(drive, c)) {
+        drive_report_path(rewrite);
     }
-    if (drive->n > 0 ||
-        (drive->linux_paths ? c == '/' && before == 0
-                            : is_letter(c) && prefix_can_start_after_char(before, c))) {
+    if (drive->n > 0 || (drive->linux_paths ? c == '/' && before == 0
+                                            : is_letter(c) && prefix_can_start(before, c))) {
         append_path_char(drive, c);
     }
 }
 
-void path_detector_report_path(struct rewrite *rewrite)
+void drive_report_path(struct rewrite *rewrite)
 {
     struct drive *drive = &rewrite->drive;
 
@@ -59,16 +58,16 @@ void path_detector_report_path(struct rewrite *rewrite)
     if (drive->n >= (drive->linux_paths ? 2 : 3)) {
         drive->on_path(drive->arg, drive->path);
     }
-    path_detector_discard_path(rewrite);
+    drive_discard_path(rewrite);
 }
 
-void path_detector_discard_path(struct rewrite *rewrite)
+void drive_discard_path(struct rewrite *rewrite)
 {
     rewrite->drive.n = 0;
     rewrite->drive.len = 0;
 }
 
-void rewrite_set_unmatched_path_callback(
+void rewrite_watch_unmatched(
     struct rewrite *rewrite, bool linux_paths, rewrite_drive_fn *on_path, void *arg)
 {
     rewrite->drive.linux_paths = linux_paths;

@@ -41,7 +41,7 @@ static int get_line_number(const struct scan *scan, int64_t at)
                    &scan->rewrite->charset, (const uint8_t *)scan->text, (size_t)at);
 }
 
-static int find_setting_index(const char *name)
+static int find_setting(const char *name)
 {
     const char *colon = strchr(name, ':');
     int i;
@@ -55,7 +55,7 @@ static int find_setting_index(const char *name)
 }
 
 /* Records that the XML setting being parsed contains a child element, a comment or CDATA. */
-static void mark_setting_contains_markup(void *arg)
+static void on_markup(void *arg)
 {
     struct scan *scan = arg;
     int around = scan->depth > 0 ? scan->inside[scan->depth] : -1;
@@ -68,9 +68,9 @@ static void mark_setting_contains_markup(void *arg)
 static void on_element_open(void *arg, const char *name, int64_t content, int64_t slash)
 {
     struct scan *scan = arg;
-    int which = find_setting_index(name);
+    int which = find_setting(name);
 
-    mark_setting_contains_markup(scan);
+    on_markup(scan);
     if (scan->depth == 0) {
         snprintf(scan->root, sizeof scan->root, "%s", name);
         scan->root_slash = slash;
@@ -115,10 +115,9 @@ static bool discard_output(void *arg, const char *bytes, size_t len)
 }
 
 /* Locates the settings in the file. The caller frees scan->rewrite, also after an error. */
-static enum baton_err find_setting_offsets_in_xml(struct scan *scan, struct baton_error *error)
+static enum baton_err locate_settings(struct scan *scan, struct baton_error *error)
 {
-    struct xml_watch watch = {
-        on_element_open, on_element_close, mark_setting_contains_markup, scan};
+    struct xml_watch watch = {on_element_open, on_element_close, on_markup, scan};
     struct rewrite_count count;
     enum baton_err err =
         rewrite_new(NULL, 0, REWRITE_XML, discard_output, NULL, &scan->rewrite, error);
@@ -130,7 +129,7 @@ static enum baton_err find_setting_offsets_in_xml(struct scan *scan, struct bato
         err = rewrite_feed(scan->rewrite, scan->text, scan->len, error);
     }
     if (err == BATON_OK) {
-        err = rewrite_finish_input(scan->rewrite, &count, error);
+        err = rewrite_finish(scan->rewrite, &count, error);
     }
     if (err == BATON_OK && scan->duplicate >= 0) {
         err = baton_fail(
@@ -185,12 +184,12 @@ static char *get_element_text(const struct scan *scan, const struct place *place
     return out;
 }
 
-static int parse_true_false(const char *text)
+static int parse_boolean(const char *text)
 {
     return strcasecmp(text, "true") == 0 ? 1 : strcasecmp(text, "false") == 0 ? 0 : -1;
 }
 
-static enum baton_err extract_failover_settings(
+static enum baton_err extract_settings(
     const struct scan *scan, struct failover_settings *out, struct baton_error *error)
 {
     char *value[SETTINGS];
@@ -202,7 +201,7 @@ static enum baton_err extract_failover_settings(
     }
     out->shared_system_files_path = value[0];
     out->failover_ip_address = value[1];
-    out->is_enabled = value[2] != NULL ? parse_true_false(value[2]) : -1;
+    out->is_enabled = value[2] != NULL ? parse_boolean(value[2]) : -1;
     if (value[2] != NULL && value[2][0] != '\0' && out->is_enabled < 0) {
         err = baton_fail(
             error, BATON_INVALID, "line %d: <IsEnabled> is \"%.40s\", and neither True nor False",
@@ -221,9 +220,9 @@ enum baton_err failover_config_read(
     *out = (struct failover_settings){.is_enabled = -1};
     scan->text = text;
     scan->len = len;
-    err = find_setting_offsets_in_xml(scan, error);
+    err = locate_settings(scan, error);
     if (err == BATON_OK) {
-        err = extract_failover_settings(scan, out, error);
+        err = extract_settings(scan, out, error);
     }
     if (err != BATON_OK) {
         failover_config_fini(out);
@@ -257,8 +256,7 @@ static void append_bytes(struct byte_buffer *all, const void *bytes, size_t len)
 
 /* Appends ASCII markup, or an escaped `value`, in the file's encoding. Returns false if the
  * encoding lacks one of the characters. */
-static bool append_in_file_encoding(
-    struct scan *scan, struct byte_buffer *all, const char *text, bool value)
+static bool append_encoded(struct scan *scan, struct byte_buffer *all, const char *text, bool value)
 {
     uint8_t bytes[4];
 
@@ -268,7 +266,7 @@ static bool append_in_file_encoding(
         int len;
 
         if (word != NULL) {
-            append_in_file_encoding(scan, all, word, false);
+            append_encoded(scan, all, word, false);
             continue;
         }
         len = charset_encode(&scan->rewrite->charset, c, bytes);
@@ -280,8 +278,7 @@ static bool append_in_file_encoding(
     return true;
 }
 
-static void copy_input_up_to_offset(
-    struct scan *scan, struct byte_buffer *all, int64_t *from, int64_t to)
+static void copy_input(struct scan *scan, struct byte_buffer *all, int64_t *from, int64_t to)
 {
     append_bytes(all, scan->text + *from, (size_t)(to - *from));
     *from = to;
@@ -290,14 +287,13 @@ static void copy_input_up_to_offset(
 static bool setting_equals_value(const struct scan *scan, int which, const char *wanted)
 {
     char *now = get_element_text(scan, &scan->place[which]);
-    bool same =
-        which == 2 ? parse_true_false(now) == parse_true_false(wanted) : strcmp(now, wanted) == 0;
+    bool same = which == 2 ? parse_boolean(now) == parse_boolean(wanted) : strcmp(now, wanted) == 0;
 
     free(now);
     return same;
 }
 
-static bool replace_xml_setting_value(
+static bool replace_setting(
     struct scan *scan, struct byte_buffer *all, int64_t *from, int which, const char *to)
 {
     const struct place *place = &scan->place[which];
@@ -306,17 +302,15 @@ static bool replace_xml_setting_value(
         return true;
     }
     if (place->slash < 0) {
-        copy_input_up_to_offset(scan, all, from, place->content);
+        copy_input(scan, all, from, place->content);
         *from = place->end;
-        return append_in_file_encoding(scan, all, to, true);
+        return append_encoded(scan, all, to, true);
     }
-    copy_input_up_to_offset(scan, all, from, place->slash);
+    copy_input(scan, all, from, place->slash);
     *from = place->content;
-    return append_in_file_encoding(scan, all, ">", false) &&
-           append_in_file_encoding(scan, all, to, true) &&
-           append_in_file_encoding(scan, all, "</", false) &&
-           append_in_file_encoding(scan, all, place->name, false) &&
-           append_in_file_encoding(scan, all, ">", false);
+    return append_encoded(scan, all, ">", false) && append_encoded(scan, all, to, true) &&
+           append_encoded(scan, all, "</", false) &&
+           append_encoded(scan, all, place->name, false) && append_encoded(scan, all, ">", false);
 }
 
 /* Returns the line ending of the file's first line. */
@@ -350,9 +344,8 @@ static bool add_missing_settings(
     if (!any) {
         return true;
     }
-    copy_input_up_to_offset(scan, all, from, empty ? scan->root_slash : scan->root_end);
-    ok = !empty || (append_in_file_encoding(scan, all, ">", false) &&
-                    append_in_file_encoding(scan, all, end, false));
+    copy_input(scan, all, from, empty ? scan->root_slash : scan->root_end);
+    ok = !empty || (append_encoded(scan, all, ">", false) && append_encoded(scan, all, end, false));
     for (i = 0; i < SETTINGS && ok; i++) {
         if (wanted[i] == NULL || scan->place[i].present) {
             continue;
@@ -360,26 +353,21 @@ static bool add_missing_settings(
         snprintf(
             tag, sizeof tag, "%.*s%s", colon != NULL ? (int)(colon + 1 - scan->root) : 0,
             scan->root, names[i]);
-        ok = append_in_file_encoding(scan, all, "  <", false) &&
-             append_in_file_encoding(scan, all, tag, false) &&
-             append_in_file_encoding(scan, all, ">", false) &&
-             append_in_file_encoding(scan, all, wanted[i], true) &&
-             append_in_file_encoding(scan, all, "</", false) &&
-             append_in_file_encoding(scan, all, tag, false) &&
-             append_in_file_encoding(scan, all, ">", false) &&
-             append_in_file_encoding(scan, all, end, false);
+        ok = append_encoded(scan, all, "  <", false) && append_encoded(scan, all, tag, false) &&
+             append_encoded(scan, all, ">", false) && append_encoded(scan, all, wanted[i], true) &&
+             append_encoded(scan, all, "</", false) && append_encoded(scan, all, tag, false) &&
+             append_encoded(scan, all, ">", false) && append_encoded(scan, all, end, false);
     }
     if (ok && empty) {
-        ok = append_in_file_encoding(scan, all, "</", false) &&
-             append_in_file_encoding(scan, all, scan->root, false) &&
-             append_in_file_encoding(scan, all, ">", false);
+        ok = append_encoded(scan, all, "</", false) &&
+             append_encoded(scan, all, scan->root, false) && append_encoded(scan, all, ">", false);
         *from = scan->root_content;
     }
     return ok;
 }
 
 /* Builds the new file: replaces the settings in file order, then adds the missing ones. */
-static bool write_xml_with_new_settings(
+static bool write_settings(
     struct scan *scan, struct byte_buffer *all, const char *const wanted[SETTINGS])
 {
     bool done[SETTINGS] = {false}, ok = true;
@@ -397,21 +385,19 @@ static bool write_xml_with_new_settings(
         }
         if (first >= 0) {
             done[first] = true;
-            ok = wanted[first] == NULL ||
-                 replace_xml_setting_value(scan, all, &from, first, wanted[first]);
+            ok = wanted[first] == NULL || replace_setting(scan, all, &from, first, wanted[first]);
         }
     }
     ok = ok && add_missing_settings(scan, all, &from, wanted);
-    copy_input_up_to_offset(scan, all, &from, (int64_t)scan->len);
+    copy_input(scan, all, &from, (int64_t)scan->len);
     return ok;
 }
 
 /* Rejects values with invalid UTF-8 or control characters, which would corrupt the file. */
-static enum baton_err check_values_are_printable(
-    const char *const wanted[SETTINGS], struct baton_error *error)
+static enum baton_err check_printable(const char *const wanted[SETTINGS], struct baton_error *error)
 {
     for (int i = 0; i < SETTINGS; i++) {
-        if (wanted[i] != NULL && !rewrite_is_printable_utf8(wanted[i])) {
+        if (wanted[i] != NULL && !rewrite_is_printable(wanted[i])) {
             return baton_fail(
                 error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8", names[i]);
         }
@@ -422,7 +408,7 @@ static enum baton_err check_values_are_printable(
 static const char new_file[] =
     "<?xml version=\"1.0\" encoding=\"utf-8\"?>\n<FailoverConfig>\n</FailoverConfig>\n";
 
-enum baton_err failover_config_set_xml_values(
+enum baton_err failover_config_edit(
     const char *text, size_t len, const struct failover_settings *settings, char **out,
     size_t *out_len, struct baton_error *error)
 {
@@ -434,24 +420,23 @@ enum baton_err failover_config_set_xml_values(
     struct scan *scan = calloc(1, sizeof *scan);
     struct failover_settings now = {.is_enabled = -1};
     struct byte_buffer edited = {0};
-    enum baton_err err = check_values_are_printable(wanted, error);
+    enum baton_err err = check_printable(wanted, error);
 
     scan->text = len > 0 ? text : new_file;
     scan->len = len > 0 ? len : sizeof new_file - 1;
     if (err == BATON_OK) {
-        err = find_setting_offsets_in_xml(scan, error);
+        err = locate_settings(scan, error);
     }
     if (err == BATON_OK) {
-        err = extract_failover_settings(scan, &now, error);
+        err = extract_settings(scan, &now, error);
         failover_config_fini(&now);
     }
-    if (err == BATON_OK &&
-        (find_setting_index(scan->root) >= 0 || strlen(scan->root) > ROOT_MAX_BYTES)) {
+    if (err == BATON_OK && (find_setting(scan->root) >= 0 || strlen(scan->root) > ROOT_MAX_BYTES)) {
         err = baton_fail(
             error, BATON_INVALID, "the root element <%.60s> can't hold the failover settings",
             scan->root);
     }
-    if (err == BATON_OK && !write_xml_with_new_settings(scan, &edited, wanted)) {
+    if (err == BATON_OK && !write_settings(scan, &edited, wanted)) {
         err = baton_fail(
             error, BATON_INVALID, "the new value can't be written in the file's encoding, %s",
             scan->rewrite->charset.name);

@@ -24,7 +24,7 @@ static bool parse_declared_encoding(const char *declaration, char *name, size_t 
     return len > 0;
 }
 
-static bool set_charset_from_xml_declaration(struct rewrite *rewrite, char *text)
+static bool apply_declaration(struct rewrite *rewrite, char *text)
 {
     char name[64], *end = strstr(text, "?>");
     struct charset found;
@@ -52,7 +52,7 @@ static bool set_charset_from_xml_declaration(struct rewrite *rewrite, char *text
 }
 
 /* Sets the encoding from a byte order mark. Returns the mark's length, or 0 if there is none. */
-static size_t set_charset_from_byte_order_mark(struct rewrite *rewrite)
+static size_t apply_byte_order_mark(struct rewrite *rewrite)
 {
     const uint8_t *head = rewrite->head;
 
@@ -72,8 +72,7 @@ static size_t set_charset_from_byte_order_mark(struct rewrite *rewrite)
 
 /* Converts the first bytes of the file to ASCII, for searching. `*blanks` receives the length of
  * the leading white space. */
-static void convert_file_start_to_ascii(
-    const struct rewrite *rewrite, size_t mark, char *text, size_t *blanks)
+static void convert_to_ascii(const struct rewrite *rewrite, size_t mark, char *text, size_t *blanks)
 {
     size_t at = mark, n = 0;
     uint32_t c;
@@ -101,11 +100,11 @@ bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more)
         *more = true;
         return false;
     }
-    mark = set_charset_from_byte_order_mark(rewrite);
+    mark = apply_byte_order_mark(rewrite);
     if (mark == 0 && rewrite->n_head >= 2 && (rewrite->head[0] == 0 || rewrite->head[1] == 0)) {
         return rewrite_set_error(rewrite, "the file looks like UTF-16 without a byte order mark");
     }
-    convert_file_start_to_ascii(rewrite, mark, text, &blanks);
+    convert_to_ascii(rewrite, mark, text, &blanks);
     declared = rewrite->format != REWRITE_JSON && strncmp(text, "<?xml", 5) == 0 &&
                strchr(" \t\r\n", text[5]) != NULL;
     if (!full && strncmp(text, "<?xml ", strlen(text) < 5 ? strlen(text) : 5) == 0 &&
@@ -125,5 +124,5 @@ bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more)
     }
     rewrite->decided = true;
     rewrite->xml.declared = declared;
-    return mark > 0 || !declared || set_charset_from_xml_declaration(rewrite, text);
+    return mark > 0 || !declared || apply_declaration(rewrite, text);
 }

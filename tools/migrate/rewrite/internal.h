@@ -87,13 +87,13 @@ struct prefix {
 
 void prefix_init(struct rewrite *rewrite);
 void prefix_fini(struct rewrite *rewrite);
-void prefix_reset_for_new_value(struct rewrite *rewrite, enum value_kind kind);
+void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind);
 bool prefix_feed_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool prefix_flush_at_value_end(struct rewrite *rewrite);
+bool prefix_end_value(struct rewrite *rewrite);
 /* Fast path for ASCII-compatible encodings: copies bytes of an XML or JSON value to the output, up
  * to the first that may start a path prefix, is not ASCII, or has a BYTE_ flag in `stop`. Returns
  * the position reached, or NULL on a write error. */
-const uint8_t *prefix_copy_nonmatching_bytes(
+const uint8_t *prefix_copy_plain(
     struct rewrite *rewrite, const uint8_t *at, const uint8_t *end, uint8_t stop);
 #define BYTE_XML   1  /* byte class: special in XML ('<', '&', ']', control characters) */
 #define BYTE_QUOTE 2  /* single or double quote */
@@ -104,7 +104,7 @@ const uint8_t *prefix_copy_nonmatching_bytes(
 #define BYTE_NAME  64 /* character of an XML name */
 extern const uint8_t byte_kinds[256];
 /* Returns true if a path that starts with `first` may follow the character `before`. */
-bool prefix_can_start_after_char(uint32_t before, uint32_t first);
+bool prefix_can_start(uint32_t before, uint32_t first);
 
 /* ---- Detection of paths that are not replaced -------------------------------------------- */
 
@@ -119,9 +119,9 @@ struct drive {                 /* the absolute Windows or Linux path being read 
 
 /* Passes an unreplaced character to the detector of absolute paths. `before` is the previous
  * character, or 0 at a value's start. */
-void path_detector_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c);
-void path_detector_report_path(struct rewrite *rewrite); /* reports the path read so far */
-void path_detector_discard_path(struct rewrite *rewrite);
+void drive_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c);
+void drive_report_path(struct rewrite *rewrite); /* reports the path read so far */
+void drive_discard_path(struct rewrite *rewrite);
 
 /* ---- XML --------------------------------------------------------------------------------- */
 
@@ -159,8 +159,7 @@ struct xml {
 bool xml_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
 /* Fast path: copies input that needs no parsing to the output. Returns the position reached, or
  * NULL on a write error. */
-const uint8_t *xml_copy_ordinary_bytes(
-    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
+const uint8_t *xml_copy_plain(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
 bool xml_check_complete(struct rewrite *rewrite);
 /* Returns the character of the reference "&name;", or 0 if the reference is invalid. */
 uint32_t xml_decode_reference(const char *name);
@@ -176,8 +175,7 @@ struct json {
 };
 
 bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-const uint8_t *json_copy_ordinary_bytes(
-    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
+const uint8_t *json_copy_plain(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
 bool json_check_complete(struct rewrite *rewrite);
 
 /* ---- Rewriter state ---------------------------------------------------------------------- */
@@ -221,10 +219,10 @@ bool rewrite_write_raw(struct rewrite *rewrite, const uint8_t *bytes, size_t len
 /* Writes `text` in the file's encoding, escaped for the XML or JSON context that `kind` names. */
 bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value_kind kind);
 /* Returns true if `text` is valid UTF-8 without control characters. */
-bool rewrite_is_printable_utf8(const char *text);
+bool rewrite_is_printable(const char *text);
 /* Decodes one character of valid UTF-8, and advances `*at`. */
 uint32_t rewrite_decode_utf8(const char **at);
 /* Formats a character for an error message, e.g. "'x'" or "U+1F600". */
-const char *rewrite_format_char_for_error(uint32_t c, char text[16]);
+const char *rewrite_format_char(uint32_t c, char text[16]);
 
 #endif

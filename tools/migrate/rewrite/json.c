@@ -34,10 +34,10 @@ static bool fail_unexpected_char(struct rewrite *rewrite, uint32_t c, const char
     char name[16];
 
     return rewrite_set_error(
-        rewrite, "%s where %s is expected", rewrite_format_char_for_error(c, name), wanted);
+        rewrite, "%s where %s is expected", rewrite_format_char(c, name), wanted);
 }
 
-static bool open_array_or_object(struct rewrite *rewrite, bool object)
+static bool open_container(struct rewrite *rewrite, bool object)
 {
     struct json *json = &rewrite->json;
 
@@ -49,7 +49,7 @@ static bool open_array_or_object(struct rewrite *rewrite, bool object)
     return true;
 }
 
-static bool close_array_or_object(struct rewrite *rewrite, uint32_t c)
+static bool close_container(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
 
@@ -61,14 +61,14 @@ static bool close_array_or_object(struct rewrite *rewrite, uint32_t c)
     return true;
 }
 
-static bool begin_parsing_json_value(struct rewrite *rewrite, uint32_t c)
+static bool begin_value(struct rewrite *rewrite, uint32_t c)
 {
     static const char *const literals[] = {"true", "false", "null"};
     struct json *json = &rewrite->json;
     size_t i;
 
     if (c == '{' || c == '[') {
-        return open_array_or_object(rewrite, c == '{');
+        return open_container(rewrite, c == '{');
     }
     if (c == '"') {
         json->key = false;
@@ -95,13 +95,13 @@ static bool parse_structural_char(struct rewrite *rewrite, uint32_t c)
 
     switch (json->state) {
     case WANT_VALUE:
-        return begin_parsing_json_value(rewrite, c);
+        return begin_value(rewrite, c);
     case WANT_VALUE_OR_END:
-        return c == ']' ? close_array_or_object(rewrite, c) : begin_parsing_json_value(rewrite, c);
+        return c == ']' ? close_container(rewrite, c) : begin_value(rewrite, c);
     case WANT_KEY_OR_END:
     case WANT_KEY:
         if (c == '}' && json->state == WANT_KEY_OR_END) {
-            return close_array_or_object(rewrite, c);
+            return close_container(rewrite, c);
         }
         json->key = true;
         json->state = IN_STRING;
@@ -119,12 +119,12 @@ static bool parse_structural_char(struct rewrite *rewrite, uint32_t c)
         json->state = json->object[json->depth - 1] ? WANT_KEY : WANT_VALUE;
         return true;
     }
-    return c == ']' || c == '}' ? close_array_or_object(rewrite, c)
+    return c == ']' || c == '}' ? close_container(rewrite, c)
                                 : fail_unexpected_char(rewrite, c, "a comma or a closing bracket");
 }
 
 /* Returns the parser state after the next character of a number, or -1 if `c` ends the number. */
-static int get_next_number_state(int state, uint32_t c)
+static int next_number_state(int state, uint32_t c)
 {
     bool e = c == 'e' || c == 'E';
 
@@ -156,7 +156,7 @@ static bool is_number_complete(int state)
 
 static bool parse_number_char(struct rewrite *rewrite, uint32_t c)
 {
-    int next = get_next_number_state(rewrite->json.state, c);
+    int next = next_number_state(rewrite->json.state, c);
 
     if (next >= 0) {
         rewrite->json.state = next;
@@ -169,8 +169,7 @@ static bool parse_number_char(struct rewrite *rewrite, uint32_t c)
     return is_blank(c) || parse_structural_char(rewrite, c);
 }
 
-static bool save_raw_bytes_of_escape_sequence(
-    struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool save_escape(struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct unit *held = &rewrite->json.held;
 
@@ -179,7 +178,7 @@ static bool save_raw_bytes_of_escape_sequence(
     return true;
 }
 
-static bool pass_unescaped_char_to_path_matcher(struct rewrite *rewrite, uint32_t c)
+static bool finish_escape(struct rewrite *rewrite, uint32_t c)
 {
     rewrite->json.state = IN_STRING;
     return prefix_feed_char(rewrite, c, rewrite->json.held.raw, rewrite->json.held.len);
@@ -196,11 +195,11 @@ static bool parse_escape_char(struct rewrite *rewrite, uint32_t c)
         rewrite->json.code = 0;
         return true;
     }
-    return at != NULL ? pass_unescaped_char_to_path_matcher(rewrite, (uint32_t)to[at - from])
+    return at != NULL ? finish_escape(rewrite, (uint32_t)to[at - from])
                       : fail_unexpected_char(rewrite, c, "an escape such as \\n");
 }
 
-static bool parse_unicode_escape_digit(struct rewrite *rewrite, uint32_t c)
+static bool parse_unicode_digit(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
     uint32_t letter = c | 0x20;
@@ -210,8 +209,7 @@ static bool parse_unicode_escape_digit(struct rewrite *rewrite, uint32_t c)
     }
     json->code = json->code << 4 | (is_digit(c) ? c - '0' : letter - 'a' + 10);
     /* Treat \u0000 as 1, because the path prefix matcher takes 0 for the end of the string. */
-    return ++json->digits < 4 ||
-           pass_unescaped_char_to_path_matcher(rewrite, json->code == 0 ? 1 : json->code);
+    return ++json->digits < 4 || finish_escape(rewrite, json->code == 0 ? 1 : json->code);
 }
 
 static bool parse_string_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
@@ -220,12 +218,12 @@ static bool parse_string_char(struct rewrite *rewrite, uint32_t c, const uint8_t
 
     if (c == '"') {
         json->state = json->key ? WANT_COLON : WANT_COMMA;
-        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
+        return prefix_end_value(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (c == '\\') {
         json->state = IN_ESCAPE;
         json->held.len = 0;
-        return save_raw_bytes_of_escape_sequence(rewrite, raw, len);
+        return save_escape(rewrite, raw, len);
     }
     if (c < 0x20) {
         return rewrite_set_error(rewrite, "a JSON string is not closed before the end of its line");
@@ -253,9 +251,8 @@ bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
         return parse_string_char(rewrite, c, raw, len);
     }
     if (state == IN_ESCAPE || state == IN_CODE) {
-        save_raw_bytes_of_escape_sequence(rewrite, raw, len);
-        return state == IN_ESCAPE ? parse_escape_char(rewrite, c)
-                                  : parse_unicode_escape_digit(rewrite, c);
+        save_escape(rewrite, raw, len);
+        return state == IN_ESCAPE ? parse_escape_char(rewrite, c) : parse_unicode_digit(rewrite, c);
     }
     if (state == IN_LITERAL) {
         ok = parse_literal_char(rewrite, c);
@@ -265,17 +262,14 @@ bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
         ok = is_blank(c) || parse_structural_char(rewrite, c);
     }
     if (ok && rewrite->json.state == IN_STRING) {
-        prefix_reset_for_new_value(rewrite, VALUE_JSON);
+        prefix_begin_value(rewrite, VALUE_JSON);
     }
     return ok && rewrite_write_raw(rewrite, raw, len);
 }
 
-const uint8_t *json_copy_ordinary_bytes(
-    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+const uint8_t *json_copy_plain(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
-    return rewrite->json.state == IN_STRING
-               ? prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_JSON)
-               : at;
+    return rewrite->json.state == IN_STRING ? prefix_copy_plain(rewrite, at, end, BYTE_JSON) : at;
 }
 
 bool json_check_complete(struct rewrite *rewrite)

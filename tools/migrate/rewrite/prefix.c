@@ -21,7 +21,7 @@ static bool is_word_character(uint32_t c)
            c >= 0x80 || c == '_';
 }
 
-bool prefix_can_start_after_char(uint32_t before, uint32_t first)
+bool prefix_can_start(uint32_t before, uint32_t first)
 {
     if (before == 0) {
         return true;
@@ -83,7 +83,7 @@ static bool write_queued_char(struct rewrite *rewrite)
     struct prefix *prefix = &rewrite->prefix;
     const struct unit *unit = &prefix->queue[prefix->head++];
 
-    path_detector_feed_char(rewrite, prefix->before, unit->c);
+    drive_feed_char(rewrite, prefix->before, unit->c);
     prefix->before = unit->c;
     if (is_path_terminator(unit->c)) {
         prefix->rest = 0;
@@ -94,19 +94,19 @@ static bool write_queued_char(struct rewrite *rewrite)
     return rewrite_write_raw(rewrite, unit->raw, unit->len);
 }
 
-static bool write_replacement_path_prefix(struct rewrite *rewrite)
+static bool write_replacement(struct rewrite *rewrite)
 {
     struct prefix *prefix = &rewrite->prefix;
     const struct rule *rule = &rewrite->rule[prefix->best];
     bool ok = true;
     int i;
 
-    path_detector_report_path(rewrite);
+    drive_report_path(rewrite);
     if (rule->to == NULL) {
         for (i = 0; ok && i < prefix->best_len; i++) {
             ok = write_queued_char(rewrite);
         }
-        path_detector_discard_path(rewrite);
+        drive_discard_path(rewrite);
         return ok;
     }
     prefix->head += prefix->best_len;
@@ -122,8 +122,7 @@ static uint32_t normalise_slash(uint32_t c)
 }
 
 /* Returns the bit mask of those path prefixes in `alive` that have character `c` at index `at`. */
-static uint32_t filter_path_prefixes_by_char(
-    const struct rewrite *rewrite, uint32_t alive, int at, uint32_t c)
+static uint32_t filter_prefixes(const struct rewrite *rewrite, uint32_t alive, int at, uint32_t c)
 {
     uint32_t left = 0, exact = normalise_slash(c), folded = fold_case(exact);
     int i;
@@ -140,7 +139,7 @@ static uint32_t filter_path_prefixes_by_char(
 }
 
 /* Records that a path prefix has matched completely, provided that `next` ends a path component. */
-static void record_fully_matched_prefix(struct rewrite *rewrite, uint32_t next)
+static void record_match(struct rewrite *rewrite, uint32_t next)
 {
     struct prefix *prefix = &rewrite->prefix;
     int i;
@@ -159,7 +158,7 @@ static void record_fully_matched_prefix(struct rewrite *rewrite, uint32_t next)
 
 /* Returns 1 if "/.." follows the match, as in "/srv/mail/../disk2", which is a different path; 0 if
  * not; -1 if more input is needed. */
-static int check_dot_dot_after_match(const struct prefix *prefix, bool ended)
+static int check_dot_dot(const struct prefix *prefix, bool ended)
 {
     static const char up[] = "/..";
     int at = prefix->head + prefix->best_len, i;
@@ -180,7 +179,7 @@ static int check_dot_dot_after_match(const struct prefix *prefix, bool ended)
 
 /* Compares the buffered characters with the path prefixes, and writes out those that are decided.
  * `ended` is true if no more characters of the value follow. */
-static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
+static bool process_queue(struct rewrite *rewrite, bool ended)
 {
     struct prefix *prefix = &rewrite->prefix;
     bool ok = true;
@@ -190,8 +189,8 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
         bool more;
 
         if (!prefix->matching) {
-            prefix->alive = prefix_can_start_after_char(prefix->before, first->c)
-                                ? filter_path_prefixes_by_char(rewrite, UINT32_MAX, 0, first->c)
+            prefix->alive = prefix_can_start(prefix->before, first->c)
+                                ? filter_prefixes(rewrite, UINT32_MAX, 0, first->c)
                                 : 0;
             if (prefix->alive == 0) {
                 ok = write_queued_char(rewrite);
@@ -206,20 +205,19 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
             if (!more && !ended) {
                 break;
             }
-            record_fully_matched_prefix(rewrite, more ? first[prefix->at].c : 0);
-            prefix->alive = more ? filter_path_prefixes_by_char(
-                                       rewrite, prefix->alive, prefix->at, first[prefix->at].c)
-                                 : 0;
+            record_match(rewrite, more ? first[prefix->at].c : 0);
+            prefix->alive =
+                more ? filter_prefixes(rewrite, prefix->alive, prefix->at, first[prefix->at].c) : 0;
             prefix->at++;
         }
         if (prefix->alive == 0) {
-            int up = prefix->best >= 0 ? check_dot_dot_after_match(prefix, ended) : 1;
+            int up = prefix->best >= 0 ? check_dot_dot(prefix, ended) : 1;
 
             if (up < 0) {
                 break;
             }
             prefix->matching = false;
-            ok = up == 0 ? write_replacement_path_prefix(rewrite) : write_queued_char(rewrite);
+            ok = up == 0 ? write_replacement(rewrite) : write_queued_char(rewrite);
         }
     }
     if (prefix->head == prefix->tail) {
@@ -228,7 +226,7 @@ static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
     return ok;
 }
 
-void prefix_reset_for_new_value(struct rewrite *rewrite, enum value_kind kind)
+void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind)
 {
     rewrite->prefix.kind = kind;
     rewrite->prefix.before = 0;
@@ -251,19 +249,19 @@ bool prefix_feed_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, s
     unit->c = c;
     unit->len = (uint8_t)len;
     memcpy(unit->raw, raw, len);
-    return match_and_replace_queued_chars(rewrite, false);
+    return process_queue(rewrite, false);
 }
 
-bool prefix_flush_at_value_end(struct rewrite *rewrite)
+bool prefix_end_value(struct rewrite *rewrite)
 {
-    bool ok = match_and_replace_queued_chars(rewrite, true);
+    bool ok = process_queue(rewrite, true);
 
-    path_detector_report_path(rewrite);
+    drive_report_path(rewrite);
     rewrite->prefix.matching = false;
     return ok;
 }
 
-const uint8_t *prefix_copy_nonmatching_bytes(
+const uint8_t *prefix_copy_plain(
     struct rewrite *rewrite, const uint8_t *at, const uint8_t *end, uint8_t stop)
 {
     struct prefix *prefix = &rewrite->prefix;
@@ -275,7 +273,7 @@ const uint8_t *prefix_copy_nonmatching_bytes(
     stop |= BYTE_HIGH | (prefix->rest != 0 ? BYTE_END | BYTE_SLASH : 0);
     for (; at < end && (byte_kinds[*at] & stop) == 0; at++) {
         if (prefix->interesting[*at] &&
-            prefix_can_start_after_char(at > from ? at[-1] : prefix->before, *at)) {
+            prefix_can_start(at > from ? at[-1] : prefix->before, *at)) {
             break;
         }
     }

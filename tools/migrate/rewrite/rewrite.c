@@ -28,7 +28,7 @@ bool rewrite_set_error(struct rewrite *rewrite, const char *format, ...)
     return false;
 }
 
-const char *rewrite_format_char_for_error(uint32_t c, char text[16])
+const char *rewrite_format_char(uint32_t c, char text[16])
 {
     snprintf(text, 16, c > 0x20 && c < 0x7F ? "'%c'" : "U+%04X", (unsigned)c);
     return text;
@@ -88,7 +88,7 @@ static bool write_encoded_char(struct rewrite *rewrite, uint32_t c)
     if (len == 0) {
         return rewrite_set_error(
             rewrite, "the character %s of the new path is not in the file's encoding, %s",
-            rewrite_format_char_for_error(c, name), rewrite->charset.name);
+            rewrite_format_char(c, name), rewrite->charset.name);
     }
     return rewrite_write_raw(rewrite, bytes, (size_t)len);
 }
@@ -132,7 +132,7 @@ bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value
 
 /* ---- Input ------------------------------------------------------------------------------- */
 
-static bool pass_char_to_parser(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+static bool parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     return rewrite->format == REWRITE_XML ? xml_parse_char(rewrite, c, raw, len)
                                           : json_parse_char(rewrite, c, raw, len);
@@ -150,8 +150,7 @@ static bool fail_invalid_byte(struct rewrite *rewrite, const uint8_t *at)
 }
 
 /* Completes the character that the previous chunk left incomplete, and parses it. */
-static bool parse_char_split_across_chunks(
-    struct rewrite *rewrite, const uint8_t **at, const uint8_t *end)
+static bool parse_split_char(struct rewrite *rewrite, const uint8_t **at, const uint8_t *end)
 {
     while (rewrite->n_carry > 0 && *at < end) {
         uint32_t c = 0;
@@ -164,7 +163,7 @@ static bool parse_char_split_across_chunks(
         }
         if (len > 0) {
             rewrite->n_carry = 0;
-            if (!pass_char_to_parser(rewrite, c, rewrite->carry, (size_t)len)) {
+            if (!parse_char(rewrite, c, rewrite->carry, (size_t)len)) {
                 return false;
             }
             rewrite->line += c == '\n'; /* a newline split across chunks is counted only here */
@@ -173,7 +172,7 @@ static bool parse_char_split_across_chunks(
     return true;
 }
 
-static bool decode_and_parse_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+static bool parse_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     bool wide = is_utf16(rewrite), is_xml = rewrite->format == REWRITE_XML;
     int64_t base = rewrite->offset;
@@ -185,8 +184,7 @@ static bool decode_and_parse_chars(struct rewrite *rewrite, const uint8_t *at, c
 
         if (!wide) {
             rewrite->now = at;
-            at = is_xml ? xml_copy_ordinary_bytes(rewrite, at, end)
-                        : json_copy_ordinary_bytes(rewrite, at, end);
+            at = is_xml ? xml_copy_plain(rewrite, at, end) : json_copy_plain(rewrite, at, end);
             if (at == NULL) {
                 return false;
             }
@@ -205,7 +203,7 @@ static bool decode_and_parse_chars(struct rewrite *rewrite, const uint8_t *at, c
             memcpy(rewrite->carry, at, rewrite->n_carry);
             break;
         }
-        if (!pass_char_to_parser(rewrite, c, at, (size_t)len)) {
+        if (!parse_char(rewrite, c, at, (size_t)len)) {
             return false;
         }
         at += len;
@@ -216,11 +214,11 @@ static bool decode_and_parse_chars(struct rewrite *rewrite, const uint8_t *at, c
 static bool parse_chunk(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
 {
     const uint8_t *at = bytes, *end = bytes + len;
-    bool ok = parse_char_split_across_chunks(rewrite, &at, end);
+    bool ok = parse_split_char(rewrite, &at, end);
     int64_t base = rewrite->count.bytes_in;
 
     rewrite->offset = base + (at - bytes);
-    ok = ok && decode_and_parse_chars(rewrite, at, end);
+    ok = ok && parse_chars(rewrite, at, end);
     if (rewrite->piece != NULL) {
         rewrite->line += charset_count_newlines(&rewrite->charset, at, (size_t)(end - at));
     }
@@ -232,8 +230,7 @@ static bool parse_chunk(struct rewrite *rewrite, const uint8_t *bytes, size_t le
 /* ---- Start of the file ------------------------------------------------------------------- */
 
 /* Buffers the first bytes until the format is known, then parses them. Advances `*bytes`. */
-static bool detect_format_and_parse_start(
-    struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
+static bool parse_head(struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
 {
     size_t room = HEAD_MAX - rewrite->n_head, some = *len < room ? *len : room, mark;
     uint8_t head[HEAD_MAX];
@@ -268,7 +265,7 @@ enum baton_err rewrite_feed(
     }
     EVP_DigestUpdate(rewrite->sha_in, bytes, len);
     if (!rewrite->decided) {
-        ok = detect_format_and_parse_start(rewrite, &at, &len, false);
+        ok = parse_head(rewrite, &at, &len, false);
     }
     if (ok && len > 0) {
         ok = parse_chunk(rewrite, at, len);
@@ -276,7 +273,7 @@ enum baton_err rewrite_feed(
     return ok ? BATON_OK : rewrite->failed;
 }
 
-enum baton_err rewrite_finish_input(
+enum baton_err rewrite_finish(
     struct rewrite *rewrite, struct rewrite_count *count, struct baton_error *error)
 {
     const uint8_t *nothing = (const uint8_t *)"";
@@ -289,7 +286,7 @@ enum baton_err rewrite_finish_input(
             error, rewrite->failed, "the path rewrite can't continue after an earlier error");
     }
     if (!rewrite->decided) {
-        ok = detect_format_and_parse_start(rewrite, &nothing, &len, true);
+        ok = parse_head(rewrite, &nothing, &len, true);
     }
     if (ok && rewrite->n_carry > 0) {
         ok = rewrite_set_error(rewrite, "unexpected end of file inside a character");
@@ -301,8 +298,8 @@ enum baton_err rewrite_finish_input(
     if (!ok) {
         return rewrite->failed;
     }
-    sha256_finish_as_hex(rewrite->sha_in, rewrite->count.sha256_in);
-    sha256_finish_as_hex(rewrite->sha_out, rewrite->count.sha256_out);
+    sha256_finish(rewrite->sha_in, rewrite->count.sha256_in);
+    sha256_finish(rewrite->sha_out, rewrite->count.sha256_out);
     rewrite->failed = BATON_INVALID; /* reject any further input */
     *count = rewrite->count;
     return BATON_OK;
@@ -310,7 +307,7 @@ enum baton_err rewrite_finish_input(
 
 /* ---- Setup and cleanup ------------------------------------------------------------------- */
 
-bool rewrite_is_printable_utf8(const char *text)
+bool rewrite_is_printable(const char *text)
 {
     size_t left = strlen(text);
     uint32_t c;
@@ -326,7 +323,7 @@ bool rewrite_is_printable_utf8(const char *text)
 }
 
 /* Returns the length of a path without its trailing slashes. */
-static size_t length_without_trailing_slashes(const char *text)
+static size_t trimmed_length(const char *text)
 {
     size_t len = strlen(text);
 
@@ -336,9 +333,9 @@ static size_t length_without_trailing_slashes(const char *text)
     return len;
 }
 
-static void store_normalised_path_in_rule(struct rule *rule, const char *path)
+static void set_rule_path(struct rule *rule, const char *path)
 {
-    const char *at = path, *end = path + length_without_trailing_slashes(path);
+    const char *at = path, *end = path + trimmed_length(path);
 
     rule->exact = path[0] == '/' && path[1] != '/'; /* "//server/share" is a UNC path */
     while (at < end) {
@@ -350,13 +347,12 @@ static void store_normalised_path_in_rule(struct rule *rule, const char *path)
 
 /* Makes the rewrite idempotent. For a rule from "/srv" to "/srv/mail", adds a rule that leaves
  * "/srv/mail" unchanged. A rule from a path to itself replaces nothing. */
-static void add_rule_against_double_rewrite(
-    struct rewrite *rewrite, struct rule *rule, const char *to)
+static void add_identity_rule(struct rewrite *rewrite, struct rule *rule, const char *to)
 {
     struct rule *same = &rewrite->rule[rewrite->n_rules];
     bool begins;
 
-    store_normalised_path_in_rule(same, to);
+    set_rule_path(same, to);
     begins = same->n >= rule->n &&
              memcmp(same->from, rule->from, (size_t)rule->n * sizeof rule->from[0]) == 0;
     if (begins && same->n == rule->n) {
@@ -370,18 +366,17 @@ static void add_rule_against_double_rewrite(
     }
 }
 
-static enum baton_err add_rewrite_rule(
+static enum baton_err add_rule(
     struct rewrite *rewrite, const struct rewrite_rule *from, struct baton_error *error)
 {
     struct rule *rule = &rewrite->rule[rewrite->n_rules];
     bool forward, back;
 
-    if (from->from == NULL || from->to == NULL || !rewrite_is_printable_utf8(from->from) ||
-        !rewrite_is_printable_utf8(from->to)) {
+    if (from->from == NULL || from->to == NULL || !rewrite_is_printable(from->from) ||
+        !rewrite_is_printable(from->to)) {
         return baton_fail(error, BATON_INVALID, "a path to rewrite is not valid UTF-8");
     }
-    if (length_without_trailing_slashes(from->from) == 0 ||
-        length_without_trailing_slashes(from->to) == 0) {
+    if (trimmed_length(from->from) == 0 || trimmed_length(from->to) == 0) {
         return baton_fail(
             error, BATON_INVALID, "a path to rewrite is empty: \"%.200s\" to \"%.200s\"",
             from->from, from->to);
@@ -389,14 +384,14 @@ static enum baton_err add_rewrite_rule(
     if (strlen(from->from) >= RULE_CHARS_MAX || strlen(from->to) >= RULE_CHARS_MAX) {
         return baton_fail(error, BATON_LIMIT, "a path to rewrite is too long");
     }
-    store_normalised_path_in_rule(rule, from->from);
+    set_rule_path(rule, from->from);
     rule->to = memory_calloc(1, strlen(from->to) + 1);
-    memcpy(rule->to, from->to, length_without_trailing_slashes(from->to));
+    memcpy(rule->to, from->to, trimmed_length(from->to));
     forward = strchr(from->to, '/') != NULL;
     back = strchr(from->to, '\\') != NULL;
     rule->slash = forward == back ? 0 : forward ? '/' : '\\';
     rewrite->n_rules++;
-    add_rule_against_double_rewrite(rewrite, rule, from->to);
+    add_identity_rule(rewrite, rule, from->to);
     return BATON_OK;
 }
 
@@ -423,7 +418,7 @@ enum baton_err rewrite_new(
         err = baton_fail(error, BATON_IO, "OpenSSL has no SHA-256");
     }
     for (i = 0; i < n_rules && err == BATON_OK; i++) {
-        err = add_rewrite_rule(rewrite, &rules[i], error);
+        err = add_rule(rewrite, &rules[i], error);
     }
     if (err != BATON_OK) {
         rewrite_free(rewrite);

@@ -13,7 +13,7 @@ EVP_MD_CTX *sha256_new(void)
     return made;
 }
 
-void sha256_finish_as_hex(EVP_MD_CTX *sha, char hex[65])
+void sha256_finish(EVP_MD_CTX *sha, char hex[65])
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int len = 0, i;

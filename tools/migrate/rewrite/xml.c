@@ -7,7 +7,7 @@
 /* ---- Characters -------------------------------------------------------------------------- */
 
 /* Tests for NameStartChar (XML 1.0, section 2.3), but accepts more non-ASCII characters. */
-static bool is_name_start_char(uint32_t c)
+static bool is_name_start(uint32_t c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == ':' ||
            (c >= 0xC0 && c != 0xD7 && c != 0xF7);
@@ -15,7 +15,7 @@ static bool is_name_start_char(uint32_t c)
 
 static bool is_name_char(uint32_t c)
 {
-    return is_name_start_char(c) || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == 0xB7;
+    return is_name_start(c) || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == 0xB7;
 }
 
 /* ---- Names ------------------------------------------------------------------------------- */
@@ -61,12 +61,12 @@ static bool finish_start_tag(struct rewrite *rewrite, bool empty, size_t len)
         xml->depth--;
     }
     xml->brackets = 0;
-    prefix_reset_for_new_value(rewrite, VALUE_XML);
+    prefix_begin_value(rewrite, VALUE_XML);
     return true;
 }
 
 /* Pushes an element on the stack once the name in its start tag is complete. */
-static bool push_open_element_on_stack(struct rewrite *rewrite)
+static bool push_element(struct rewrite *rewrite)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -96,11 +96,11 @@ static bool finish_end_tag(struct rewrite *rewrite)
     }
     xml->state = IN_TEXT;
     xml->brackets = 0;
-    prefix_reset_for_new_value(rewrite, VALUE_XML);
+    prefix_begin_value(rewrite, VALUE_XML);
     return true;
 }
 
-static bool check_and_record_attribute_name(struct rewrite *rewrite)
+static bool finish_attribute_name(struct rewrite *rewrite)
 {
     struct xml *xml = &rewrite->xml;
     int i;
@@ -120,7 +120,7 @@ static bool check_and_record_attribute_name(struct rewrite *rewrite)
 
 /* ---- Tags -------------------------------------------------------------------------------- */
 
-static bool parse_start_tag_char(struct rewrite *rewrite, uint32_t c, size_t len)
+static bool parse_start_tag(struct rewrite *rewrite, uint32_t c, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -136,7 +136,7 @@ static bool parse_start_tag_char(struct rewrite *rewrite, uint32_t c, size_t len
     if (c == '>') {
         return finish_start_tag(rewrite, false, len);
     }
-    if (xml->state != IN_TAG || !is_name_start_char(c)) {
+    if (xml->state != IN_TAG || !is_name_start(c)) {
         return xml_fail_unexpected(rewrite, c, "in a tag");
     }
     xml->state = IN_ATTRIBUTE;
@@ -144,7 +144,7 @@ static bool parse_start_tag_char(struct rewrite *rewrite, uint32_t c, size_t len
     return true;
 }
 
-static bool parse_element_name_char(struct rewrite *rewrite, uint32_t c, size_t len)
+static bool parse_element_name(struct rewrite *rewrite, uint32_t c, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -152,14 +152,14 @@ static bool parse_element_name_char(struct rewrite *rewrite, uint32_t c, size_t 
         append_name_char(xml, c);
         return true;
     }
-    if (!push_open_element_on_stack(rewrite)) {
+    if (!push_element(rewrite)) {
         return false;
     }
     xml->state = AFTER_VALUE; /* next: white space, "/>" or ">" */
-    return parse_start_tag_char(rewrite, c, len);
+    return parse_start_tag(rewrite, c, len);
 }
 
-static bool parse_attribute_name_char(struct rewrite *rewrite, uint32_t c)
+static bool parse_attribute_name(struct rewrite *rewrite, uint32_t c)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -167,7 +167,7 @@ static bool parse_attribute_name_char(struct rewrite *rewrite, uint32_t c)
         xml->name = (xml->name ^ c) * XML_NAME_PRIME;
         return true;
     }
-    if (xml->state == IN_ATTRIBUTE && !check_and_record_attribute_name(rewrite)) {
+    if (xml->state == IN_ATTRIBUTE && !finish_attribute_name(rewrite)) {
         return false;
     }
     xml->state = c == '=' ? WANT_QUOTE : AFTER_ATTRIBUTE;
@@ -186,15 +186,15 @@ static bool parse_opening_quote(struct rewrite *rewrite, uint32_t c)
     }
     rewrite->xml.quote = c;
     rewrite->xml.state = IN_VALUE;
-    prefix_reset_for_new_value(rewrite, VALUE_XML);
+    prefix_begin_value(rewrite, VALUE_XML);
     return true;
 }
 
-static bool parse_end_tag_char(struct rewrite *rewrite, uint32_t c)
+static bool parse_end_tag(struct rewrite *rewrite, uint32_t c)
 {
     struct xml *xml = &rewrite->xml;
 
-    if (xml->state == IN_END_NAME && xml->n_tag < 0 && is_name_start_char(c)) {
+    if (xml->state == IN_END_NAME && xml->n_tag < 0 && is_name_start(c)) {
         begin_element_name(xml, c);
         return true;
     }
@@ -231,7 +231,7 @@ static bool parse_markup_start(struct rewrite *rewrite, uint32_t c)
         xml->n_tag = -1; /* the end tag's name has not begun yet */
         return true;
     }
-    if (!is_name_start_char(c)) {
+    if (!is_name_start(c)) {
         return xml_fail_unexpected(rewrite, c, "after \"<\"");
     }
     if (xml->depth == 0 && xml->rooted) {
@@ -242,14 +242,14 @@ static bool parse_markup_start(struct rewrite *rewrite, uint32_t c)
     return true;
 }
 
-static void notify_that_comment_or_cdata_starts(struct xml *xml)
+static void notify_markup(struct xml *xml)
 {
     if (xml->watch != NULL) {
         xml->watch->other(xml->watch->arg);
     }
 }
 
-static bool parse_comment_or_cdata_start(struct rewrite *rewrite, uint32_t c)
+static bool parse_declaration_start(struct rewrite *rewrite, uint32_t c)
 {
     static const char *const words[] = {"--", "[CDATA["};
     struct xml *xml = &rewrite->xml;
@@ -269,33 +269,33 @@ static bool parse_comment_or_cdata_start(struct rewrite *rewrite, uint32_t c)
     }
     xml->word++;
     if (word[1] == '\0') {
-        notify_that_comment_or_cdata_starts(xml);
+        notify_markup(xml);
         xml->state = xml->word >= 100 ? IN_CDATA : IN_COMMENT;
         xml->dashes = xml->brackets = 0;
-        prefix_reset_for_new_value(rewrite, VALUE_CDATA);
+        prefix_begin_value(rewrite, VALUE_CDATA);
     }
     return true;
 }
 
-static bool parse_comment_char(struct rewrite *rewrite, uint32_t c)
+static bool parse_comment(struct rewrite *rewrite, uint32_t c)
 {
     struct xml *xml = &rewrite->xml;
 
     if (xml->dashes == 2) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        prefix_reset_for_new_value(rewrite, VALUE_XML);
+        prefix_begin_value(rewrite, VALUE_XML);
         return c == '>' || xml_fail_unexpected(rewrite, c, "after \"--\" in a comment");
     }
     xml->dashes = c == '-' ? xml->dashes + 1 : 0;
     return true;
 }
 
-static bool parse_processing_instr_name(struct rewrite *rewrite, uint32_t c)
+static bool parse_instruction_name(struct rewrite *rewrite, uint32_t c)
 {
     struct xml *xml = &rewrite->xml;
 
-    if (xml->n_target == 0 ? is_name_start_char(c) : is_name_char(c)) {
+    if (xml->n_target == 0 ? is_name_start(c) : is_name_char(c)) {
         if (xml->n_target < 4) {
             xml->target[xml->n_target++] = (char)(c < 0x80 ? c : 'X');
         }
@@ -309,14 +309,14 @@ static bool parse_processing_instr_name(struct rewrite *rewrite, uint32_t c)
     }
     xml->declared = false; /* only the first processing instruction can be the declaration */
     if (xml->n_target != 3 || strncasecmp(xml->target, "xml", 3) != 0) {
-        notify_that_comment_or_cdata_starts(xml);
+        notify_markup(xml);
     }
     xml->state = IN_INSTRUCTION;
     xml->dashes = xml->word = c == '?'; /* after "<?name?", only '>' may follow */
     return true;
 }
 
-static bool parse_processing_instr_char(struct rewrite *rewrite, uint32_t c)
+static bool parse_instruction(struct rewrite *rewrite, uint32_t c)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -327,7 +327,7 @@ static bool parse_processing_instr_char(struct rewrite *rewrite, uint32_t c)
     if (c == '>' && xml->dashes > 0) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        prefix_reset_for_new_value(rewrite, VALUE_XML);
+        prefix_begin_value(rewrite, VALUE_XML);
     }
     xml->dashes = c == '?';
     return true;
@@ -335,7 +335,7 @@ static bool parse_processing_instr_char(struct rewrite *rewrite, uint32_t c)
 
 /* ---- Entry points ------------------------------------------------------------------------ */
 
-static bool parse_markup_char(struct rewrite *rewrite, uint32_t c, size_t len)
+static bool parse_markup(struct rewrite *rewrite, uint32_t c, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -343,34 +343,34 @@ static bool parse_markup_char(struct rewrite *rewrite, uint32_t c, size_t len)
     case AFTER_LESS:
         return parse_markup_start(rewrite, c);
     case IN_DECLARATION:
-        return parse_comment_or_cdata_start(rewrite, c);
+        return parse_declaration_start(rewrite, c);
     case IN_COMMENT:
-        return parse_comment_char(rewrite, c);
+        return parse_comment(rewrite, c);
     case IN_TARGET:
-        return parse_processing_instr_name(rewrite, c);
+        return parse_instruction_name(rewrite, c);
     case IN_INSTRUCTION:
-        return parse_processing_instr_char(rewrite, c);
+        return parse_instruction(rewrite, c);
     case IN_NAME:
-        return parse_element_name_char(rewrite, c, len);
+        return parse_element_name(rewrite, c, len);
     case IN_TAG:
     case AFTER_VALUE:
-        return parse_start_tag_char(rewrite, c, len);
+        return parse_start_tag(rewrite, c, len);
     case IN_ATTRIBUTE:
     case AFTER_ATTRIBUTE:
-        return parse_attribute_name_char(rewrite, c);
+        return parse_attribute_name(rewrite, c);
     case WANT_QUOTE:
         return parse_opening_quote(rewrite, c);
     case AFTER_SLASH:
         return c == '>' ? finish_start_tag(rewrite, true, len)
                         : xml_fail_unexpected(rewrite, c, "after \"/\"");
     default:
-        return parse_end_tag_char(rewrite, c);
+        return parse_end_tag(rewrite, c);
     }
 }
 
 bool xml_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
-    if (!xml_is_allowed_char(c)) {
+    if (!xml_allows_char(c)) {
         return rewrite_set_error(
             rewrite, "a character that XML does not allow: U+%04X", (unsigned)c);
     }
@@ -378,13 +378,13 @@ bool xml_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, siz
     case IN_TEXT:
         return xml_parse_text(rewrite, c, raw, len);
     case IN_VALUE:
-        return xml_parse_attribute_value_char(rewrite, c, raw, len);
+        return xml_parse_value(rewrite, c, raw, len);
     case IN_CDATA:
         return xml_parse_cdata(rewrite, c, raw, len);
     case IN_REFERENCE:
-        return xml_parse_entity_reference_char(rewrite, c, raw, len);
+        return xml_parse_reference(rewrite, c, raw, len);
     default:
-        return parse_markup_char(rewrite, c, len) && rewrite_write_raw(rewrite, raw, len);
+        return parse_markup(rewrite, c, len) && rewrite_write_raw(rewrite, raw, len);
     }
 }
 

@@ -29,17 +29,15 @@ enum xml_state {
 #define XML_NAME_START UINT64_C(0xcbf29ce484222325)
 #define XML_NAME_PRIME UINT64_C(0x100000001b3)
 
-bool xml_is_allowed_char(uint32_t c);
+bool xml_allows_char(uint32_t c);
 /* Sets a "not well-formed" error that names the character and its context. Returns false. */
 bool xml_fail_unexpected(struct rewrite *rewrite, uint32_t c, const char *where);
 
 /* These functions each parse one character of XML, in the parser state that their name
  * indicates. */
 bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool xml_parse_attribute_value_char(
-    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool xml_parse_value(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
 bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool xml_parse_entity_reference_char(
-    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool xml_parse_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Returns true if XML allows the character (XML 1.0, section 2.2). */
-bool xml_is_allowed_char(uint32_t c)
+bool xml_allows_char(uint32_t c)
 {
     return c >= 0x20 ? c != 0xFFFE && c != 0xFFFF && !(c >= 0xD800 && c < 0xE000) && c <= 0x10FFFF
                      : is_blank(c) && c != 0;
@@ -16,7 +16,7 @@ bool xml_fail_unexpected(struct rewrite *rewrite, uint32_t c, const char *where)
     char name[16];
 
     return rewrite_set_error(
-        rewrite, "not well-formed: %s %s", rewrite_format_char_for_error(c, name), where);
+        rewrite, "not well-formed: %s %s", rewrite_format_char(c, name), where);
 }
 
 /* Parses a character of CDATA. "]]" is buffered, because it may start the terminator "]]>". */
@@ -29,11 +29,10 @@ bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
     if (c == '>' && xml->brackets == 2) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        if (!prefix_flush_at_value_end(rewrite) ||
-            !rewrite_write_raw(rewrite, held->raw, held->len)) {
+        if (!prefix_end_value(rewrite) || !rewrite_write_raw(rewrite, held->raw, held->len)) {
             return false;
         }
-        prefix_reset_for_new_value(rewrite, VALUE_XML);
+        prefix_begin_value(rewrite, VALUE_XML);
         return rewrite_write_raw(rewrite, raw, len);
     }
     while (xml->brackets > (c == ']')) { /* in "]]]", the first bracket is text */
@@ -53,7 +52,7 @@ bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, si
     return true;
 }
 
-static bool begin_entity_reference(struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool begin_reference(struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -72,7 +71,7 @@ bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, siz
     if (c == '<') {
         xml->state = AFTER_LESS;
         xml->tag_at = rewrite->offset;
-        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
+        return prefix_end_value(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (xml->depth == 0) {
         return is_blank(c)
@@ -81,7 +80,7 @@ bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, siz
     }
     if (c == '&') {
         xml->brackets = 0;
-        return begin_entity_reference(rewrite, raw, len);
+        return begin_reference(rewrite, raw, len);
     }
     if (c == '>' && xml->brackets >= 2) {
         return rewrite_set_error(rewrite, "not well-formed: \"]]>\" in text");
@@ -90,20 +89,18 @@ bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, siz
     return prefix_feed_char(rewrite, c, raw, len);
 }
 
-bool xml_parse_attribute_value_char(
-    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool xml_parse_value(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
     if (c == xml->quote) {
         xml->state = AFTER_VALUE;
-        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
+        return prefix_end_value(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (c == '<') {
         return xml_fail_unexpected(rewrite, c, "in an attribute");
     }
-    return c == '&' ? begin_entity_reference(rewrite, raw, len)
-                    : prefix_feed_char(rewrite, c, raw, len);
+    return c == '&' ? begin_reference(rewrite, raw, len) : prefix_feed_char(rewrite, c, raw, len);
 }
 
 uint32_t xml_decode_reference(const char *name)
@@ -135,11 +132,10 @@ uint32_t xml_decode_reference(const char *name)
             return 0;
         }
     }
-    return xml_is_allowed_char(c) ? c : 0;
+    return xml_allows_char(c) ? c : 0;
 }
 
-bool xml_parse_entity_reference_char(
-    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool xml_parse_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
     uint32_t decoded;
@@ -163,8 +159,7 @@ bool xml_parse_entity_reference_char(
 }
 
 /* Fast path: copies the ASCII characters of a name to the output, and updates the name's hash. */
-static const uint8_t *hash_name_and_copy_to_output(
-    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+static const uint8_t *copy_name(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *from = at;
     uint64_t name = rewrite->xml.name;
@@ -176,25 +171,21 @@ static const uint8_t *hash_name_and_copy_to_output(
     return at == from || rewrite_write_raw(rewrite, from, (size_t)(at - from)) ? at : NULL;
 }
 
-const uint8_t *xml_copy_ordinary_bytes(
-    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+const uint8_t *xml_copy_plain(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     const struct xml *xml = &rewrite->xml;
 
     switch (xml->state) {
     case IN_TEXT:
-        return xml->depth > 0 && xml->brackets == 0
-                   ? prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_XML)
-                   : at;
+        return xml->depth > 0 && xml->brackets == 0 ? prefix_copy_plain(rewrite, at, end, BYTE_XML)
+                                                    : at;
     case IN_VALUE:
-        return prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_XML | BYTE_QUOTE);
+        return prefix_copy_plain(rewrite, at, end, BYTE_XML | BYTE_QUOTE);
     case IN_NAME:
     case IN_ATTRIBUTE:
-        return xml->watch == NULL ? hash_name_and_copy_to_output(rewrite, at, end) : at;
+        return xml->watch == NULL ? copy_name(rewrite, at, end) : at;
     case IN_END_NAME:
-        return xml->watch == NULL && xml->n_tag >= 0
-                   ? hash_name_and_copy_to_output(rewrite, at, end)
-                   : at;
+        return xml->watch == NULL && xml->n_tag >= 0 ? copy_name(rewrite, at, end) : at;
     default:
         return at;
     }

@@ -11,7 +11,7 @@
 /* Epoch increment after etcd is restored from a backup: more than any node can have missed. */
 #define EPOCH_LEAP 1000
 
-static void report_command_result(struct controller *c, bool refused, const char *text)
+static void report_result(struct controller *c, bool refused, const char *text)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
     struct group_record record = {
@@ -24,10 +24,10 @@ static void report_command_result(struct controller *c, bool refused, const char
         c, refused ? WORLD_WARNING : WORLD_INFO, GROUP_NOBODY, "command", "%s by %s%s: %s",
         group_command_name(forwarding->command), forwarding->by, refused ? " was refused" : "",
         text);
-    controller_log_and_dispatch_record(c, &record);
+    controller_emit(c, &record);
 }
 
-static void report_etcd_write_failure(struct controller *c, const struct world_result *result)
+static void report_write_failure(struct controller *c, const struct world_result *result)
 {
     char text[GROUP_TEXT_MAX];
 
@@ -37,11 +37,10 @@ static void report_etcd_write_failure(struct controller *c, const struct world_r
             ? "etcd refused the command"
             : "etcd does not answer, so check whether the command took effect",
         result->detail);
-    report_command_result(c, true, text);
+    report_result(c, true, text);
 }
 
-static void on_pause_or_server_removal_written(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_change_written(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct pending_command *forwarding = &c->keeper->forwarding;
@@ -49,7 +48,7 @@ static void on_pause_or_server_removal_written(
     (void)request;
     forwarding->request = 0;
     if (result->outcome == WORLD_OK) {
-        report_command_result(
+        report_result(
             c, false,
             forwarding->command == GROUP_CMD_CONFIRM_STOPPED
                 ? "the server is recorded as permanently removed: configuration changes no longer "
@@ -57,11 +56,11 @@ static void on_pause_or_server_removal_written(
             : forwarding->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
                                                      : "the group is resumed on all nodes");
     } else {
-        report_etcd_write_failure(c, result);
+        report_write_failure(c, result);
     }
 }
 
-static bool report_forwarded_command_result(struct controller *c)
+static bool report_peer_result(struct controller *c)
 {
     const struct lease_answer *last_result = &c->keeper->last_result;
     struct pending_command *forwarding = &c->keeper->forwarding;
@@ -71,11 +70,11 @@ static bool report_forwarded_command_result(struct controller *c)
         return false;
     }
     forwarding->accepted = !last_result->refused;
-    report_command_result(c, last_result->refused, last_result->text);
+    report_result(c, last_result->refused, last_result->text);
     return true;
 }
 
-static void on_forward_timeout(void *arg, uint64_t request, const struct world_result *result)
+static void on_timeout(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -93,12 +92,11 @@ static void on_forward_timeout(void *arg, uint64_t request, const struct world_r
         snprintf(k->answer.open.text, sizeof k->answer.open.text, "%s", text);
         k->answer.next_ms = 0;
     }
-    report_command_result(c, true, text);
-    forwarding_write_result_to_etcd(c);
+    report_result(c, true, text);
+    forward_write_result(c);
 }
 
-static void on_command_stored_for_peer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_command_written(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -106,17 +104,17 @@ static void on_command_stored_for_peer(
     (void)request;
     k->forwarding.request = 0;
     if (result->outcome != WORLD_OK) {
-        report_etcd_write_failure(c, result);
+        report_write_failure(c, result);
         return;
     }
     k->forwarding.id = result->value;
-    if (!report_forwarded_command_result(c)) {
+    if (!report_peer_result(c)) {
         k->forwarding.timer =
-            lease_keeper_set_timer(c, world_now_ms(c->world) + k->times.ttl_ms, on_forward_timeout);
+            lease_keeper_set_timer(c, world_now_ms(c->world) + k->times.ttl_ms, on_timeout);
     }
 }
 
-static void remember_command_awaiting_result(struct controller *c, const struct group_event *event)
+static void set_pending(struct controller *c, const struct group_event *event)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
 
@@ -133,7 +131,7 @@ static void remember_command_awaiting_result(struct controller *c, const struct 
 }
 
 /* Returns true if some peer knows a later epoch than etcd, as after a restore from backup. */
-static bool has_etcd_epoch_regressed(const struct group *g)
+static bool has_epoch_regressed(const struct group *g)
 {
     for (int i = 0; g->peers != NULL && i < g->n_nodes; i++) {
         if (g->peers->blocked[i] == GROUP_BLOCKED_EPOCH) {
@@ -145,11 +143,11 @@ static bool has_etcd_epoch_regressed(const struct group *g)
 
 /* Writes a pause or resume to etcd. If etcd was restored from a backup, a resume raises its epoch
  * above all earlier ones, which unblocks every node and ensures that no epoch is used twice. */
-static void write_pause_to_etcd(struct controller *c)
+static void write_pause(struct controller *c)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
     struct world_request request =
-        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+        lease_keeper_make_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     char why[GROUP_TEXT_MAX];
 
     snprintf(
@@ -158,18 +156,17 @@ static void write_pause_to_etcd(struct controller *c)
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_PAUSE;
     request.u.lease.why = forwarding->command == GROUP_CMD_PAUSE ? why : NULL;
-    if (forwarding->command == GROUP_CMD_RESUME && has_etcd_epoch_regressed(c->group)) {
+    if (forwarding->command == GROUP_CMD_RESUME && has_epoch_regressed(c->group)) {
         request.u.lease.epoch = c->group->epoch + EPOCH_LEAP;
     }
-    forwarding->request =
-        world_start_io_request(c->world, &request, on_pause_or_server_removal_written, c);
+    forwarding->request = world_start(c->world, &request, on_change_written, c);
 }
 
-static void write_command_to_etcd(struct controller *c, const struct group_event *event)
+static void write_command(struct controller *c, const struct group_event *event)
 {
     struct pending_command *forwarding = &c->keeper->forwarding;
     struct world_request request =
-        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+        lease_keeper_make_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     struct forwarded_command forwarded = {.command = forwarding->command};
 
     forwarded.node = event->u.operator.node;
@@ -180,12 +177,12 @@ static void write_command_to_etcd(struct controller *c, const struct group_event
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_FORWARD;
     request.u.lease.forwarded = &forwarded;
-    forwarding->request = world_start_io_request(c->world, &request, on_command_stored_for_peer, c);
+    forwarding->request = world_start(c->world, &request, on_command_written, c);
 }
 
 /* Returns the node that executes a move: the owner, else the target, else the first healthy
  * node. */
-static int find_node_to_execute_move(const struct controller *c, int target)
+static int route_move(const struct controller *c, int target)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group *g = c->group;
@@ -203,18 +200,16 @@ static int find_node_to_execute_move(const struct controller *c, int target)
 }
 
 /* Returns the node that must execute a command, or GROUP_NOBODY if the command is not forwarded. */
-static int find_node_to_execute_command(
-    const struct controller *c, enum group_command command, int node)
+static int route_command(const struct controller *c, enum group_command command, int node)
 {
     if (command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK) {
-        return find_node_to_execute_move(c, node);
+        return route_move(c, node);
     }
     return command == GROUP_CMD_MAINTENANCE || command == GROUP_CMD_MAINTAINED ? node
                                                                                : GROUP_NOBODY;
 }
 
-static enum baton_err refuse_concurrent_command(
-    const struct lease_keeper *k, struct baton_error *error)
+static enum baton_err refuse_concurrent(const struct lease_keeper *k, struct baton_error *error)
 {
     return baton_fail(
         error, BATON_REFUSED, "a %s by %s is still pending: wait for its result",
@@ -228,22 +223,22 @@ bool controller_is_command_pending(const struct controller *controller, enum gro
     return k != NULL && k->forwarding.open && k->forwarding.command == command;
 }
 
-enum baton_err controller_mark_server_removed(
+enum baton_err controller_remove_server(
     struct controller *controller, const char *server, const char *by, const char *reason,
     struct baton_error *error)
 {
     struct lease_keeper *k = controller->keeper;
     struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
     struct world_request request =
-        lease_keeper_init_io_request(controller, WORLD_LEASE, k->times.renew_ms);
+        lease_keeper_make_request(controller, WORLD_LEASE, k->times.renew_ms);
 
     if (k->forwarding.open) {
-        return refuse_concurrent_command(k, error);
+        return refuse_concurrent(k, error);
     }
     event.u.operator.command = GROUP_CMD_CONFIRM_STOPPED;
     event.u.operator.by = by;
     event.u.operator.reason = reason;
-    remember_command_awaiting_result(controller, &event);
+    set_pending(controller, &event);
     controller_log(
         controller, WORLD_WARNING, GROUP_NOBODY, "command",
         "%s declares %.64s permanently removed: %s", k->forwarding.by, server,
@@ -251,12 +246,11 @@ enum baton_err controller_mark_server_removed(
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_STRIKE_OUT;
     request.u.lease.to = server;
-    k->forwarding.request = world_start_io_request(
-        controller->world, &request, on_pause_or_server_removal_written, controller);
+    k->forwarding.request = world_start(controller->world, &request, on_change_written, controller);
     return BATON_OK;
 }
 
-enum baton_err forward_or_execute_command(
+enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct lease_keeper *k = c->keeper;
@@ -267,16 +261,15 @@ enum baton_err forward_or_execute_command(
     if (k == NULL || c->group->shadow || !k->snapshot.received) {
         return controller_handle_event(c, event, error);
     }
-    pauses =
-        command == GROUP_CMD_PAUSE ||
-        (command == GROUP_CMD_RESUME && (k->snapshot.paused || has_etcd_epoch_regressed(c->group)));
-    node = find_node_to_execute_command(c, command, event->u.operator.node);
+    pauses = command == GROUP_CMD_PAUSE ||
+             (command == GROUP_CMD_RESUME && (k->snapshot.paused || has_epoch_regressed(c->group)));
+    node = route_command(c, command, event->u.operator.node);
     if ((!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
         return controller_handle_event(c, event, error);
     }
     if (k->forwarding.open) {
-        return refuse_concurrent_command(k, error);
+        return refuse_concurrent(k, error);
     }
     if (!pauses && k->snapshot.member[node] == NULL) {
         return baton_fail(
@@ -288,16 +281,16 @@ enum baton_err forward_or_execute_command(
     if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
         return controller_handle_event(c, event, error);
     }
-    remember_command_awaiting_result(c, event);
+    set_pending(c, event);
     if (pauses) {
-        write_pause_to_etcd(c);
+        write_pause(c);
     } else {
-        write_command_to_etcd(c, event);
+        write_command(c, event);
     }
     return BATON_OK;
 }
 
-static void execute_forwarded_command(
+static void execute_command(
     struct controller *c, const struct forwarded_command *forwarded, bool late)
 {
     struct command_reply *answer = &c->keeper->answer;
@@ -317,7 +310,7 @@ static void execute_forwarded_command(
                      "the command was issued before batond started on %s: repeat it if you still "
                      "want it",
                      group_node_name(c->group, c->keeper->self))
-               : controller_pass_event_to_group(c, &event, &error);
+               : controller_dispatch(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
     answer->move_id = c->group->move.id != previous_move_id ? c->group->move.id : 0;
@@ -328,7 +321,7 @@ static void execute_forwarded_command(
         err != BATON_OK ? error.text : "the command is being executed");
 }
 
-void forwarding_queue_cancellation_reply(struct controller *c, const char *why)
+void forward_report_cancellation(struct controller *c, const char *why)
 {
     struct command_reply *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
 
@@ -338,30 +331,30 @@ void forwarding_queue_cancellation_reply(struct controller *c, const char *why)
     }
 }
 
-void forwarding_handle_commands_in_etcd(
+void forward_handle_snapshot(
     struct controller *c, const struct store_snapshot *snapshot, bool first)
 {
     struct lease_keeper *k = c->keeper;
     const struct forwarded_command *forwarded = &snapshot->forwarded;
 
     k->last_result = snapshot->answer;
-    report_forwarded_command_result(c);
+    report_peer_result(c);
     if (forwarded->id != k->answer.open.id) {
         k->answer.open.id = 0; /* the forwarded command was deleted from etcd */
     }
     if (forwarded->id == 0 || forwarded->id == k->answer.handled ||
         forwarded->node >= c->group->n_nodes ||
-        find_node_to_execute_command(c, forwarded->command, forwarded->node) != k->self) {
+        route_command(c, forwarded->command, forwarded->node) != k->self) {
         return;
     }
     controller_log(
         c, WORLD_INFO, k->self, "command", "%s was requested by %s%s%s",
         group_command_name(forwarded->command), forwarded->by,
         forwarded->reason[0] != '\0' ? ": " : "", forwarded->reason);
-    execute_forwarded_command(c, forwarded, first);
+    execute_command(c, forwarded, first);
 }
 
-static void on_command_result_stored(void *arg, uint64_t request, const struct world_result *result)
+static void on_result_written(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct command_reply *answer = &c->keeper->answer;
@@ -375,11 +368,11 @@ static void on_command_result_stored(void *arg, uint64_t request, const struct w
     }
 }
 
-void forwarding_write_result_to_etcd(struct controller *c)
+void forward_write_result(struct controller *c)
 {
     struct command_reply *answer = &c->keeper->answer;
     struct world_request request =
-        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+        lease_keeper_make_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     if (answer->open.id == 0 && answer->request == 0 && answer->cancelled.id != 0) {
         answer->open = answer->cancelled;
@@ -391,5 +384,5 @@ void forwarding_write_result_to_etcd(struct controller *c)
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_ANSWER;
     request.u.lease.answer = &answer->open;
-    answer->request = world_start_io_request(c->world, &request, on_command_result_stored, c);
+    answer->request = world_start(c->world, &request, on_result_written, c);
 }

@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-static void on_guardian_reply(void *arg, uint64_t request, const struct world_result *result);
+static void on_reply(void *arg, uint64_t request, const struct world_result *result);
 
-static void send_guardian_request(struct controller *c, enum world_guard_op op, int64_t until_ms)
+static void send_request(struct controller *c, enum world_guard_op op, int64_t until_ms)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_GUARD, k->times.renew_ms);
+    struct world_request request = lease_keeper_make_request(c, WORLD_GUARD, k->times.renew_ms);
 
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
@@ -23,10 +23,10 @@ static void send_guardian_request(struct controller *c, enum world_guard_op op, 
     request.u.guard.stop_list = k->guard.stop_list;
     k->guard.stop_list_sent = true;
     k->guard.wanted_ms = until_ms;
-    k->guard.request = world_start_io_request(c->world, &request, on_guardian_reply, c);
+    k->guard.request = world_start(c->world, &request, on_reply, c);
 }
 
-static void refresh_cached_service_stop_commands(struct controller *c)
+static void refresh_stop_list(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct baton_error error;
@@ -36,7 +36,7 @@ static void refresh_cached_service_stop_commands(struct controller *c)
         world_now_ms(c->world) < k->guard.stop_list_retry_ms) {
         return;
     }
-    if (policy_get_guardian_stop_commands(c->policy, k->self, &text, &error) != BATON_OK) {
+    if (policy_get_stop_list(c->policy, k->self, &text, &error) != BATON_OK) {
         if (k->guard.stop_list == NULL && k->guard.stop_list_retry_ms == 0) {
             controller_log(
                 c, WORLD_ALERT, k->self, "guardian",
@@ -54,7 +54,7 @@ static void refresh_cached_service_stop_commands(struct controller *c)
     }
 }
 
-void guardian_control_load_stop_commands(struct controller *c)
+void guardian_control_load_stop_list(struct controller *c)
 {
     struct guardian_control *guard = &c->keeper->guard;
 
@@ -62,10 +62,10 @@ void guardian_control_load_stop_commands(struct controller *c)
     guard->stop_list = NULL;
     guard->stop_list_seq = -1;
     guard->stop_list_retry_ms = 0;
-    refresh_cached_service_stop_commands(c);
+    refresh_stop_list(c);
 }
 
-static void on_guardian_state_reply(void *arg, uint64_t request, const struct world_result *result)
+static void on_state_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -80,10 +80,10 @@ static void on_guardian_state_reply(void *arg, uint64_t request, const struct wo
             c, WORLD_INFO, k->self, "guardian",
             "baton-guardian was armed before batond started, until %s",
             lease_keeper_format_time(c, result->value, at));
-        lease_keeper_report_stop_deadline(
+        lease_keeper_report_deadline(
             c,
-            lease_service_stop_deadline_ms(
-                &k->times, lease_last_renewal_from_guardian_deadline(&k->times, result->value)),
+            lease_stop_deadline_ms(
+                &k->times, lease_renewal_from_guardian(&k->times, result->value)),
             true, "baton-guardian was armed before batond started");
     } else {
         if (result->outcome == WORLD_UNKNOWN) {
@@ -92,48 +92,44 @@ static void on_guardian_state_reply(void *arg, uint64_t request, const struct wo
                 result->detail);
             k->guard.silent = k->guard.doubtful = true;
         }
-        lease_keeper_report_stop_deadline(c, 0, false, "batond has just started");
+        lease_keeper_report_deadline(c, 0, false, "batond has just started");
     }
     lease_keeper_start_renewing(c);
 }
 
-static void start_lease_without_guardian(
-    void *arg, uint64_t request, const struct world_result *result)
+static void start_unguarded(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->guard.request = 0;
-    lease_keeper_report_stop_deadline(c, 0, false, "batond has just started");
+    lease_keeper_report_deadline(c, 0, false, "batond has just started");
     lease_keeper_start_renewing(c);
 }
 
 /* Queries the guardian's state at startup. etcd is contacted only afterwards; a running service may
  * wait for etcd's reply until the startup grace period ends. */
-void guardian_control_query_state(struct controller *c)
+void guardian_control_query(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request =
-        lease_keeper_init_io_request(c, WORLD_GUARD, k->times.renew_ms / 2);
+    struct world_request request = lease_keeper_make_request(c, WORLD_GUARD, k->times.renew_ms / 2);
 
     request.u.guard.op = WORLD_GUARD_ASK;
-    k->guard.request =
-        k->guardian
-            ? world_start_io_request(c->world, &request, on_guardian_state_reply, c)
-            : lease_keeper_set_timer(c, world_now_ms(c->world), start_lease_without_guardian);
+    k->guard.request = k->guardian
+                           ? world_start(c->world, &request, on_state_reply, c)
+                           : lease_keeper_set_timer(c, world_now_ms(c->world), start_unguarded);
 }
 
 /* Returns true if baton-guardian must be armed: this node serves, or may at any moment. A foreign
  * process on a service port does not count, because it must not get the machine reset. */
-static bool must_guardian_be_armed_now(const struct controller *c)
+static bool must_be_armed(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
-           k->grant.arming ||
-           (grant_step_is_changing_owner(c) && !group_is_node_confirmed_stopped(n)) ||
+           k->grant.arming || (grant_is_pending(c) && !group_node_is_clear(n)) ||
            (n->belief == GROUP_MAY_RUN && n->met &&
             (n->running == GROUP_YES || n->listener[0] == '\0'));
 }
@@ -144,10 +140,9 @@ bool guardian_control_is_armed(const struct controller *c)
            c->keeper->guard.until_ms > world_now_ms(c->world);
 }
 
-bool guardian_control_guards_service(const struct controller *c)
+bool guardian_control_is_guarding(const struct controller *c)
 {
-    return guardian_control_is_armed(c) &&
-           !group_is_node_confirmed_stopped(&c->group->node[c->keeper->self]);
+    return guardian_control_is_armed(c) && !group_node_is_clear(&c->group->node[c->keeper->self]);
 }
 
 /* Returns the latest time at which baton-guardian may be told to stop the service, or 0. An etcd
@@ -159,13 +154,12 @@ static int64_t guardian_deadline_ms(const struct controller *c)
     const struct group_peers *p = c->group->peers;
     int64_t until_ms = p->stop_at_ms;
 
-    if ((!guardian_control_guards_service(c) || p->serves_unowned) && p->lease_ms > until_ms) {
+    if ((!guardian_control_is_guarding(c) || p->serves_unowned) && p->lease_ms > until_ms) {
         until_ms = p->lease_ms;
     }
 
     return k->guard.stop_list != NULL && until_ms > world_now_ms(c->world)
-               ? lease_guardian_deadline_ms(
-                     &k->times, lease_last_renewal_from_stop_deadline(&k->times, until_ms))
+               ? lease_guardian_deadline_ms(&k->times, lease_renewal_from_stop(&k->times, until_ms))
                : 0;
 }
 
@@ -178,12 +172,12 @@ bool guardian_control_arm(struct controller *c)
         return false;
     }
     if (k->guard.request == 0) {
-        send_guardian_request(c, WORLD_GUARD_ARM, until_ms);
+        send_request(c, WORLD_GUARD_ARM, until_ms);
     }
     return true;
 }
 
-static void handle_guardian_error(struct controller *c, const struct world_result *result)
+static void handle_error(struct controller *c, const struct world_result *result)
 {
     struct lease_keeper *k = c->keeper;
     bool armed = guardian_control_is_armed(c);
@@ -204,7 +198,7 @@ static void handle_guardian_error(struct controller *c, const struct world_resul
         armed ? " unless batond extends that deadline first" : "");
 }
 
-static void clear_guardian_error(struct controller *c)
+static void clear_error(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
 
@@ -215,7 +209,7 @@ static void clear_guardian_error(struct controller *c)
     k->guard.detail[0] = '\0';
 }
 
-static void on_guardian_reply(void *arg, uint64_t request, const struct world_result *result)
+static void on_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -230,49 +224,49 @@ static void on_guardian_reply(void *arg, uint64_t request, const struct world_re
         k->guard.until_ms = k->guard.wanted_ms;
         k->guard.next_ms = 0;
         if (!k->guard.refused) { /* a successful disarm does not show that arming works again */
-            clear_guardian_error(c);
+            clear_error(c);
         }
         k->guard.doubtful = false;
     } else {
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
         k->guard.stop_list_sent = false;
-        handle_guardian_error(c, result);
+        handle_error(c, result);
     }
     if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) &&
         guardian_control_arm(c)) {
         return; /* the guardian confirmed a disarm; now wait until it is armed again */
     }
-    grant_resume_after_guardian_reply(
+    grant_resume(
         c, ok && guardian_control_is_armed(c) ? NULL
            : ok ? "the etcd lease expired before baton-guardian was armed"
                 : result->detail);
     if (k->snapshot.waits) {
-        snapshot_report_owner_to_group(c);
+        snapshot_report_owner(c);
     }
-    controller_rerun_policy_after_event(c);
+    controller_evaluate(c);
 }
 
-void guardian_control_rearm_or_disarm(struct controller *c)
+void guardian_control_update(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
-    refresh_cached_service_stop_commands(c);
+    refresh_stop_list(c);
     if (!k->guardian || !k->guard.asked || k->guard.request != 0 ||
         world_now_ms(c->world) < k->guard.next_ms) {
         return;
     }
-    if (must_guardian_be_armed_now(c)) {
+    if (must_be_armed(c)) {
         int64_t until_ms = guardian_deadline_ms(c);
 
         if (until_ms > k->guard.until_ms) {
-            send_guardian_request(c, WORLD_GUARD_ARM, until_ms);
+            send_request(c, WORLD_GUARD_ARM, until_ms);
         } else if (until_ms != 0 && !k->guard.stop_list_sent) {
-            send_guardian_request(c, WORLD_GUARD_ARM, k->guard.until_ms);
+            send_request(c, WORLD_GUARD_ARM, k->guard.until_ms);
         }
     } else if (
-        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_node_confirmed_stopped(n) &&
-        !grant_step_is_changing_owner(c)) {
-        send_guardian_request(c, WORLD_GUARD_DISARM, 0);
+        (k->guard.until_ms != 0 || k->guard.doubtful) && group_node_is_clear(n) &&
+        !grant_is_pending(c)) {
+        send_request(c, WORLD_GUARD_DISARM, 0);
     }
 }

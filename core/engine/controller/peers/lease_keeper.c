@@ -12,7 +12,7 @@
 
 static void renew_lease(struct controller *c);
 
-struct world_request lease_keeper_init_io_request(
+struct world_request lease_keeper_make_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms)
 {
     return (struct world_request){.kind = kind, .timeout_ms = timeout_ms, .group = c->group->name};
@@ -22,9 +22,9 @@ uint64_t lease_keeper_set_timer(struct controller *c, int64_t until_ms, world_do
 {
     int64_t now = world_now_ms(c->world);
     struct world_request wait =
-        lease_keeper_init_io_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
+        lease_keeper_make_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
 
-    return world_start_io_request(c->world, &wait, done, c);
+    return world_start(c->world, &wait, done, c);
 }
 
 const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, char text[16])
@@ -36,7 +36,7 @@ const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, 
     return text;
 }
 
-void lease_keeper_report_stop_deadline(
+void lease_keeper_report_deadline(
     struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_PROVEN);
@@ -50,7 +50,7 @@ void lease_keeper_report_stop_deadline(
     controller_handle_event(c, &event, NULL);
 }
 
-static void clear_etcd_unreachable_state(struct controller *c)
+static void mark_reachable(struct controller *c)
 {
     struct lease_renewal *lease = &c->keeper->lease;
 
@@ -62,32 +62,31 @@ static void clear_etcd_unreachable_state(struct controller *c)
     lease->silent_ms = lease->reported_ms = 0;
 }
 
-static void handle_successful_renewal(struct controller *c)
+static void handle_renewed(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     bool first = !k->lease.ours;
 
-    clear_etcd_unreachable_state(c);
+    mark_reachable(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
     if (k->snapshot.received && !k->snapshot.silent) {
-        snapshot_redeliver_peer_states(c);
+        snapshot_refresh(c);
     }
-    publish_verify_state_in_etcd(c);
+    publish_verify(c);
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.owner == k->self) {
         k->snapshot.revision = 0; /* etcd's owner key may be bound to the lease just reused */
-        snapshot_restart_etcd_watch(c);
+        snapshot_restart_watch(c);
     }
-    lease_keeper_report_stop_deadline(
-        c, lease_service_stop_deadline_ms(&k->times, k->lease.sent_ms), false,
-        "the lease was renewed");
+    lease_keeper_report_deadline(
+        c, lease_stop_deadline_ms(&k->times, k->lease.sent_ms), false, "the lease was renewed");
 }
 
-static void handle_expired_lease(struct controller *c, const char *detail)
+static void handle_expired(struct controller *c, const char *detail)
 {
     struct lease_keeper *k = c->keeper;
 
-    clear_etcd_unreachable_state(c);
+    mark_reachable(c);
     controller_log(
         c, WORLD_WARNING, k->self, "lease",
         "this node's lease had expired, which ends any ownership of the group (etcd: %s); it has a "
@@ -95,12 +94,12 @@ static void handle_expired_lease(struct controller *c, const char *detail)
         detail);
     k->lease.ours = true;
     k->lease.good_ms = 0;
-    publish_schedule_node_state_rewrite(c);
-    snapshot_restart_etcd_watch(c);
-    lease_keeper_report_stop_deadline(c, 0, false, detail);
+    publish_invalidate(c);
+    snapshot_restart_watch(c);
+    lease_keeper_report_deadline(c, 0, false, detail);
 }
 
-static void handle_unanswered_renewal(struct controller *c, const char *detail)
+static void handle_unanswered(struct controller *c, const char *detail)
 {
     struct lease_keeper *k = c->keeper;
     const struct group_peers *peers = c->group->peers;
@@ -121,13 +120,12 @@ static void handle_unanswered_renewal(struct controller *c, const char *detail)
         (double)(now - k->lease.silent_ms) / 1000, detail, serving ? "; serving until " : "",
         serving ? lease_keeper_format_time(c, peers->stop_at_ms, at) : "",
         serving ? " at the latest" : "");
-    peer_consent_schedule_next_request(c);
+    peer_consent_schedule(c);
 }
 
 static void on_renewal_timer(void *arg, uint64_t request, const struct world_result *result);
 
-static void on_etcd_reachability_reply(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_reachability_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -145,7 +143,7 @@ static void on_etcd_reachability_reply(
 /* Returns true if renewals must pause so that the lease can expire. Renewals may reach etcd while
  * their replies are lost or late, which would leave a stopped node as the owner for ever. They
  * resume early if etcd answers a read in time. */
-static bool must_let_lease_expire(const struct controller *c)
+static bool must_pause_renewals(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     int64_t now_ms = world_now_ms(c->world);
@@ -163,23 +161,21 @@ static void on_renewal_timer(void *arg, uint64_t request, const struct world_res
     (void)request;
     (void)result;
     k->lease.timer = 0;
-    if (group_should_let_lease_expire(c->group) &&
-        now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
+    if (group_should_drop_lease(c->group) && now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
         k->lease.timer =
             lease_keeper_set_timer(c, now_ms + k->times.renew_ms / 2, on_renewal_timer);
-    } else if (must_let_lease_expire(c)) {
+    } else if (must_pause_renewals(c)) {
         struct world_request read =
-            lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
+            lease_keeper_make_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
 
         read.u.lease.op = WORLD_LEASE_WATCH;
-        c->keeper->lease.request =
-            world_start_io_request(c->world, &read, on_etcd_reachability_reply, c);
+        c->keeper->lease.request = world_start(c->world, &read, on_reachability_reply, c);
     } else {
         renew_lease(c);
     }
 }
 
-static void update_renewal_statistics(struct controller *c, const struct world_result *result)
+static void update_statistics(struct controller *c, const struct world_result *result)
 {
     struct controller_lease *lease = &c->keeper->lease.statistics;
     bool ok = result->outcome == WORLD_OK;
@@ -197,18 +193,18 @@ static void on_renewal_reply(void *arg, uint64_t request, const struct world_res
 
     (void)request;
     lease->request = 0;
-    update_renewal_statistics(c, result);
+    update_statistics(c, result);
     lease->timer =
         lease_keeper_set_timer(c, lease->sent_ms + c->keeper->times.renew_ms, on_renewal_timer);
     switch (result->outcome) {
     case WORLD_OK:
-        handle_successful_renewal(c);
+        handle_renewed(c);
         break;
     case WORLD_FAIL:
-        handle_expired_lease(c, result->detail);
+        handle_expired(c, result->detail);
         break;
     case WORLD_UNKNOWN:
-        handle_unanswered_renewal(c, result->detail);
+        handle_unanswered(c, result->detail);
         break;
     }
 }
@@ -216,18 +212,18 @@ static void on_renewal_reply(void *arg, uint64_t request, const struct world_res
 static void renew_lease(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_make_request(c, WORLD_LEASE, k->times.renew_ms);
 
     request.u.lease.op = WORLD_LEASE_RENEW;
     request.u.lease.ttl_ms = k->times.ttl_ms;
     k->lease.sent_ms = world_now_ms(c->world);
-    k->lease.request = world_start_io_request(c->world, &request, on_renewal_reply, c);
+    k->lease.request = world_start(c->world, &request, on_renewal_reply, c);
 }
 
-void lease_keeper_load_group_config(struct controller *c)
+void lease_keeper_load_config(struct controller *c)
 {
-    const struct policy_table *table = policy_get_parsed_definition(c->policy);
-    const struct site *site = policy_get_group_config(c->policy);
+    const struct policy_table *table = policy_definition(c->policy);
+    const struct site *site = policy_site(c->policy);
     char text[SERVICE_TEXT_MAX] = "";
     struct text_buffer service = {.text = text, .size = sizeof text};
 
@@ -238,31 +234,29 @@ void lease_keeper_load_group_config(struct controller *c)
         const struct group_resource_rules *resource = &table->rules.resource[i];
 
         if (strcmp(resource->kind, "address") != 0) { /* IP addresses come from the configuration */
-            text_appendf_truncating(
+            text_append(
                 &service, "%s%s=%s", text[0] != '\0' ? " " : "", resource->kind, resource->name);
         }
     }
-    lease_client_set_group_config(c->lease_client, site, &c->keeper->times, text);
-    guardian_control_load_stop_commands(c);
+    lease_client_configure(c->lease_client, site, &c->keeper->times, text);
+    guardian_control_load_stop_list(c);
 }
 
 void lease_keeper_start_renewing(struct controller *c)
 {
     renew_lease(c);
-    snapshot_start_etcd_watch(c);
+    snapshot_start_watch(c);
     if (c->keeper->peer_consent) {
-        peer_consent_await_keep_serving_request(c);
+        peer_consent_listen(c);
     }
 }
 
-const struct group_member *lease_keeper_get_state_of_other_node(
-    const struct controller *c, int node)
+const struct group_member *lease_keeper_peer_state(const struct controller *c, int node)
 {
     return c->keeper->snapshot.member[node];
 }
 
-void lease_keeper_copy_settings_to_group(
-    const struct controller_setup *setup, struct group_setup *group)
+void lease_keeper_configure_group(const struct controller_setup *setup, struct group_setup *group)
 {
     if (setup->peers && !setup->shadow) { /* shadow mode never owns the group; it only observes */
         group->peers = true;
@@ -270,8 +264,7 @@ void lease_keeper_copy_settings_to_group(
         group->watchdog = setup->guardian && setup->times.watchdog_ms > 0;
         group->kill_after_ms = setup->times.stop_ms;
         group->candidate_ms = setup->times.renew_ms;
-        group->forgot_ms =
-            setup->peer_consent ? lease_takeover_ban_duration_ms(setup->times.ttl_ms) : 0;
+        group->forgot_ms = setup->peer_consent ? lease_takeover_ban_ms(setup->times.ttl_ms) : 0;
     }
 }
 
@@ -288,35 +281,35 @@ void lease_keeper_start(struct controller *c, const struct controller_setup *set
 
     c->lease_client =
         lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);
-    c->world = lease_client_get_io_interface(c->lease_client);
+    c->world = lease_client_world(c->lease_client);
     k->self = setup->self;
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
     k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.owner = GROUP_NOBODY;
     k->snapshot.current_ms = world_now_ms(c->world);
-    lease_keeper_load_group_config(c);
+    lease_keeper_load_config(c);
     if (setup->shadow) {
-        snapshot_start_etcd_watch(c);
+        snapshot_start_watch(c);
     } else {
-        guardian_control_query_state(c);
+        guardian_control_query(c);
     }
 }
 
-void lease_keeper_sync_peers_and_guardian(struct controller *c)
+void lease_keeper_sync(struct controller *c)
 {
     if (c->keeper == NULL) {
         return;
     }
-    snapshot_apply_pause_from_etcd(c);
+    snapshot_apply_pause(c);
     if (c->group->shadow) {
         return;
     }
-    guardian_control_rearm_or_disarm(c);
-    peer_consent_schedule_next_request(c);
-    prepare_step_answer_takeover(c);
-    publish_node_state_if_changed(c);
-    forwarding_write_result_to_etcd(c);
+    guardian_control_update(c);
+    peer_consent_schedule(c);
+    prepare_reply(c);
+    publish_update(c);
+    forward_write_result(c);
 }
 
 void lease_keeper_stop(struct controller *c)
@@ -356,7 +349,7 @@ const struct lease_client *controller_lease_client(const struct controller *cont
 
 /* A peer's published state is trusted for as long as one renewal lets an owner serve. After that,
  * the owner may have stopped without being able to publish the change. */
-void controller_get_peer_data_staleness(
+void controller_get_staleness(
     const struct controller *controller, struct controller_peer_visibility *out)
 {
     const struct lease_keeper *k = controller->keeper;
@@ -368,11 +361,11 @@ void controller_get_peer_data_staleness(
         return;
     }
     out->current_ms = k->snapshot.current_ms;
-    if (now_ms >= lease_service_stop_deadline_ms(&k->times, out->current_ms)) {
+    if (now_ms >= lease_stop_deadline_ms(&k->times, out->current_ms)) {
         out->stale_ms = now_ms - out->current_ms;
     }
     if (k->consent.given_ms != 0 &&
-        now_ms < lease_service_stop_deadline_ms(&k->times, k->consent.given_ms) &&
+        now_ms < lease_stop_deadline_ms(&k->times, k->consent.given_ms) &&
         (out->stale_ms > 0 || p->owner == GROUP_NOBODY)) {
         out->failsafe_owner = k->consent.given_to;
         out->asked_ago_ms = now_ms - k->consent.given_ms;
@@ -383,8 +376,7 @@ void controller_get_peer_data_staleness(
          (!p->has_snapshot || (p->owner != p->self && p->owner != GROUP_NOBODY)));
 }
 
-void controller_get_etcd_lease_status(
-    const struct controller *controller, struct controller_lease *out)
+void controller_get_lease_status(const struct controller *controller, struct controller_lease *out)
 {
     const struct lease_keeper *k = controller->keeper;
 

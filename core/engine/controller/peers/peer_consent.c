@@ -5,11 +5,11 @@
 
 #include <stdio.h>
 
-static void extend_serving_if_all_peers_consent(struct controller *c)
+static void extend_deadline(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct consent_state *s = &k->consent;
-    int64_t stop_at_ms = lease_service_stop_deadline_ms(&k->times, s->asked_ms);
+    int64_t stop_at_ms = lease_stop_deadline_ms(&k->times, s->asked_ms);
     char at[16];
 
     if (s->no > 0) {
@@ -27,12 +27,11 @@ static void extend_serving_if_all_peers_consent(struct controller *c)
             lease_keeper_format_time(c, stop_at_ms, at));
     }
     s->granted = true;
-    lease_keeper_report_stop_deadline(
+    lease_keeper_report_deadline(
         c, stop_at_ms, true, "all peers consent to this node serving without etcd");
 }
 
-static void on_peer_reply_to_keep_serving(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct consent_state *s = &c->keeper->consent;
@@ -46,15 +45,15 @@ static void on_peer_reply_to_keep_serving(
         snprintf(s->why, sizeof s->why, "%s: %.180s", group_node_name(c->group, i), result->detail);
     }
     if (--s->open == 0) {
-        extend_serving_if_all_peers_consent(c);
+        extend_deadline(c);
     }
 }
 
-static void ask_peers_to_serve_without_etcd(struct controller *c)
+static void request_consent(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct consent_state *s = &k->consent;
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_PEER, k->times.renew_ms);
+    struct world_request request = lease_keeper_make_request(c, WORLD_PEER, k->times.renew_ms);
     int i;
 
     for (i = 0; i < c->group->n_nodes; i++) {
@@ -70,22 +69,21 @@ static void ask_peers_to_serve_without_etcd(struct controller *c)
         if (i != k->self) {
             request.u.peer.node = group_node_name(c->group, i);
             s->open++;
-            s->ask[i] =
-                world_start_io_request(c->world, &request, on_peer_reply_to_keep_serving, c);
+            s->ask[i] = world_start(c->world, &request, on_reply, c);
         }
     }
     if (s->open == 0) {
-        extend_serving_if_all_peers_consent(c);
+        extend_deadline(c);
     }
 }
 
 /* Returns when to ask the peers for consent to serve without etcd: once half of the time that the
  * last lease renewal allows has passed. */
-static int64_t next_peer_consent_request_ms(const struct controller *c)
+static int64_t next_request_ms(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
-    int64_t sent_ms = lease_last_renewal_from_stop_deadline(&k->times, p->stop_at_ms);
+    int64_t sent_ms = lease_renewal_from_stop(&k->times, p->stop_at_ms);
 
     /* The consent of all peers is safe only if all nodes have the same list of servers. */
     if (!k->peer_consent || p->difference[0] != '\0' || c->group->owner != k->self ||
@@ -98,21 +96,21 @@ static int64_t next_peer_consent_request_ms(const struct controller *c)
     return sent_ms + (p->stop_at_ms - sent_ms) / 2;
 }
 
-static void on_consent_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->consent.timer = 0;
-    ask_peers_to_serve_without_etcd(c);
-    peer_consent_schedule_next_request(c);
+    request_consent(c);
+    peer_consent_schedule(c);
 }
 
-void peer_consent_schedule_next_request(struct controller *c)
+void peer_consent_schedule(struct controller *c)
 {
     struct consent_state *s = &c->keeper->consent;
-    int64_t at_ms = next_peer_consent_request_ms(c);
+    int64_t at_ms = next_request_ms(c);
 
     if (s->timer != 0 && s->due_ms == at_ms) {
         return;
@@ -120,34 +118,31 @@ void peer_consent_schedule_next_request(struct controller *c)
     controller_cancel_request(c, &s->timer);
     s->due_ms = at_ms;
     if (at_ms != GROUP_NEVER_MS) {
-        s->timer = lease_keeper_set_timer(c, at_ms, on_consent_timer);
+        s->timer = lease_keeper_set_timer(c, at_ms, on_request_timer);
     }
     if (!c->group->peers->by_consent && s->granted) {
         s->granted = false;
     }
 }
 
-static void on_peer_asks_to_keep_serving(
-    void *arg, uint64_t request, const struct world_result *result);
+static void on_request(void *arg, uint64_t request, const struct world_result *result);
 
-void peer_consent_await_keep_serving_request(struct controller *c)
+void peer_consent_listen(struct controller *c)
 {
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_PEER, WATCH_TIMEOUT_MS);
+    struct world_request request = lease_keeper_make_request(c, WORLD_PEER, WATCH_TIMEOUT_MS);
 
     request.u.peer.op = WORLD_PEER_LISTEN;
-    c->keeper->consent.listen =
-        world_start_io_request(c->world, &request, on_peer_asks_to_keep_serving, c);
+    c->keeper->consent.listen = world_start(c->world, &request, on_request, c);
 }
 
-static void resume_listening_for_peers(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_listen_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
     (void)result;
-    peer_consent_await_keep_serving_request(arg);
+    peer_consent_listen(arg);
 }
 
-static enum baton_err decide_if_peer_may_keep_serving(
+static enum baton_err decide_consent(
     struct controller *c, const struct world_question *question, struct baton_error *error)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_CONSENT);
@@ -155,7 +150,7 @@ static enum baton_err decide_if_peer_may_keep_serving(
 
     event.u.consent.owner = group_find_node(c->group, question->owner);
     event.u.consent.epoch = question->epoch;
-    event.u.consent.until_ms = event.now_ms + lease_takeover_ban_duration_ms(question->consent_ms);
+    event.u.consent.until_ms = event.now_ms + lease_takeover_ban_ms(question->consent_ms);
     if (event.u.consent.owner == GROUP_NOBODY || event.u.consent.owner == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",
@@ -174,31 +169,30 @@ static enum baton_err decide_if_peer_may_keep_serving(
     return err;
 }
 
-static void on_peer_asks_to_keep_serving(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_request(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
     const struct world_question *question = result->question;
-    struct world_request answer = lease_keeper_init_io_request(c, WORLD_PEER, k->times.renew_ms);
+    struct world_request answer = lease_keeper_make_request(c, WORLD_PEER, k->times.renew_ms);
     struct baton_error error = {
         BATON_OK, "this node is not serving, and will not acquire the group"};
 
     (void)request;
     k->consent.listen = 0;
     if (result->outcome != WORLD_OK || question == NULL) {
-        k->consent.listen = lease_keeper_set_timer(
-            c, world_now_ms(c->world) + k->times.renew_ms, resume_listening_for_peers);
+        k->consent.listen =
+            lease_keeper_set_timer(c, world_now_ms(c->world) + k->times.renew_ms, on_listen_timer);
         return;
     }
     answer.u.peer.op = WORLD_PEER_ANSWER;
     answer.u.peer.ticket = question->ticket;
-    answer.u.peer.yes = decide_if_peer_may_keep_serving(c, question, &error) == BATON_OK;
+    answer.u.peer.yes = decide_consent(c, question, &error) == BATON_OK;
     answer.u.peer.why = error.text;
     controller_log(
         c, WORLD_WARNING, k->self, "failsafe",
         "%s can't reach etcd and asks whether it may remain the active node: %s%s%s",
         question->owner, answer.u.peer.yes ? "yes" : "no", answer.u.peer.yes ? "" : ", ",
         answer.u.peer.yes ? "" : error.text);
-    k->consent.listen = world_start_io_request(c->world, &answer, resume_listening_for_peers, c);
+    k->consent.listen = world_start(c->world, &answer, on_listen_timer, c);
 }

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void prepare_step_ask_peer_to_take_over(struct controller *c, struct running_step *step, int target)
+void prepare_start(struct controller *c, struct running_step *step, int target)
 {
     struct prepare_state *p = &c->keeper->prepare;
 
@@ -21,7 +21,7 @@ void prepare_step_ask_peer_to_take_over(struct controller *c, struct running_ste
     text_copy(p->request.target, sizeof p->request.target, group_node_name(c->group, target));
 }
 
-void prepare_step_cancel_takeover(struct controller *c)
+void prepare_cancel(struct controller *c)
 {
     if (c->keeper != NULL && c->keeper->prepare.step != NULL) {
         c->keeper->prepare.step = NULL;
@@ -29,7 +29,7 @@ void prepare_step_cancel_takeover(struct controller *c)
     }
 }
 
-static void handle_takeover_reply(struct controller *c, const struct group_member *target)
+static void handle_reply(struct controller *c, const struct group_member *target)
 {
     struct prepare_state *p = &c->keeper->prepare;
     struct running_step *step = p->step;
@@ -37,19 +37,17 @@ static void handle_takeover_reply(struct controller *c, const struct group_membe
     if (target != NULL && target->reply.id != p->request.id) {
         return;
     }
-    prepare_step_cancel_takeover(c);
+    prepare_cancel(c);
     if (target == NULL) {
-        executor_end_operation_step(
-            step, GROUP_UNKNOWN, false, "the target node's lease has expired");
+        executor_end_step(step, GROUP_UNKNOWN, false, "the target node's lease has expired");
     } else if (target->reply.refusal[0] != '\0') {
-        executor_end_operation_step(step, GROUP_FAIL, false, target->reply.refusal);
+        executor_end_step(step, GROUP_FAIL, false, target->reply.refusal);
     } else {
-        executor_end_operation_step(step, GROUP_OK, false, "the target node agrees to take over");
+        executor_end_step(step, GROUP_OK, false, "the target node agrees to take over");
     }
 }
 
-static void on_guardian_readiness_reply(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_guardian_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct prepare_state *p = &c->keeper->prepare;
@@ -61,15 +59,14 @@ static void on_guardian_readiness_reply(
             p->guardian_error, sizeof p->guardian_error,
             "baton-guardian is not ready on that node: %.200s", result->detail);
     }
-    controller_rerun_policy_after_event(c);
+    controller_evaluate(c);
 }
 
-static void start_checks_for_takeover_request(
-    struct controller *c, const struct group_member *active)
+static void start_checks(struct controller *c, const struct group_member *active)
 {
     struct prepare_state *p = &c->keeper->prepare;
     struct world_request check =
-        lease_keeper_init_io_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
+        lease_keeper_make_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
     struct group_event event = controller_make_event(c, GROUP_EV_PREPARE);
     bool for_us = active != NULL &&
                   strcmp(active->request.target, group_node_name(c->group, c->keeper->self)) == 0;
@@ -86,13 +83,12 @@ static void start_checks_for_takeover_request(
     }
     if (c->keeper->guardian) {
         check.u.guard.op = WORLD_GUARD_ASK;
-        p->guardian_check =
-            world_start_io_request(c->world, &check, on_guardian_readiness_reply, c);
+        p->guardian_check = world_start(c->world, &check, on_guardian_reply, c);
     }
-    controller_pass_event_to_group(c, &event, NULL);
+    controller_dispatch(c, &event, NULL);
 }
 
-void prepare_step_answer_takeover(struct controller *c)
+void prepare_reply(struct controller *c)
 {
     struct prepare_state *p = &c->keeper->prepare;
     struct baton_error error = {BATON_OK, ""};
@@ -111,14 +107,13 @@ void prepare_step_answer_takeover(struct controller *c)
     }
 }
 
-void prepare_step_read_takeover_request_or_ack(
-    struct controller *c, const struct store_snapshot *snapshot)
+void prepare_handle_snapshot(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct lease_keeper *k = c->keeper;
     bool other = snapshot->owner >= 0 && snapshot->owner != k->self;
 
-    start_checks_for_takeover_request(c, other ? snapshot->member[snapshot->owner] : NULL);
+    start_checks(c, other ? snapshot->member[snapshot->owner] : NULL);
     if (k->prepare.step != NULL) {
-        handle_takeover_reply(c, snapshot->member[k->prepare.target]);
+        handle_reply(c, snapshot->member[k->prepare.target]);
     }
 }

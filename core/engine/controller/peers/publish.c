@@ -11,36 +11,35 @@
 #include <string.h>
 
 /* Copies a string into a zeroed buffer of the same size; faster than strncpy, which pads. */
-static void copy_string_into_zeroed_buffer(char *to, const char *text)
+static void copy_string(char *to, const char *text)
 {
     memcpy(to, text, strlen(text) + 1);
 }
 
-static void fill_published_probe_result(
+static void fill_probe(
     struct group_member_probe *probe, const char *name, const struct group_health *health)
 {
-    copy_string_into_zeroed_buffer(probe->name, name);
+    copy_string(probe->name, name);
     probe->status = health->status;
     probe->last = health->last;
     probe->resting = health->resting;
     probe->run = health->run;
     probe->latency_us = health->latency_us;
     probe->value = health->value;
-    copy_string_into_zeroed_buffer(probe->detail, health->detail);
+    copy_string(probe->detail, health->detail);
 }
 
-static void fill_published_resource_states(const struct controller *c, struct group_member *member)
+static void fill_resources(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
-    int self = c->keeper->self, unsettled = controller_failed_or_busy_resource(g, self);
+    int self = c->keeper->self, unsettled = controller_unsettled_resource(g, self);
     const struct group_start_failure *failure = controller_last_failed_start(c, self);
 
     for (int i = 0; i < g->rules.n_resources; i++) {
         member->resource[i] = (uint8_t)g->node[self].resource[i].shown;
     }
     if (unsettled >= 0) {
-        copy_string_into_zeroed_buffer(
-            member->resource_detail, controller_resource_status_text(c, self, unsettled));
+        copy_string(member->resource_detail, controller_resource_detail(c, self, unsettled));
     }
     if (failure != NULL) {
         member->start_failure = *failure;
@@ -48,7 +47,7 @@ static void fill_published_resource_states(const struct controller *c, struct gr
 }
 
 /* Fills in this node's state, and returns its size; unused probe entries are not touched. */
-static size_t fill_published_node_state(const struct controller *c, struct group_member *member)
+static size_t fill_state(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[c->keeper->self];
@@ -63,31 +62,30 @@ static size_t fill_published_node_state(const struct controller *c, struct group
     member->belief_scope = member->may_run ? 0 : n->belief_scope;
     member->has_listener = n->listener[0] != '\0';
     member->healthy = n->healthy;
-    copy_string_into_zeroed_buffer(member->state_why, n->state_why);
-    copy_string_into_zeroed_buffer(member->health_why, n->health_why);
-    copy_string_into_zeroed_buffer(member->status_why, n->status_why);
+    copy_string(member->state_why, n->state_why);
+    copy_string(member->health_why, n->health_why);
+    copy_string(member->status_why, n->status_why);
     member->unavailable = (n->start_fails > 0 && world_now_ms(c->world) < n->start_backoff_ms) ||
                           g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
     member->blocked = (int)g->blocked;
     member->policy = policy_digest(c->policy);
     if (n->maintenance[0] != '\0') {
-        copy_string_into_zeroed_buffer(member->maintenance, n->maintenance);
+        copy_string(member->maintenance, n->maintenance);
         member->maintenance_since_ms = n->maintenance_wall.since_ms;
         member->maintenance_until_ms = n->maintenance_wall.until_ms;
     }
     member->request = c->keeper->prepare.request;
     member->reply = c->keeper->prepare.reply;
-    fill_published_resource_states(c, member);
+    fill_resources(c, member);
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
-        fill_published_probe_result(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
+        fill_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
     }
     return size;
 }
 
 /* Returns true if the two states differ in a field that the peers' decisions depend on. */
-static bool has_significant_state_change(
-    const struct group_member *now, const struct group_member *then)
+static bool has_significant_change(const struct group_member *now, const struct group_member *then)
 {
     int i;
 
@@ -112,15 +110,14 @@ static bool has_significant_state_change(
 }
 
 /* Returns true for a new takeover request or reply, which is written to etcd without delay. */
-static bool has_new_takeover_message(
-    const struct group_member *now, const struct group_member *then)
+static bool has_new_takeover(const struct group_member *now, const struct group_member *then)
 {
     return (now->request.id != 0 && now->request.id != then->request.id) ||
            now->reply.id != then->reply.id;
 }
 
 /* Returns true if a probe's last outcome has changed, which the policy on other nodes may read. */
-static bool has_new_probe_outcome(const struct group_member *now, const struct group_member *then)
+static bool has_new_outcome(const struct group_member *now, const struct group_member *then)
 {
     for (int i = 0; i < now->n_probes; i++) {
         if (now->probe[i].last != then->probe[i].last ||
@@ -133,7 +130,7 @@ static bool has_new_probe_outcome(const struct group_member *now, const struct g
 
 /* Returns true if a peer is waiting for a fresh probe result from this node. After a probe fails,
  * the service moves only to a node that has passed it since, because the fault may be shared. */
-static bool has_probe_result_awaited_by_peer(const struct controller *c)
+static bool has_awaited_result(const struct controller *c)
 {
     const struct group *g = c->group;
     const struct lease_keeper *k = c->keeper;
@@ -160,7 +157,7 @@ static const char *skip_number(const char *text)
 }
 
 /* Returns true if two texts differ in more than their numbers. */
-static bool texts_differ_ignoring_numbers(const char *a, const char *b)
+static bool has_wording_changed(const char *a, const char *b)
 {
     while (*(a = skip_number(a)) == *(b = skip_number(b)) && *a != '\0') {
         a++;
@@ -170,31 +167,29 @@ static bool texts_differ_ignoring_numbers(const char *a, const char *b)
 }
 
 /* Returns true if the reason for a failure has changed since it was last written to etcd. */
-static bool has_new_failure_reason(const struct group_member *now, const struct group_member *then)
+static bool has_new_reason(const struct group_member *now, const struct group_member *then)
 {
     for (int i = 0; i < now->n_probes; i++) {
         if (now->probe[i].last != GROUP_OK &&
-            texts_differ_ignoring_numbers(now->probe[i].detail, then->probe[i].detail)) {
+            has_wording_changed(now->probe[i].detail, then->probe[i].detail)) {
             return true;
         }
     }
-    return texts_differ_ignoring_numbers(now->resource_detail, then->resource_detail) ||
-           (now->healthy != GROUP_YES &&
-            texts_differ_ignoring_numbers(now->health_why, then->health_why)) ||
-           (now->running != GROUP_YES &&
-            texts_differ_ignoring_numbers(now->status_why, then->status_why));
+    return has_wording_changed(now->resource_detail, then->resource_detail) ||
+           (now->healthy != GROUP_YES && has_wording_changed(now->health_why, then->health_why)) ||
+           (now->running != GROUP_YES && has_wording_changed(now->status_why, then->status_why));
 }
 
-static bool has_node_state_changed(const struct group_member *now, const struct group_member *then)
+static bool has_state_changed(const struct group_member *now, const struct group_member *then)
 {
-    return has_significant_state_change(now, then) || has_new_probe_outcome(now, then) ||
+    return has_significant_change(now, then) || has_new_outcome(now, then) ||
            now->start_failure.wall_ms != then->start_failure.wall_ms ||
            strcmp(now->maintenance, then->maintenance) != 0 ||
            now->maintenance_since_ms != then->maintenance_since_ms;
 }
 
 /* Tracks whether etcd rejects writes, which must be known before a move needs etcd. */
-static void track_etcd_write_refusal(struct controller *c, const struct world_result *result)
+static void track_write_refusal(struct controller *c, const struct world_result *result)
 {
     struct member_publication *p = &c->keeper->publication;
     bool refused = p->refusal[0] != '\0';
@@ -230,29 +225,28 @@ static void track_config_mismatch(struct controller *c, const struct world_resul
     }
     snprintf(k->publication.difference, sizeof k->publication.difference, "%s", now);
     if (k->lease.good_ms != 0) {
-        lease_keeper_report_stop_deadline(
-            c, lease_service_stop_deadline_ms(&k->times, k->lease.good_ms), false, NULL);
+        lease_keeper_report_deadline(
+            c, lease_stop_deadline_ms(&k->times, k->lease.good_ms), false, NULL);
     }
 }
 
-static void on_node_state_published(void *arg, uint64_t request, const struct world_result *result)
+static void on_write_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct member_publication *p = &c->keeper->publication;
 
     (void)request;
     p->request = 0;
-    track_etcd_write_refusal(c, result);
+    track_write_refusal(c, result);
     track_config_mismatch(c, result);
     if (result->outcome != WORLD_OK) {
         p->made = false;
         p->next_ms = world_now_ms(c->world) + c->keeper->times.renew_ms;
     }
-    publish_node_state_if_changed(c);
+    publish_update(c);
 }
 
-static void republish_if_etcd_lost_node_state(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_verify_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct member_publication *p = &c->keeper->publication;
@@ -260,20 +254,20 @@ static void republish_if_etcd_lost_node_state(
     (void)request;
     p->verification = 0;
     if (result->outcome == WORLD_FAIL) {
-        publish_schedule_node_state_rewrite(c);
+        publish_invalidate(c);
     } else if (result->outcome == WORLD_UNKNOWN) {
         p->tried_ms = 0;
     }
-    track_etcd_write_refusal(c, result);
+    track_write_refusal(c, result);
     track_config_mismatch(c, result);
-    publish_node_state_if_changed(c);
+    publish_update(c);
 }
 
-void publish_verify_state_in_etcd(struct controller *c)
+void publish_verify(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct member_publication *p = &k->publication;
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_make_request(c, WORLD_LEASE, k->times.renew_ms);
     int64_t now_ms = world_now_ms(c->world);
 
     if (!p->made || p->request != 0 || p->verification != 0) {
@@ -284,32 +278,30 @@ void publish_verify_state_in_etcd(struct controller *c)
     if (request.u.lease.try_write) {
         p->tried_ms = now_ms;
     }
-    p->verification =
-        world_start_io_request(c->world, &request, republish_if_etcd_lost_node_state, c);
+    p->verification = world_start(c->world, &request, on_verify_reply, c);
 }
 
-static void on_publish_timer(void *arg, uint64_t request, const struct world_result *result)
+static void on_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->publication.timer = 0;
-    publish_node_state_if_changed(c);
+    publish_update(c);
 }
 
-static void publish_node_state_to_etcd(
-    struct controller *c, const struct group_member *member, size_t size)
+static void write_state(struct controller *c, const struct group_member *member, size_t size)
 {
     struct member_publication *p = &c->keeper->publication;
     struct world_request request =
-        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+        lease_keeper_make_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     controller_cancel_request(c, &p->timer);
     controller_cancel_request(c, &p->verification);
-    if (has_node_state_changed(member, &p->last)) {
+    if (has_state_changed(member, &p->last)) {
         p->rewordings = 0;
-    } else if (has_new_failure_reason(member, &p->last)) {
+    } else if (has_new_reason(member, &p->last)) {
         p->rewordings++;
     }
     memset(&p->last, 0, sizeof p->last);
@@ -323,10 +315,10 @@ static void publish_node_state_to_etcd(
     p->next_ms = 0;
     request.u.lease.op = WORLD_LEASE_PUBLISH;
     request.u.lease.member = &p->last;
-    p->request = world_start_io_request(c->world, &request, on_node_state_published, c);
+    p->request = world_start(c->world, &request, on_write_reply, c);
 }
 
-void publish_node_state_if_changed(struct controller *c)
+void publish_update(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct member_publication *p = &k->publication;
@@ -337,33 +329,31 @@ void publish_node_state_if_changed(struct controller *c)
     if (!k->lease.ours || p->request != 0) {
         return;
     }
-    size = fill_published_node_state(c, &now);
-    if (p->made && has_new_takeover_message(&now, &p->last)) {
+    size = fill_state(c, &now);
+    if (p->made && has_new_takeover(&now, &p->last)) {
         at_ms = 0;
-    } else if (
-        p->made &&
-        (has_significant_state_change(&now, &p->last) || has_probe_result_awaited_by_peer(c))) {
+    } else if (p->made && (has_significant_change(&now, &p->last) || has_awaited_result(c))) {
         at_ms = p->made_ms + PUBLISH_INTERVAL_MS;
     } else if (p->made) {
-        if (!has_node_state_changed(&now, &p->last) &&
-            (p->rewordings >= PUBLISH_REWORDINGS_MAX || !has_new_failure_reason(&now, &p->last))) {
+        if (!has_state_changed(&now, &p->last) &&
+            (p->rewordings >= PUBLISH_REWORDINGS_MAX || !has_new_reason(&now, &p->last))) {
             return;
         }
         at_ms = p->made_ms + k->times.renew_ms;
     }
     if (at_ms <= world_now_ms(c->world)) {
-        publish_node_state_to_etcd(c, &now, size);
+        write_state(c, &now, size);
         return;
     }
     if (p->timer == 0 || p->timer_ms != at_ms) {
         controller_cancel_request(c, &p->timer);
-        p->timer = lease_keeper_set_timer(c, at_ms, on_publish_timer);
+        p->timer = lease_keeper_set_timer(c, at_ms, on_timer);
         p->timer_ms = at_ms;
     }
 }
 
 /* Schedules a new write of this node's state, because etcd no longer has the last one. */
-void publish_schedule_node_state_rewrite(struct controller *c)
+void publish_invalidate(struct controller *c)
 {
     controller_cancel_request(c, &c->keeper->publication.verification);
     c->keeper->publication.made = false;

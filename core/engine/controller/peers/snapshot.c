@@ -6,32 +6,32 @@
 #include <stdio.h>
 #include <string.h>
 
-static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_result *result);
+static void on_watch_reply(void *arg, uint64_t request, const struct world_result *result);
 
-void snapshot_start_etcd_watch(struct controller *c)
+void snapshot_start_watch(struct controller *c)
 {
     struct store_watch *w = &c->keeper->snapshot;
-    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, WATCH_TIMEOUT_MS);
+    struct world_request request = lease_keeper_make_request(c, WORLD_LEASE, WATCH_TIMEOUT_MS);
 
-    if (w->request != 0 || w->timer != 0 || w->waits || grant_step_is_changing_owner(c)) {
+    if (w->request != 0 || w->timer != 0 || w->waits || grant_is_pending(c)) {
         return;
     }
     request.u.lease.op = WORLD_LEASE_WATCH;
     request.u.lease.seen = w->revision;
     w->began_ms = world_now_ms(c->world);
-    w->request = world_start_io_request(c->world, &request, on_etcd_watch_reply, c);
+    w->request = world_start(c->world, &request, on_watch_reply, c);
 }
 
-void snapshot_restart_etcd_watch(struct controller *c)
+void snapshot_restart_watch(struct controller *c)
 {
     struct store_watch *w = &c->keeper->snapshot;
 
     controller_cancel_request(c, &w->request);
     controller_cancel_request(c, &w->timer);
-    snapshot_start_etcd_watch(c);
+    snapshot_start_watch(c);
 }
 
-void snapshot_report_owner_to_group(struct controller *c)
+void snapshot_report_owner(struct controller *c)
 {
     struct store_watch *w = &c->keeper->snapshot;
     struct group_event event = controller_make_event(c, GROUP_EV_STORE);
@@ -45,12 +45,12 @@ void snapshot_report_owner_to_group(struct controller *c)
     event.u.store.how = w->how;
     event.u.store.why = w->why;
     if (c->group->peers != NULL) {
-        controller_pass_event_to_group(c, &event, NULL);
+        controller_dispatch(c, &event, NULL);
     }
-    snapshot_start_etcd_watch(c);
+    snapshot_start_watch(c);
 }
 
-static void track_group_owner_in_etcd(struct controller *c, const struct store_snapshot *snapshot)
+static void track_owner(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct store_watch *w = &c->keeper->snapshot;
     /* The lease of the previous batond process may expire before it is reused. The first renewal
@@ -78,12 +78,11 @@ static void track_group_owner_in_etcd(struct controller *c, const struct store_s
         w->waits = true;
         return;
     }
-    snapshot_report_owner_to_group(c);
+    snapshot_report_owner(c);
 }
 
 /* In shadow mode, turns a peer's published state into status and health events. */
-static void report_peer_state_in_shadow_mode(
-    struct controller *c, int node, const struct group_member *member)
+static void report_shadow_state(struct controller *c, int node, const struct group_member *member)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_STATUS);
     struct group_status status = {.boot = ""};
@@ -98,17 +97,16 @@ static void report_peer_state_in_shadow_mode(
     event.u.status.began_ms = event.now_ms;
     event.u.status.detail =
         member != NULL ? member->status_why : "the node's batond is not responding";
-    controller_pass_event_to_group(c, &event, NULL);
+    controller_dispatch(c, &event, NULL);
     event = controller_make_event(c, GROUP_EV_VERDICT);
     event.u.verdict.node = node;
     event.u.verdict.healthy = member != NULL ? member->healthy : GROUP_UNSURE;
     event.u.verdict.why =
         member != NULL ? member->health_why : "the node's batond is not responding";
-    controller_pass_event_to_group(c, &event, NULL);
+    controller_dispatch(c, &event, NULL);
 }
 
-static void warn_if_peer_policy_differs(
-    struct controller *c, int node, const struct group_member *member)
+static void check_peer_policy(struct controller *c, int node, const struct group_member *member)
 {
     if (member->policy != policy_digest(c->policy)) {
         controller_log(
@@ -119,22 +117,22 @@ static void warn_if_peer_policy_differs(
     }
 }
 
-static void report_peer_state_to_group(struct controller *c, int node)
+static void report_peer_state(struct controller *c, int node)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_MEMBER);
 
     event.u.member.node = node;
     event.u.member.member = c->keeper->snapshot.member[node];
     if (c->group->shadow) {
-        report_peer_state_in_shadow_mode(c, node, event.u.member.member);
+        report_shadow_state(c, node, event.u.member.member);
     } else {
-        controller_pass_event_to_group(c, &event, NULL);
+        controller_dispatch(c, &event, NULL);
     }
 }
 
 /* Repeats on this node the probes that have just failed on the peer `node`, which may need the
  * results to decide on a failover. */
-static void rerun_probes_that_failed_on_peer(struct controller *c, int node)
+static void repeat_failed_probes(struct controller *c, int node)
 {
     const struct group *g = c->group;
 
@@ -147,13 +145,12 @@ static void rerun_probes_that_failed_on_peer(struct controller *c, int node)
             g->node[slot->node].health[probe].status == GROUP_OK &&
             g->node[node].health[probe].status == GROUP_FAIL &&
             g->node[node].health[probe].since_ms == g->now_ms) {
-            schedule_repeat_probe_rapidly(slot);
+            schedule_rapid_repeats(slot);
         }
     }
 }
 
-static void apply_peer_state_from_etcd(
-    struct controller *c, int node, const struct group_member *member)
+static void apply_peer_state(struct controller *c, int node, const struct group_member *member)
 {
     struct store_watch *w = &c->keeper->snapshot;
     struct group_member **known = &w->member[node];
@@ -166,7 +163,7 @@ static void apply_peer_state_from_etcd(
         return;
     }
     if (member != NULL && *known == NULL) {
-        warn_if_peer_policy_differs(c, node, member);
+        check_peer_policy(c, node, member);
     }
     if (node == w->owner) {
         w->restored_until_ms = 0;
@@ -174,11 +171,11 @@ static void apply_peer_state_from_etcd(
     memory_free(*known);
     *known =
         member != NULL ? memcpy(memory_resize(NULL, sizeof *member), member, sizeof *member) : NULL;
-    report_peer_state_to_group(c, node);
-    rerun_probes_that_failed_on_peer(c, node);
+    report_peer_state(c, node);
+    repeat_failed_probes(c, node);
 }
 
-void snapshot_apply_pause_from_etcd(struct controller *c)
+void snapshot_apply_pause(struct controller *c)
 {
     const struct store_watch *w = &c->keeper->snapshot;
     const struct pending_command *forwarding = &c->keeper->forwarding;
@@ -203,7 +200,7 @@ void snapshot_apply_pause_from_etcd(struct controller *c)
 /* Detects leases that etcd has revived. After an outage etcd resets every lease to its full TTL,
  * even that of an owner that has died. The sign is that this node's lease has outlived its TTL. A
  * live owner would have asked to serve without etcd, or has stopped and will publish that. */
-static void detect_leases_revived_by_etcd(struct controller *c, int owner, bool has_lease)
+static void detect_revived_leases(struct controller *c, int owner, bool has_lease)
 {
     struct lease_keeper *k = c->keeper;
     struct store_watch *w = &k->snapshot;
@@ -217,7 +214,7 @@ static void detect_leases_revived_by_etcd(struct controller *c, int owner, bool 
     }
 }
 
-static void mark_etcd_snapshot_up_to_date(struct controller *c)
+static void mark_current(struct controller *c)
 {
     struct store_watch *w = &c->keeper->snapshot;
 
@@ -230,19 +227,18 @@ static void mark_etcd_snapshot_up_to_date(struct controller *c)
 /* Marks our copy of etcd's keys as current after a lease renewal, since the watch would have
  * reported any change. Passes each peer's published state to the group again, because the group may
  * have discarded it after a policy reload or a suspend of this machine. */
-void snapshot_redeliver_peer_states(struct controller *c)
+void snapshot_refresh(struct controller *c)
 {
-    detect_leases_revived_by_etcd(c, c->keeper->snapshot.owner, true);
-    mark_etcd_snapshot_up_to_date(c);
+    detect_revived_leases(c, c->keeper->snapshot.owner, true);
+    mark_current(c);
     for (int node = 0; node < c->group->n_nodes; node++) {
         if (c->keeper->snapshot.member[node] != NULL) {
-            report_peer_state_to_group(c, node);
+            report_peer_state(c, node);
         }
     }
 }
 
-static void process_group_state_from_etcd(
-    struct controller *c, const struct store_snapshot *snapshot)
+static void apply_snapshot(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct store_watch *w = &c->keeper->snapshot;
     bool first = !w->received;
@@ -251,37 +247,36 @@ static void process_group_state_from_etcd(
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "etcd answers again");
     }
     w->silent = false;
-    detect_leases_revived_by_etcd(c, snapshot->owner, snapshot->member[c->keeper->self] != NULL);
+    detect_revived_leases(c, snapshot->owner, snapshot->member[c->keeper->self] != NULL);
     for (int node = 0; node < c->group->n_nodes; node++) {
         if (node != c->keeper->self) {
-            apply_peer_state_from_etcd(c, node, snapshot->member[node]);
+            apply_peer_state(c, node, snapshot->member[node]);
         }
     }
-    mark_etcd_snapshot_up_to_date(c);
+    mark_current(c);
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
-    track_group_owner_in_etcd(c, snapshot);
+    track_owner(c, snapshot);
     if (!c->group->shadow) {
-        forwarding_handle_commands_in_etcd(c, snapshot, first);
-        prepare_step_read_takeover_request_or_ack(c, snapshot);
+        forward_handle_snapshot(c, snapshot, first);
+        prepare_handle_snapshot(c, snapshot);
     }
-    controller_rerun_policy_after_event(c);
-    snapshot_start_etcd_watch(c);
+    controller_evaluate(c);
+    snapshot_start_watch(c);
 }
 
-static void on_etcd_watch_retry_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_retry_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->snapshot.timer = 0;
-    snapshot_start_etcd_watch(c);
+    snapshot_start_watch(c);
 }
 
 /* Logs unreadable etcd keys, which come from another Baton version or from manual edits. */
-static void log_unreadable_etcd_keys(struct controller *c, const char *text)
+static void log_unreadable_keys(struct controller *c, const char *text)
 {
     struct store_watch *w = &c->keeper->snapshot;
 
@@ -292,7 +287,7 @@ static void log_unreadable_etcd_keys(struct controller *c, const char *text)
     snprintf(w->left_out, sizeof w->left_out, "%s", text);
 }
 
-static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_result *result)
+static void on_watch_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct store_watch *w = &c->keeper->snapshot;
@@ -301,8 +296,8 @@ static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_
     (void)request;
     w->request = 0;
     if (result->outcome == WORLD_OK && result->snapshot != NULL) {
-        log_unreadable_etcd_keys(c, result->snapshot->left_out);
-        process_group_state_from_etcd(c, result->snapshot);
+        log_unreadable_keys(c, result->snapshot->left_out);
+        apply_snapshot(c, result->snapshot);
         return;
     }
     if (silent && !w->silent) {
@@ -313,8 +308,8 @@ static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_
     }
     if (silent || world_now_ms(c->world) == w->began_ms) {
         w->timer = lease_keeper_set_timer(
-            c, world_now_ms(c->world) + c->keeper->times.renew_ms, on_etcd_watch_retry_timer);
+            c, world_now_ms(c->world) + c->keeper->times.renew_ms, on_retry_timer);
     } else {
-        snapshot_start_etcd_watch(c);
+        snapshot_start_watch(c);
     }
 }

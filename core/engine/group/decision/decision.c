@@ -124,7 +124,7 @@ static const char *const server_names[DECISION_SERVERS] = {
     [DECISION_THAT_ONE] = "that node",
 };
 
-const struct decision_row *decision_table_rows(size_t *count)
+const struct decision_row *decision_rows(size_t *count)
 {
     *count = N_ROWS;
     return rows;
@@ -135,7 +135,7 @@ static bool has_single_bit(unsigned set)
     return set != 0 && (set & (set - 1)) == 0;
 }
 
-bool decision_are_facts_possible(unsigned set)
+bool decision_is_possible(unsigned set)
 {
     return has_single_bit(set & (SERVES | PARTIAL | CLEAR | UNSEEN)) &&
            ((set & OWN_ROW) == 0 || has_single_bit(set & OWN_ROW)) &&
@@ -151,7 +151,7 @@ const struct decision_row *decision_find_row(unsigned set)
 {
     size_t i = 0;
 
-    assert(decision_are_facts_possible(set));
+    assert(decision_is_possible(set));
     while ((set & rows[i].needs) != rows[i].needs || (set & rows[i].excludes) != 0) {
         i++;
         assert(i < N_ROWS);
@@ -159,7 +159,7 @@ const struct decision_row *decision_find_row(unsigned set)
     return &rows[i];
 }
 
-static unsigned get_decision_fact_bit_index(enum decision_fact fact)
+static unsigned fact_index(enum decision_fact fact)
 {
     assert(has_single_bit((unsigned)fact) && fact < 1 << DECISION_FACTS);
     return (unsigned)__builtin_ctz(fact);
@@ -167,12 +167,12 @@ static unsigned get_decision_fact_bit_index(enum decision_fact fact)
 
 const char *decision_fact_name(enum decision_fact fact)
 {
-    return facts[get_decision_fact_bit_index(fact)].name;
+    return facts[fact_index(fact)].name;
 }
 
 const char *decision_fact_meaning(enum decision_fact fact)
 {
-    return facts[get_decision_fact_bit_index(fact)].meaning;
+    return facts[fact_index(fact)].meaning;
 }
 
 const char *decision_operation_name(enum decision_operation operation)
@@ -180,7 +180,7 @@ const char *decision_operation_name(enum decision_operation operation)
     return operation_names[operation];
 }
 
-const char *decision_server_role_name(enum decision_server server)
+const char *decision_server_name(enum decision_server server)
 {
     return server_names[server];
 }

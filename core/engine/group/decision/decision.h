@@ -84,18 +84,18 @@ static inline bool decision_begins_operation(const struct decision_row *row)
     return row->operation != DECISION_WAIT && row->operation != DECISION_NOTIFY;
 }
 
-const struct decision_row *decision_table_rows(size_t *count);
+const struct decision_row *decision_rows(size_t *count);
 
-bool decision_are_facts_possible(unsigned facts);
+bool decision_is_possible(unsigned facts);
 
-/* Returns the one decision table row that matches `facts` (see decision_are_facts_possible). */
+/* Returns the one decision table row that matches `facts` (see decision_is_possible). */
 const struct decision_row *decision_find_row(unsigned facts);
 
 /* Return the display texts of facts, operations and servers, such as "busy". Never NULL. */
 const char *decision_fact_name(enum decision_fact fact);
 const char *decision_fact_meaning(enum decision_fact fact);
 const char *decision_operation_name(enum decision_operation operation);
-const char *decision_server_role_name(enum decision_server server); /* "" for DECISION_NOBODY */
+const char *decision_server_name(enum decision_server server); /* "" for DECISION_NOBODY */
 
 /* Formats the decision table as text of at most 80 columns. Like snprintf, writes at most `size`
  * bytes and returns the length needed. */

@@ -9,7 +9,7 @@
 #define TEXT_MAX 256
 
 /* Appends `text` word-wrapped, with all lines beginning at column `indent`. */
-static void append_word_wrapped_text(struct text_buffer *out, int indent, const char *text)
+static void append_wrapped(struct text_buffer *out, int indent, const char *text)
 {
     int column = indent;
 
@@ -17,14 +17,14 @@ static void append_word_wrapped_text(struct text_buffer *out, int indent, const 
         int len = (int)strcspn(text, " ");
 
         if (column > indent && column + 1 + len > COLUMNS) {
-            text_appendf_truncating(out, "\n%*s", indent, "");
+            text_append(out, "\n%*s", indent, "");
             column = indent;
         }
-        text_appendf_truncating(out, "%s%.*s", column > indent ? " " : "", len, text);
+        text_append(out, "%s%.*s", column > indent ? " " : "", len, text);
         column += len + (column > indent);
         text += len + (text[len] == ' ');
     }
-    text_appendf_truncating(out, "\n");
+    text_append(out, "\n");
 }
 
 /* Headings of the printed decision table: the conditions common to the rows from `first` on. */
@@ -41,8 +41,7 @@ static const struct {
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
-static void append_decision_table_row(
-    struct text_buffer *out, const struct decision_row *row, unsigned implied)
+static void append_row(struct text_buffer *out, const struct decision_row *row, unsigned implied)
 {
     char text[TEXT_MAX] = "";
     size_t used = 0;
@@ -58,12 +57,12 @@ static void append_decision_table_row(
                 i < DECISION_FACTS ? "" : "not ", decision_fact_name((enum decision_fact)bit));
         }
     }
-    text_appendf_truncating(
+    text_append(
         out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->operation),
-        decision_server_role_name(row->server));
-    append_word_wrapped_text(out, 24, text);
-    text_appendf_truncating(out, "     ");
-    append_word_wrapped_text(out, 5, row->why);
+        decision_server_name(row->server));
+    append_wrapped(out, 24, text);
+    text_append(out, "     ");
+    append_wrapped(out, 5, row->why);
 }
 
 size_t decision_print_text(char *buffer, size_t size)
@@ -73,25 +72,25 @@ size_t decision_print_text(char *buffer, size_t size)
     size_t count, i, section = 0;
     unsigned fact;
 
-    rows = decision_table_rows(&count);
-    append_word_wrapped_text(
+    rows = decision_rows(&count);
+    append_wrapped(
         &out, 0,
         "This table selects the next operation of a group. Exactly one row matches the current "
         "facts. Baton runs that row's operation, waits for it to end, and consults the table "
         "again. \"notify\" means: wait, and notify an operator.");
-    text_appendf_truncating(&out, "\nrow  operation          if\n");
+    text_append(&out, "\nrow  operation          if\n");
     for (i = 0; i < count; i++) {
         if (section < SECTIONS && rows[i].id >= sections[section].first) {
-            text_appendf_truncating(&out, "\n%s\n", sections[section++].text);
+            text_append(&out, "\n%s\n", sections[section++].text);
         }
-        append_decision_table_row(&out, &rows[i], sections[section - 1].excludes);
+        append_row(&out, &rows[i], sections[section - 1].excludes);
     }
-    text_appendf_truncating(
+    text_append(
         &out, "\n"
               "What the facts mean. The active node is the node with the latest grant.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
-        text_appendf_truncating(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
-        append_word_wrapped_text(&out, 14, decision_fact_meaning((enum decision_fact)fact));
+        text_append(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
+        append_wrapped(&out, 14, decision_fact_meaning((enum decision_fact)fact));
     }
     return out.len;
 }

@@ -58,7 +58,7 @@ static bool is_move_requested(const struct situation *now)
 }
 
 /* Returns the server that should run the service now, or GROUP_NOBODY. */
-static int choose_server_to_run_service(const struct situation *now)
+static int choose_server(const struct situation *now)
 {
     bool unhealthy = now->owner != GROUP_NOBODY && now->server[now->owner].unhealthy;
     int best;
@@ -82,7 +82,7 @@ static int choose_server_to_run_service(const struct situation *now)
 }
 
 /* Returns true if another server serves already, or could serve once `blocker` is fenced. */
-static bool can_another_server_serve(const struct situation *now, int blocker)
+static bool has_alternative(const struct situation *now, int blocker)
 {
     for (int i = 0; i < now->n_servers; i++) {
         bool runs = now->server[i].seen && !now->server[i].clear;
@@ -101,7 +101,7 @@ static bool is_fence_allowed(const struct situation *now, const struct situation
 
     if (!now->may_fence || now->paused || node == GROUP_NOBODY ||
         node == facts->server[DECISION_NEXT] || !(now->server[node].silent || node == now->stuck) ||
-        !can_another_server_serve(now, node)) {
+        !has_alternative(now, node)) {
         return false;
     }
     if ((facts->set & DECISION_SERVES) == 0) {
@@ -112,7 +112,7 @@ static bool is_fence_allowed(const struct situation *now, const struct situation
                                               : now->server[now->owner].unhealthy;
 }
 
-static enum decision_fact classify_owner_service_state(const struct situation *now, int owner)
+static enum decision_fact classify_owner(const struct situation *now, int owner)
 {
     if (owner == GROUP_NOBODY && now->elsewhere) {
         return DECISION_UNSEEN;
@@ -126,23 +126,21 @@ static enum decision_fact classify_owner_service_state(const struct situation *n
     return now->server[owner].serves ? DECISION_SERVES : DECISION_PARTIAL;
 }
 
-static void set_fact_flag_if(struct situation_facts *facts, enum decision_fact fact, bool is_true)
+static void set_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
 {
     facts->set |= is_true ? (unsigned)fact : 0;
 }
 
 /* Returns true if server `a` should be stopped before server `b`, which has the higher priority. */
-static bool has_higher_stop_priority(
-    const struct situation_server *a, const struct situation_server *b)
+static bool stops_before(const struct situation_server *a, const struct situation_server *b)
 {
     return b->stop_backs_off || (a->newcomer && !a->stop_backs_off && !b->newcomer);
 }
 
 /* Sets the facts about the owner, and about the other servers that may run the service. */
-static void compute_facts_on_running_servers(
-    const struct situation *now, int owner, struct situation_facts *facts)
+static void set_running_facts(const struct situation *now, int owner, struct situation_facts *facts)
 {
-    facts->set = classify_owner_service_state(now, owner);
+    facts->set = classify_owner(now, owner);
     for (int i = 0; i < DECISION_SERVERS; i++) {
         facts->server[i] = GROUP_NOBODY;
     }
@@ -152,18 +150,16 @@ static void compute_facts_on_running_servers(
         int *first = &facts->server[seen ? DECISION_OTHER_ONE : DECISION_HIDDEN_ONE];
 
         if (i != owner && !now->server[i].clear) {
-            set_fact_flag_if(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
-            set_fact_flag_if(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
-            if (*first == GROUP_NOBODY ||
-                has_higher_stop_priority(&now->server[i], &now->server[*first])) {
+            set_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
+            set_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
+            if (*first == GROUP_NOBODY || stops_before(&now->server[i], &now->server[*first])) {
                 *first = i;
             }
         }
     }
 }
 
-static int find_candidate_server_to_fence(
-    const struct situation *now, const struct situation_facts *facts)
+static int find_fence_candidate(const struct situation *now, const struct situation_facts *facts)
 {
     if (facts->server[DECISION_HIDDEN_ONE] != GROUP_NOBODY) {
         return facts->server[DECISION_HIDDEN_ONE];
@@ -176,7 +172,7 @@ static int find_candidate_server_to_fence(
 
 /* Returns true if a failing owner still counts as serving, as during a service reload. There is no
  * grace period if a repair is proposed, or another server runs the service (a manual move). */
-static bool is_owner_in_grace_period(const struct situation *now)
+static bool is_in_grace_period(const struct situation *now)
 {
     for (int i = 0; i < now->n_servers; i++) {
         if (i != now->owner && now->server[i].seen && !now->server[i].clear) {
@@ -186,41 +182,41 @@ static bool is_owner_in_grace_period(const struct situation *now)
     return now->owner != GROUP_NOBODY && now->server[now->owner].in_grace && !now->repair;
 }
 
-static void compute_decision_table_facts(const struct situation *now, struct situation_facts *facts)
+static void compute_facts(const struct situation *now, struct situation_facts *facts)
 {
     int *server = facts->server;
 
-    compute_facts_on_running_servers(now, now->owner, facts);
+    set_running_facts(now, now->owner, facts);
     if (now->recorded && (facts->set & DECISION_UNSEEN) != 0 &&
         (facts->set & DECISION_OTHER) != 0) {
         /* The service may have been moved by hand: a running server outranks the journal. */
-        compute_facts_on_running_servers(now, GROUP_NOBODY, facts);
+        set_running_facts(now, GROUP_NOBODY, facts);
     }
-    server[DECISION_NEXT] = choose_server_to_run_service(now);
-    server[DECISION_IN_THE_WAY] = find_candidate_server_to_fence(now, facts);
-    set_fact_flag_if(facts, DECISION_UNSURE, now->unsure);
-    set_fact_flag_if(facts, DECISION_PAUSED, now->paused);
-    set_fact_flag_if(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
-    set_fact_flag_if(
+    server[DECISION_NEXT] = choose_server(now);
+    server[DECISION_IN_THE_WAY] = find_fence_candidate(now, facts);
+    set_fact(facts, DECISION_UNSURE, now->unsure);
+    set_fact(facts, DECISION_PAUSED, now->paused);
+    set_fact(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
+    set_fact(
         facts, DECISION_AWAY,
         server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_OWNER]);
-    set_fact_flag_if(
+    set_fact(
         facts, DECISION_ASK,
         now->needs_approval && (facts->set & DECISION_AWAY) != 0 &&
             server[DECISION_NEXT] != now->home);
-    set_fact_flag_if(
+    set_fact(
         facts, DECISION_REPAIRABLE,
         now->repair && (facts->set & (DECISION_SERVES | DECISION_PARTIAL)) != 0);
-    set_fact_flag_if(facts, DECISION_FENCEABLE, is_fence_allowed(now, facts));
+    set_fact(facts, DECISION_FENCEABLE, is_fence_allowed(now, facts));
     /* An operation on an unresponsive server that can be fenced does not make the group busy. */
-    set_fact_flag_if(
+    set_fact(
         facts, DECISION_BUSY,
         now->busy && ((facts->set & DECISION_FENCEABLE) == 0 ||
                       server[DECISION_IN_THE_WAY] != now->busy_server));
 }
 
 /* Returns the special case (such as a failed stop) that applies to `node`, or 0. */
-static unsigned find_node_specific_decision_input(
+static unsigned find_special_case(
     const struct situation *now, const struct situation_facts *facts,
     const struct decision_row *row, int node)
 {
@@ -255,18 +251,18 @@ const struct decision_row *situation_find_decision(
 {
     const struct decision_row *row;
 
-    if (is_owner_in_grace_period(now)) {
+    if (is_in_grace_period(now)) {
         struct situation lenient = *now;
 
         lenient.server[now->owner].seen = lenient.server[now->owner].serves = true;
         lenient.server[now->owner].clear = false;
-        compute_decision_table_facts(&lenient, facts);
+        compute_facts(&lenient, facts);
     } else {
-        compute_decision_table_facts(now, facts);
+        compute_facts(now, facts);
     }
     row = decision_find_row(facts->set);
     for (int i = 0; i < now->n_servers; i++) {
-        unsigned fact = find_node_specific_decision_input(now, facts, row, i);
+        unsigned fact = find_special_case(now, facts, row, i);
 
         if (fact != 0) {
             facts->set |= fact;

@@ -3,7 +3,7 @@
 
 /* Returns the most preferred healthy node other than `except`, or GROUP_NOBODY. A node that can't
  * become the owner now, such as a peer that declined the last move, is the last choice. */
-int admission_find_best_target(const struct group *g, int except)
+int admission_find_target(const struct group *g, int except)
 {
     int i, declined = GROUP_NOBODY;
 
@@ -19,18 +19,18 @@ int admission_find_best_target(const struct group *g, int except)
     return declined;
 }
 
-enum baton_err admission_check_group_can_move(
+enum baton_err admission_check_group(
     const struct group *g, bool by_operator, struct baton_error *error)
 {
 
     if (g->paused) {
         return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
     }
-    if (blocked_is_caused_by_daemon_fault(g->blocked) || g->blocked == GROUP_BLOCKED_SPLIT_BRAIN ||
+    if (blocked_is_daemon_fault(g->blocked) || g->blocked == GROUP_BLOCKED_SPLIT_BRAIN ||
         (g->blocked == GROUP_BLOCKED_ASK && !by_operator)) {
         return baton_fail(
-            error, BATON_REFUSED, "the group is blocked (%s): %s",
-            group_blocked_reason_name(g->blocked), g->blocked_why);
+            error, BATON_REFUSED, "the group is blocked (%s): %s", group_blocked_name(g->blocked),
+            g->blocked_why);
     }
     if (g->phase == GROUP_SETTLING) {
         return baton_fail(
@@ -40,10 +40,9 @@ enum baton_err admission_check_group_can_move(
     return BATON_OK;
 }
 
-enum baton_err group_check_move_allowed(
-    const struct group *g, bool by_operator, struct baton_error *error)
+enum baton_err group_check_move(const struct group *g, bool by_operator, struct baton_error *error)
 {
-    if (admission_check_group_can_move(g, by_operator, error) != BATON_OK) {
+    if (admission_check_group(g, by_operator, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->intent.kind != GROUP_MOVE_NONE) {
@@ -61,7 +60,7 @@ enum baton_err group_check_move_allowed(
 }
 
 /* Checks that the decision table would make the move. Operators skip a failed stop's back-off. */
-enum baton_err admission_check_move_is_feasible(
+enum baton_err admission_check_intent(
     const struct group *g, struct group_intent intent, struct baton_error *error)
 {
     const struct group_node *target = &g->node[intent.target];
@@ -73,7 +72,7 @@ enum baton_err admission_check_move_is_feasible(
     if (g->ownership->admit(g, intent.target, intent.by_operator, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    facts_gather_decision_inputs(g, &intent, &now);
+    facts_gather(g, &intent, &now);
     for (int i = 0; intent.by_operator && i < g->n_nodes; i++) {
         now.server[i].stop_backs_off = false;
         now.stuck = GROUP_NOBODY;
@@ -88,12 +87,12 @@ enum baton_err admission_check_move_is_feasible(
     if (node != GROUP_NOBODY) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not confirmed stopped: %s", g->node[node].name,
-            node_why_stop_is_unconfirmed(g, node));
+            node_unconfirmed_reason(g, node));
     }
     if (!now.server[intent.target].seen) {
         return baton_fail(
             error, BATON_REFUSED, "%s can't be reached: %s", target->name,
-            node_why_stop_is_unconfirmed(g, intent.target));
+            node_unconfirmed_reason(g, intent.target));
     }
     if (g->now_ms < g->recovery_ms) {
         return baton_fail(
@@ -107,10 +106,10 @@ enum baton_err admission_check_move_is_feasible(
 
 int64_t group_start_backoff_ms(int fails)
 {
-    return compute_exponential_backoff_ms(GROUP_RETRY_START_MS, 2, fails, GROUP_RETRY_START_MAX_MS);
+    return group_backoff_ms(GROUP_RETRY_START_MS, 2, fails, GROUP_RETRY_START_MAX_MS);
 }
 
-static enum baton_err refuse_if_in_start_backoff(
+static enum baton_err check_start_backoff(
     const struct group *g, int node, struct baton_error *error)
 {
     const struct group_node *n = &g->node[node];
@@ -134,24 +133,22 @@ int group_count_recent_failovers(const struct group *group)
     return count;
 }
 
-int64_t group_move_rate_limit_end_ms(const struct group *group)
+int64_t group_earliest_move_ms(const struct group *group)
 {
     int moves = group_count_recent_failovers(group);
 
     return group->moved_ms +
-           (moves < 3 ? 0
-                      : compute_exponential_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
+           (moves < 3 ? 0 : group_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
 }
 
 /* Delays a move off a serving node after frequent failovers. A node whose service probes or
  * requirements fail is left at once, unless the target has just failed too: a probe may be
  * wrong. */
-static enum baton_err refuse_if_moving_too_often(
-    const struct group *g, int to, struct baton_error *error)
+static enum baton_err check_move_rate(const struct group *g, int to, struct baton_error *error)
 {
-    int64_t until_ms = group_move_rate_limit_end_ms(g);
-    bool well = g->owner != GROUP_NOBODY && node_is_serving_clients(g, g->owner) &&
-                !facts_has_unmet_required_probe(g, g->owner);
+    int64_t until_ms = group_earliest_move_ms(g);
+    bool well = g->owner != GROUP_NOBODY && node_is_serving(g, g->owner) &&
+                !facts_has_unmet_requirement(g, g->owner);
 
     if (!well && until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
         until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
@@ -159,7 +156,7 @@ static enum baton_err refuse_if_moving_too_often(
     if (g->owner == GROUP_NOBODY || !node_runs_all_resources(g, g->owner) ||
         g->now_ms >= until_ms ||
         (!well && (g->node[g->owner].proven || !g->node[to].given_up ||
-                   facts_do_service_health_probes_pass(g, to) == GROUP_YES))) {
+                   facts_service_health(g, to) == GROUP_YES))) {
         return BATON_OK;
     }
     return baton_fail(
@@ -170,11 +167,10 @@ static enum baton_err refuse_if_moving_too_often(
         g->name);
 }
 
-static enum baton_err check_failover_allowed(
-    const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_failover(const struct group *g, int node, struct baton_error *error)
 {
     if (g->owner != GROUP_NOBODY && g->node[g->owner].state == FSM_ACTIVE &&
-        !group_is_move_requested_by_alert(g, node, FSM_PROMOTE)) {
+        !group_alert_requests_move(g, node, FSM_PROMOTE)) {
         return baton_fail(
             error, BATON_REFUSED, "%s is Active and healthy: there is nothing to fail over from",
             g->node[g->owner].name);
@@ -189,8 +185,7 @@ static enum baton_err check_failover_allowed(
     return BATON_OK;
 }
 
-static enum baton_err check_failback_allowed(
-    const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_failback(const struct group *g, int node, struct baton_error *error)
 {
     if (g->owner == GROUP_NOBODY) {
         return baton_fail(
@@ -202,13 +197,13 @@ static enum baton_err check_failback_allowed(
             "the last planned move failed: the next try is in %lld s at the earliest",
             seconds_until(g, g->failback_after_ms));
     }
-    return alert_refuse_failback_if_alarm_open(g, node, error);
+    return alert_check_failback(g, node, error);
 }
 
 /* Returns true if the unhealthy `node` may take over as a last resort: no node is healthy, the
  * owner has been unhealthy for a while, and `node` is reachable and meets all requirements. If only
  * the owner's service probes fail, those probes must not fail on `node` too. */
-static bool is_last_resort_target(const struct group *g, int node)
+static bool is_last_resort(const struct group *g, int node)
 {
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     struct situation now;
@@ -216,66 +211,64 @@ static bool is_last_resort_target(const struct group *g, int node)
 
     if (owner == NULL || owner->healthy != GROUP_NO ||
         g->now_ms - owner->health_since_ms < GROUP_LEAVE_MS ||
-        admission_find_best_target(g, g->owner) != GROUP_NOBODY) {
+        admission_find_target(g, g->owner) != GROUP_NOBODY) {
         return false;
     }
-    facts_gather_decision_inputs(g, &g->intent, &now);
+    facts_gather(g, &g->intent, &now);
     return there->seen && !there->lacks && !there->maintenance &&
-           (!now.server[g->owner].serves ||
-            (facts_do_service_health_probes_pass(g, g->owner) == GROUP_NO &&
-             facts_do_service_health_probes_pass(g, node) != GROUP_NO));
+           (!now.server[g->owner].serves || (facts_service_health(g, g->owner) == GROUP_NO &&
+                                             facts_service_health(g, node) != GROUP_NO));
 }
 
-enum baton_err group_check_node_may_take_over(
+enum baton_err group_check_takeover(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error)
 {
     const struct group_node *n = &group->node[node];
     const struct fsm_row *row;
     struct baton_error refused;
     enum group_move_kind kind = event == FSM_PROMOTE ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK;
-    unsigned facts = node_get_transition_conditions(group, node) | FSM_IDLE;
+    unsigned facts = node_conditions(group, node) | FSM_IDLE;
     bool last;
 
     if (group->ownership->decides(group, node, error) != BATON_OK ||
-        group_check_move_allowed(group, false, error) != BATON_OK) {
+        group_check_move(group, false, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (node == group->owner) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
-    last = n->healthy != GROUP_YES && event == FSM_PROMOTE && is_last_resort_target(group, node);
+    last = n->healthy != GROUP_YES && event == FSM_PROMOTE && is_last_resort(group, node);
     if (n->healthy != GROUP_YES && !last) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
             n->healthy == GROUP_NO ? "not healthy" : "of unknown health", n->health_why);
     }
-    if ((event == FSM_PROMOTE ? check_failover_allowed
-                              : check_failback_allowed)(group, node, error) != BATON_OK ||
-        refuse_if_moving_too_often(group, node, error) != BATON_OK ||
-        refuse_if_in_start_backoff(group, node, error) != BATON_OK ||
+    if ((event == FSM_PROMOTE ? check_failover : check_failback)(group, node, error) != BATON_OK ||
+        check_move_rate(group, node, error) != BATON_OK ||
+        check_start_backoff(group, node, error) != BATON_OK ||
         (!group->shadow &&
-         admission_check_move_is_feasible(
-             group, (struct group_intent){kind, node, false, false}, error) != BATON_OK)) {
+         admission_check_intent(group, (struct group_intent){kind, node, false, false}, error) !=
+             BATON_OK)) {
         return BATON_REFUSED;
     }
     facts |= (event == FSM_PROMOTE ? FSM_OWNER_GONE : 0u) | (last ? FSM_FORCED : 0u);
     if (fsm_find_transition(n->state, event, facts, &row, &refused) != BATON_OK) {
         return baton_fail(error, BATON_REFUSED, "%s: %s", n->name, refused.text);
     }
-    if (shadow_is_already_reported(group, kind, node, 0)) {
+    if (shadow_is_reported(group, kind, node, 0)) {
         return baton_fail(
             error, BATON_REFUSED, "shadow mode moves nothing, and this move was already reported");
     }
     return BATON_OK;
 }
 
-enum baton_err group_check_remediation_allowed(
+enum baton_err group_check_remediation(
     const struct group *group, int node, int remediation, struct baton_error *error)
 {
     const struct group_remediation_rules *rules = &group->rules.remediation[remediation];
     const struct group_node *n = &group->node[node];
 
-    if (group_check_move_allowed(group, true, error) != BATON_OK) {
+    if (group_check_move(group, true, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (!group->node[node].managed) {
@@ -299,7 +292,7 @@ enum baton_err group_check_remediation_allowed(
         (node != group->owner || operation_is_on_node(group, node))) {
         return baton_fail(error, BATON_REFUSED, "another remediation is under way");
     }
-    if (shadow_is_already_reported(group, GROUP_MOVE_REMEDIATION, node, remediation)) {
+    if (shadow_is_reported(group, GROUP_MOVE_REMEDIATION, node, remediation)) {
         return baton_fail(
             error, BATON_REFUSED,
             "shadow mode runs no remediation, and this one was already reported");
@@ -308,7 +301,7 @@ enum baton_err group_check_remediation_allowed(
 }
 
 /* A repair must not stop resources that could not be started again, or abandon a running start. */
-enum baton_err admission_check_repair_is_safe(const struct group *g, struct baton_error *error)
+enum baton_err admission_check_repair(const struct group *g, struct baton_error *error)
 {
     const struct group_remediation_rules *rules = &g->rules.remediation[g->repair.remediation];
     int node = g->repair.node;
@@ -316,7 +309,7 @@ enum baton_err admission_check_repair_is_safe(const struct group *g, struct bato
     struct situation_facts facts;
     struct situation now;
 
-    facts_gather_decision_inputs(g, &g->intent, &now);
+    facts_gather(g, &g->intent, &now);
     row = situation_find_decision(&now, &facts);
     if (row->operation != DECISION_REPAIR) {
         return baton_fail(error, BATON_REFUSED, "%s", row->why);
@@ -325,8 +318,8 @@ enum baton_err admission_check_repair_is_safe(const struct group *g, struct bato
         (facts.set & (DECISION_HIDDEN | DECISION_OTHER)) != 0) {
         return baton_fail(error, BATON_REFUSED, "another node might be running the service");
     }
-    if (rules->restarts && (now.server[node].lacks ||
-                            group_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0)) {
+    if (rules->restarts &&
+        (now.server[node].lacks || group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0)) {
         return baton_fail(
             error, BATON_REFUSED,
             "a requirement of the service has failed on %s, or a resource is still starting",

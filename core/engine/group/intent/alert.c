@@ -53,26 +53,26 @@ static void remove_expired_alerts(struct group *g)
 }
 
 /* Returns true if the alarm began, or may have begun, before the last change of owner. */
-static bool does_alarm_predate_last_move(const struct group *g, int64_t began_ms, bool named)
+static bool predates_last_move(const struct group *g, int64_t began_ms, bool named)
 {
     return g->moved_ms != INT64_MIN && began_ms <= g->moved_ms + (named ? 0 : LATE_MS);
 }
 
-static bool alert_name_equals(const struct group_alert *alert, const char *name)
+static bool has_name(const struct group_alert *alert, const char *name)
 {
     return strncmp(alert->name, name, sizeof alert->name - 1) == 0;
 }
 
 /* Finds the open alarm that the event names. An alarm restored from the journal matches by node. */
-static struct group_alert *alert_find(struct group_alerts *a, const struct group_event *ev)
+static struct group_alert *find_alert(struct group_alerts *a, const struct group_event *ev)
 {
     struct group_alert *found = NULL;
 
     for (int i = 0; i < a->count; i++) {
         struct group_alert *alert = &a->alert[i];
 
-        if (alert->node == ev->u.alert.node && (alert_name_equals(alert, ev->u.alert.name) ||
-                                                (found == NULL && alert->name[0] == '\0'))) {
+        if (alert->node == ev->u.alert.node &&
+            (has_name(alert, ev->u.alert.name) || (found == NULL && alert->name[0] == '\0'))) {
             found = alert;
         }
     }
@@ -96,11 +96,10 @@ const struct group_alert *group_find_open_alert(const struct group *group, int n
 
 /* Adds or refreshes the event's alarm, and returns it. An alarm that names no node applies to the
  * node that owned the group when the alarm began, if that is known. */
-static struct group_alert add_or_refresh_alert(
-    struct group *g, const struct group_event *ev, bool *repeated)
+static struct group_alert open_alert(struct group *g, const struct group_event *ev, bool *repeated)
 {
     struct group_alerts *a = &g->alerts;
-    struct group_alert *known = alert_find(a, ev),
+    struct group_alert *known = find_alert(a, ev),
                        alert = known != NULL ? *known : (struct group_alert){0};
     int64_t since_ms = ev->u.alert.since_ms < g->now_ms ? ev->u.alert.since_ms : g->now_ms;
 
@@ -109,9 +108,9 @@ static struct group_alert add_or_refresh_alert(
     if (!*repeated) {
         alert.node = ev->u.alert.node;
         alert.began_ms = since_ms == INT64_MIN ? g->now_ms : since_ms;
-        alert.about = alert.node != GROUP_NOBODY                               ? alert.node
-                      : does_alarm_predate_last_move(g, alert.began_ms, false) ? GROUP_NOBODY
-                                                                               : g->owner;
+        alert.about = alert.node != GROUP_NOBODY                     ? alert.node
+                      : predates_last_move(g, alert.began_ms, false) ? GROUP_NOBODY
+                                                                     : g->owner;
     }
     SET_TEXT(alert.name, ev->u.alert.name);
     SET_TEXT(alert.by, ev->u.alert.by);
@@ -137,7 +136,7 @@ static int close_alerts(struct group *g, const struct group_event *ev)
 
     for (i = a->count - 1; i >= 0; i--) {
         const struct group_alert *alert = &a->alert[i];
-        bool named = name[0] == '\0' || alert->name[0] == '\0' || alert_name_equals(alert, name);
+        bool named = name[0] == '\0' || alert->name[0] == '\0' || has_name(alert, name);
 
         if (named && (alert->node == ev->u.alert.node ||
                       (ev->u.alert.node == GROUP_NOBODY && name[0] == '\0'))) {
@@ -152,11 +151,11 @@ static int close_alerts(struct group *g, const struct group_event *ev)
 }
 
 /* Restores the open alarms after a restart. The journal has only their nodes and times. */
-void alert_restore_open_alarms(struct group *g, const struct group_setup *setup)
+void alert_restore(struct group *g, const struct group_setup *setup)
 {
     for (int i = 0; i <= GROUP_NODES_MAX; i++) {
         int64_t wall_ms = setup->memory.alert_wall_ms[i];
-        int64_t at_ms = group_wall_time_to_monotonic_ms(setup, wall_ms);
+        int64_t at_ms = group_to_monotonic_ms(setup, wall_ms);
         int node = i < GROUP_NODES_MAX ? i : GROUP_NOBODY;
 
         if (node < g->n_nodes && wall_ms > 0 && g->now_ms - at_ms < GROUP_ALERT_MS &&
@@ -171,7 +170,7 @@ void alert_restore_open_alarms(struct group *g, const struct group_setup *setup)
 }
 
 /* Returns the name of the event's journal note, from which alarms are restored at a restart. */
-static const char *choose_alarm_journal_label(const struct group *g, const struct group_event *ev)
+static const char *choose_note_name(const struct group *g, const struct group_event *ev)
 {
     if (!ev->u.alert.down && ev->u.alert.node == GROUP_NOBODY && ev->u.alert.name[0] == '\0') {
         return "all-clear";
@@ -184,7 +183,7 @@ static const char *choose_alarm_journal_label(const struct group *g, const struc
     return "alert-clear";
 }
 
-enum group_answer group_parse_alarm_journal_note(const char *name, bool *all)
+enum group_answer group_parse_alert_note(const char *name, bool *all)
 {
     *all = strcmp(name, "all-clear") == 0;
     return strcmp(name, "alert") == 0                 ? GROUP_YES
@@ -192,12 +191,12 @@ enum group_answer group_parse_alarm_journal_note(const char *name, bool *all)
                                                       : GROUP_UNSURE;
 }
 
-void alert_cancel_move_request(struct group *g)
+void alert_cancel_move(struct group *g)
 {
     g->alerts.wants = GROUP_MOVE_NONE;
 }
 
-bool group_is_move_requested_by_alert(const struct group *group, int node, enum fsm_event event)
+bool group_alert_requests_move(const struct group *group, int node, enum fsm_event event)
 {
     const struct group_alerts *a = &group->alerts;
 
@@ -215,8 +214,7 @@ bool group_is_move_requested_by_alert(const struct group *group, int node, enum 
 }
 
 /* Refuses a failback to a node with an open alarm, if the policy lets alarms cause failovers. */
-enum baton_err alert_refuse_failback_if_alarm_open(
-    const struct group *g, int node, struct baton_error *error)
+enum baton_err alert_check_failback(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_alert *alert = group_find_open_alert(g, node);
 
@@ -239,18 +237,18 @@ __attribute__((format(printf, 3, 4))) static void set_alert_answer(
     to->end = end;
 }
 
-static void request_move_for_alarm(
+static void request_move(
     struct group *g, struct group_alert_answer *to, enum group_move_kind kind, int node)
 {
     struct baton_error error = {BATON_OK, ""};
 
-    alert_cancel_move_request(g);
+    alert_cancel_move(g);
     if (g->paused) {
         set_alert_answer(to, GROUP_ALERT_REFUSED, "the group is paused: %.200s", g->paused_why);
     } else if (g->blocked != GROUP_BLOCKED_NONE) {
         set_alert_answer(
             to, GROUP_ALERT_REFUSED, "the group is blocked (%s): %.180s",
-            group_blocked_reason_name(g->blocked), g->blocked_why);
+            group_blocked_name(g->blocked), g->blocked_why);
     } else if (g->ownership->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
         set_alert_answer(
             to, GROUP_ALERT_NOTHING, "%.150s: send alarms to the batond of every node", error.text);
@@ -263,7 +261,7 @@ static void request_move_for_alarm(
     }
 }
 
-static void request_failover_if_alarm_applies(
+static void request_failover(
     struct group *g, const struct group_alert *alert, bool repeated, struct group_alert_answer *to)
 {
     const char *owner = group_node_name(g, g->owner);
@@ -279,7 +277,7 @@ static void request_failover_if_alarm_applies(
             owner, group_node_name(g, alert->node));
     } else if (g->intent.kind == GROUP_MOVE_FAILOVER && g->intent.target != g->owner) {
         set_alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", owner);
-    } else if (does_alarm_predate_last_move(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
+    } else if (predates_last_move(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
         set_alert_answer(
             to, GROUP_ALERT_NOTHING, "the alarm dates from before the last move, to %s", owner);
     } else if (alert->node == GROUP_NOBODY && repeated) {
@@ -288,22 +286,22 @@ static void request_failover_if_alarm_applies(
             "the alarm is a repeat: an alarm that names no server causes only one failover until "
             "it is cleared");
     } else {
-        request_move_for_alarm(g, to, GROUP_MOVE_FAILOVER, g->owner);
+        request_move(g, to, GROUP_MOVE_FAILOVER, g->owner);
     }
 }
 
-static void request_failback_on_all_clear(
+static void request_failback(
     struct group *g, const struct group_event *ev, struct group_alert_answer *to)
 {
     int node = ev->u.alert.node, about = node != GROUP_NOBODY ? node : 0;
     const struct group_alert *remaining =
         node != GROUP_NOBODY ? group_find_open_alert(g, node) : NULL;
-    bool old = ev->u.alert.since_ms != INT64_MIN &&
-               does_alarm_predate_last_move(g, ev->u.alert.since_ms, true);
+    bool old =
+        ev->u.alert.since_ms != INT64_MIN && predates_last_move(g, ev->u.alert.since_ms, true);
 
     if (g->alerts.wants == GROUP_MOVE_FAILOVER &&
         group_find_open_alert(g, g->alerts.wants_node) == NULL) {
-        alert_cancel_move_request(g);
+        alert_cancel_move(g);
     }
     if (!g->rules.alert_failback) {
         set_alert_answer(
@@ -325,11 +323,11 @@ static void request_failback_on_all_clear(
             to, GROUP_ALERT_NOTHING, "the all-clear dates from before the last move, to %s",
             group_node_name(g, g->owner));
     } else {
-        request_move_for_alarm(g, to, GROUP_MOVE_FAILBACK, node);
+        request_move(g, to, GROUP_MOVE_FAILBACK, node);
     }
 }
 
-static void format_alert_summary(struct group *g, const struct group_event *ev)
+static void format_summary(struct group *g, const struct group_event *ev)
 {
     const char *name = ev->u.alert.name, *text = ev->u.alert.text;
     bool service = ev->u.alert.node == GROUP_NOBODY;
@@ -353,18 +351,18 @@ void alert_handle_event(struct group *g, struct group_effects *fx, const struct 
 
     memset(to, 0, sizeof *to);
     remove_expired_alerts(g);
-    format_alert_summary(g, ev);
+    format_summary(g, ev);
     if (ev->u.alert.down) {
         bool repeated;
-        struct group_alert alert = add_or_refresh_alert(g, ev, &repeated);
+        struct group_alert alert = open_alert(g, ev, &repeated);
 
         to->changed = !repeated;
         to->about = alert.about;
-        request_failover_if_alarm_applies(g, &alert, repeated, to);
+        request_failover(g, &alert, repeated, to);
     } else {
         to->changed = close_alerts(g, ev) > 0;
         to->about = ev->u.alert.node;
-        request_failback_on_all_clear(g, ev, to);
+        request_failback(g, ev, to);
     }
     SET_TEXT(g->alerts.done, to->text);
     g->alerts.heard_ms = g->now_ms;
@@ -372,11 +370,11 @@ void alert_handle_event(struct group *g, struct group_effects *fx, const struct 
         return; /* Repeated alarms are not recorded, since they would fill the history. */
     }
     FORMAT_TEXT(text, "%.165s; %.85s", g->alerts.summary, to->text);
-    effects_add_journal_note(g, fx, ev->u.alert.node, choose_alarm_journal_label(g, ev), text);
+    effects_add_note(g, fx, ev->u.alert.node, choose_note_name(g, ev), text);
     effects_add_notice(fx, GROUP_NOTICE_ALERT, ev->u.alert.node, "%s", text);
 }
 
-void alert_cancel_move_if_owner_changed(struct group *g)
+void alert_track_owner(struct group *g)
 {
     if (g->owner == GROUP_NOBODY || g->owner == g->moved_to) {
         return;
@@ -385,10 +383,10 @@ void alert_cancel_move_if_owner_changed(struct group *g)
         g->moved_ms = g->now_ms;
     }
     g->moved_to = g->owner;
-    alert_cancel_move_request(g);
+    alert_cancel_move(g);
 }
 
-void alert_expire_move_request(struct group *g, struct group_effects *fx)
+void alert_expire_move(struct group *g, struct group_effects *fx)
 {
     char text[GROUP_TEXT_MAX];
 
@@ -398,8 +396,8 @@ void alert_expire_move_request(struct group *g, struct group_effects *fx)
     FORMAT_TEXT(
         text, "the alarm led to no %s within %d min: %.200s", group_move_kind_name(g->alerts.wants),
         (int)(GROUP_WANTED_MS / 60000), g->alerts.why);
-    alert_cancel_move_request(g);
-    effects_add_journal_note(g, fx, GROUP_NOBODY, "alert-end", text);
+    alert_cancel_move(g);
+    effects_add_note(g, fx, GROUP_NOBODY, "alert-end", text);
     effects_add_notice(fx, GROUP_NOTICE_ALERT, GROUP_NOBODY, "%s", text);
 }
 

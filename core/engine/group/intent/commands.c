@@ -2,16 +2,16 @@
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
 
-enum baton_err commands_handle_proposed_move(
+enum baton_err commands_propose_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
     int node = ev->u.propose.node;
     bool promote = ev->u.propose.on == FSM_PROMOTE;
-    enum baton_err err = group_check_node_may_take_over(g, node, ev->u.propose.on, error);
+    enum baton_err err = group_check_takeover(g, node, ev->u.propose.on, error);
 
-    if (err == BATON_OK && promote && facts_is_approval_required(g) && node != g->home) {
-        blocked_block_until_approved(g, fx, node);
+    if (err == BATON_OK && promote && facts_needs_approval(g) && node != g->home) {
+        blocked_await_approval(g, fx, node);
         err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }
     if (err != BATON_OK) {
@@ -29,19 +29,18 @@ enum baton_err commands_handle_proposed_move(
                               false},
         ev->u.propose.why);
     if (g->alerts.wants == g->intent.kind) {
-        alert_cancel_move_request(g);
+        alert_cancel_move(g);
     }
     return BATON_OK;
 }
 
-enum baton_err commands_queue_policy_repair_if_safe(
+enum baton_err commands_propose_repair(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     g->repair = (struct group_repair){ev->u.remediation.why, ev->u.remediation.node,
                                       ev->u.remediation.remediation};
-    if (group_check_remediation_allowed(g, g->repair.node, g->repair.remediation, error) !=
-            BATON_OK ||
-        admission_check_repair_is_safe(g, error) != BATON_OK) {
+    if (group_check_remediation(g, g->repair.node, g->repair.remediation, error) != BATON_OK ||
+        admission_check_repair(g, error) != BATON_OK) {
         g->repair.why = NULL;
         return BATON_REFUSED;
     }
@@ -66,8 +65,8 @@ static enum baton_err begin_operator_move(
             error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (admission_check_move_is_feasible(
-            g, (struct group_intent){kind, node, true, fences}, error) != BATON_OK) {
+    if (admission_check_intent(g, (struct group_intent){kind, node, true, fences}, error) !=
+        BATON_OK) {
         return BATON_REFUSED;
     }
     if ((n->healthy != GROUP_YES || n->state != FSM_STANDBY) && !force) {
@@ -87,17 +86,16 @@ static enum baton_err begin_operator_move(
     }
     intent_begin_move(g, fx, (struct group_intent){kind, node, true, fences}, why);
     if (g->blocked == GROUP_BLOCKED_ASK) {
-        blocked_unblock_group(g, fx, why);
+        blocked_clear(g, fx, why);
     }
 
-    override_pin_forced_node(g, fx, node);
+    override_pin_node(g, fx, node);
     return BATON_OK;
 }
 
 /* Refuses a move for lack of a healthy target. Names a node whose health is still unknown, as is
  * common soon after start-up. */
-static enum baton_err fail_with_no_healthy_node_error(
-    const struct group *g, struct baton_error *error)
+static enum baton_err refuse_no_target(const struct group *g, struct baton_error *error)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != g->owner && g->node[i].healthy == GROUP_UNSURE) {
@@ -111,20 +109,20 @@ static enum baton_err fail_with_no_healthy_node_error(
 }
 
 /* Executes a failover or failback command, which may interrupt a long-running start or repair. */
-static enum baton_err execute_move_command(
+static enum baton_err execute_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    bool interrupts = operation_is_on_node(g, g->owner) && step_is_starting_resource(g) &&
+    bool interrupts = operation_is_on_node(g, g->owner) && step_starts_resource(g) &&
                       node != g->owner && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
-    enum baton_err err = interrupts ? admission_check_group_can_move(g, true, error)
-                                    : group_check_move_allowed(g, true, error);
+    enum baton_err err =
+        interrupts ? admission_check_group(g, true, error) : group_check_move(g, true, error);
 
     if (err == BATON_OK) {
         if (node == GROUP_NOBODY && g->owner == GROUP_NOBODY) {
-            node = admission_find_best_target(g, g->owner);
+            node = admission_find_target(g, g->owner);
         }
         err = g->ownership->decides(g, node, error);
     }
@@ -143,10 +141,10 @@ static enum baton_err execute_move_command(
             error, BATON_REFUSED, "nobody owns the group: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = admission_find_best_target(g, back ? GROUP_NOBODY : g->owner);
+        node = admission_find_target(g, back ? GROUP_NOBODY : g->owner);
     }
     if (node == GROUP_NOBODY) {
-        return fail_with_no_healthy_node_error(g, error);
+        return refuse_no_target(g, error);
     }
     if (back && node == g->owner) {
         return baton_fail(
@@ -162,7 +160,7 @@ static enum baton_err execute_move_command(
     return begin_operator_move(g, fx, node, ev, why, error);
 }
 
-static enum baton_err execute_pause_command(
+static enum baton_err execute_pause(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     if (g->paused) {
@@ -170,14 +168,14 @@ static enum baton_err execute_pause_command(
     }
     g->paused = true;
     g->pause_at_ms = group_is_busy(g) ? g->now_ms + GROUP_FINISH_MS : 0;
-    alert_cancel_move_request(g);
+    alert_cancel_move(g);
     SET_TEXT(g->paused_why, why);
-    effects_add_journal_record(g, fx, GROUP_REC_PAUSE, why);
+    effects_add_record(g, fx, GROUP_REC_PAUSE, why);
     effects_add_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
     return BATON_OK;
 }
 
-static enum baton_err execute_resume_command(
+static enum baton_err execute_resume(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     bool was_paused = g->paused;
@@ -197,7 +195,7 @@ static enum baton_err execute_resume_command(
     if (was_paused) {
         g->paused = false;
         g->paused_why[0] = '\0';
-        effects_add_journal_record(g, fx, GROUP_REC_RESUME, why);
+        effects_add_record(g, fx, GROUP_REC_RESUME, why);
         effects_add_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
     }
     g->failback_after_ms = g->fence_ms = g->now_ms;
@@ -208,11 +206,11 @@ static enum baton_err execute_resume_command(
     }
     if (g->n_moves > 0) {
         g->n_moves = 0;
-        effects_add_journal_note(
+        effects_add_note(
             g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES,
             "the failover count is reset: earlier failovers no longer delay the next one");
     }
-    blocked_unblock_group(g, fx, why);
+    blocked_clear(g, fx, why);
     return BATON_OK;
 }
 
@@ -249,9 +247,9 @@ static enum baton_err execute_confirm_stopped(
     if (g->intent.target == node) {
         intent_end_move(g, fx, false, why);
     }
-    belief_apply_stop_or_run_evidence(g, fx, node, EVIDENCE_FENCED);
+    belief_apply(g, fx, node, EVIDENCE_FENCED);
     n->has_token = n->stranger = false;
-    effects_add_journal_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
+    effects_add_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
     effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     if (g->owner == node) {
         g->ownership->release(g, fx, why);
@@ -260,7 +258,7 @@ static enum baton_err execute_confirm_stopped(
 }
 
 /* Begins or ends maintenance. On the owner it begins only once another server has taken over. */
-static enum baton_err execute_maintenance_command(
+static enum baton_err execute_maintenance(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
 {
@@ -283,15 +281,15 @@ static enum baton_err execute_maintenance_command(
     if (err == BATON_OK && node == g->owner && g->node[node].maintenance[0] == '\0') {
         move.u.operator.command = GROUP_CMD_FAILOVER;
         move.u.operator.node = GROUP_NOBODY;
-        err = execute_move_command(g, fx, &move, why, error);
+        err = execute_move(g, fx, &move, why, error);
     }
     if (err == BATON_OK) {
-        maintenance_begin_or_defer(g, fx, node, ev->u.operator.until_wall_ms, why);
+        maintenance_request(g, fx, node, ev->u.operator.until_wall_ms, why);
     }
     return err;
 }
 
-enum baton_err commands_handle_operator_command(
+enum baton_err commands_execute(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
@@ -317,18 +315,18 @@ enum baton_err commands_handle_operator_command(
     case GROUP_CMD_FAILOVER:
     case GROUP_CMD_FAILBACK:
     case GROUP_CMD_FENCE_DRILL:
-        return execute_move_command(g, fx, ev, why, error);
+        return execute_move(g, fx, ev, why, error);
     case GROUP_CMD_PAUSE:
-        return execute_pause_command(g, fx, why, error);
+        return execute_pause(g, fx, why, error);
     case GROUP_CMD_RESUME:
-        return execute_resume_command(g, fx, why, error);
+        return execute_resume(g, fx, why, error);
     case GROUP_CMD_CONFIRM_STOPPED:
         return execute_confirm_stopped(g, fx, ev->u.operator.node, why, error);
     case GROUP_CMD_MAINTENANCE:
     case GROUP_CMD_MAINTAINED:
-        return execute_maintenance_command(g, fx, ev, why, error);
+        return execute_maintenance(g, fx, ev, why, error);
     case GROUP_CMD_RELOAD:
-        effects_add_journal_note(g, fx, GROUP_NOBODY, "reload", why);
+        effects_add_note(g, fx, GROUP_NOBODY, "reload", why);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
         return BATON_OK;
     case GROUP_CMD_DRILL:

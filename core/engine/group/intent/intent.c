@@ -4,17 +4,16 @@
 
 #define RESUMED "batond was restarted during this move"
 
-bool intent_is_planned_move(const struct group *g)
+bool intent_is_planned(const struct group *g)
 {
     return move_is_planned(g->intent.kind);
 }
 
-bool intent_move_involves_node(const struct group *g, int node)
+bool intent_involves_node(const struct group *g, int node)
 {
     return g->intent.kind != GROUP_MOVE_NONE && (node == g->intent.target || node == g->owner);
 }
-static void set_target_node_to_taking_over(
-    struct group *g, struct group_effects *fx, const char *why)
+static void promote_target(struct group *g, struct group_effects *fx, const char *why)
 {
     int target = g->intent.target;
     const struct group_node *n = &g->node[target];
@@ -37,12 +36,12 @@ void intent_begin_move(
 {
     operation_abort(g, fx, why);
     g->intent = intent;
-    set_target_node_to_taking_over(g, fx, why);
+    promote_target(g, fx, why);
     move_begin(g, fx, intent.kind, intent.target, why);
     g->intent_seq = g->seq;
 }
 
-void intent_restore_unfinished_move(struct group *g, const struct group_open_move *open)
+void intent_restore_move(struct group *g, const struct group_open_move *open)
 {
     if (group_move_changes_owner((enum group_move_kind)open->kind) &&
         open->target != GROUP_NOBODY && !g->shadow) {
@@ -65,8 +64,8 @@ void intent_resume_move(struct group *g, struct group_effects *fx)
         node_runs_all_resources(g, g->owner)) {
         intent_end_move(g, fx, false, RESUMED ", before anything was stopped");
     } else {
-        node_update_state_from_health(g, fx, g->intent.target);
-        set_target_node_to_taking_over(g, fx, RESUMED);
+        node_update_state(g, fx, g->intent.target);
+        promote_target(g, fx, RESUMED);
     }
 }
 
@@ -75,7 +74,7 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
     if (g->intent.kind == GROUP_MOVE_NONE) {
         return;
     }
-    if (!fulfilled && intent_is_planned_move(g) && !g->shadow) {
+    if (!fulfilled && intent_is_planned(g) && !g->shadow) {
         g->failback_after_ms = g->now_ms + GROUP_MOVE_BACKOFF_MS;
     }
     g->intent = (struct group_intent){0};
@@ -91,26 +90,26 @@ static void format_cancel_reason(
 {
     int target = g->intent.target;
 
-    if (g->owner != GROUP_NOBODY && facts_is_in_failed_stop_backoff(g, g->owner)) {
+    if (g->owner != GROUP_NOBODY && facts_in_stop_backoff(g, g->owner)) {
         text_copy(why, GROUP_TEXT_MAX, g->node[g->owner].stop_error);
     } else if (row->operation == DECISION_NOTIFY) {
-        format_truncated_utf8(
+        effects_format_text(
             why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
-            node_why_stop_is_unconfirmed(g, node));
+            node_unconfirmed_reason(g, node));
     } else if (!facts_is_reachable(g, target)) {
-        format_truncated_utf8(
+        effects_format_text(
             why, GROUP_TEXT_MAX, "%s can't be reached: %s", g->node[target].name,
-            node_why_stop_is_unconfirmed(g, target));
+            node_unconfirmed_reason(g, target));
     } else {
-        format_truncated_utf8(
+        effects_format_text(
             why, GROUP_TEXT_MAX, "%s",
-            blocked_is_caused_by_daemon_fault(g->blocked) ? g->blocked_why
-            : facts_has_unmet_required_probe(g, target)   ? g->node[target].health_why
-                                                          : row->why);
+            blocked_is_daemon_fault(g->blocked)      ? g->blocked_why
+            : facts_has_unmet_requirement(g, target) ? g->node[target].health_why
+                                                     : row->why);
     }
 }
 
-void intent_end_move_if_resolved(
+void intent_resolve_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {

@@ -12,48 +12,47 @@
 #define MAINTENANCE_FORGOTTEN_MS (4 * MAINTENANCE_HOUR_MS) /* delay of the first reminder */
 #define MAINTENANCE_AHEAD_MS     (366 * GROUP_DAY_MS)      /* maximum length of a maintenance */
 
-static bool is_maintenance_requested(const struct group_node *n)
+static bool is_requested(const struct group_node *n)
 {
     return n->maintenance[0] != '\0' || n->leaving[0] != '\0';
 }
 
 /* Returns true if this daemon runs the node's maintenance hooks. In peer mode the node itself runs
  * them, or the owner does while that node is off. */
-static bool should_run_maintenance_hooks(const struct group *g, int node)
+static bool should_run_hooks(const struct group *g, int node)
 {
     return g->node[node].managed ||
            (g->owner != GROUP_NOBODY && g->node[g->owner].managed && !g->node[node].alive);
 }
 
-static void record_maintenance_begin(
+static void record_begin(
     struct group *g, struct group_effects *fx, int node, const char *why, int64_t since_ms)
 {
     struct group_node *n = &g->node[node];
 
     SET_TEXT(n->maintenance, why);
     n->maintenance_wall.since_ms = since_ms;
-    effects_add_journal_note(g, fx, node, GROUP_NOTE_MAINTENANCE, why)->value[0] = since_ms;
+    effects_add_note(g, fx, node, GROUP_NOTE_MAINTENANCE, why)->value[0] = since_ms;
     n->leaving[0] = '\0';
 }
 
-static void record_maintenance_deadline(
+static void record_deadline(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why)
 {
     char text[GROUP_TEXT_MAX], at[DATE_SIZE];
 
     g->node[node].maintenance_wall.until_ms = until_ms;
     FORMAT_TEXT(text, "until %s: %s", date_format(until_ms, false, at), why);
-    effects_add_journal_note(g, fx, node, GROUP_NOTE_UNTIL, text)->value[0] = until_ms;
+    effects_add_note(g, fx, node, GROUP_NOTE_UNTIL, text)->value[0] = until_ms;
 }
 
-static void record_maintenance_end(
-    struct group *g, struct group_effects *fx, int node, const char *why)
+static void record_end(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
 
     n->maintenance[0] = n->leaving[0] = '\0';
     n->maintenance_wall = (struct group_maintenance_wall){0};
-    effects_add_journal_note(g, fx, node, GROUP_NOTE_MAINTAINED, why);
+    effects_add_note(g, fx, node, GROUP_NOTE_MAINTAINED, why);
 }
 
 static void announce_maintenance(
@@ -69,10 +68,9 @@ static void announce_maintenance(
     notice->value[0] = until_ms;
 }
 
-static void put_node_into_maintenance(
-    struct group *g, struct group_effects *fx, int node, const char *why)
+static void enter_maintenance(struct group *g, struct group_effects *fx, int node, const char *why)
 {
-    record_maintenance_begin(g, fx, node, why, g->wall_ms);
+    record_begin(g, fx, node, why, g->wall_ms);
     announce_maintenance(g, fx, node, g->node[node].maintenance);
     node_update_health(g, node);
 }
@@ -96,27 +94,27 @@ enum baton_err maintenance_check_request(
     return BATON_OK;
 }
 
-void maintenance_begin_or_defer(
+void maintenance_request(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why)
 {
     struct group_node *n = &g->node[node];
 
     if (until_ms != 0) {
-        record_maintenance_deadline(g, fx, node, until_ms, why);
+        record_deadline(g, fx, node, until_ms, why);
     }
     if (n->maintenance[0] != '\0') {
         announce_maintenance(g, fx, node, why);
     } else if (node != g->owner) {
-        put_node_into_maintenance(g, fx, node, why);
+        enter_maintenance(g, fx, node, why);
     } else { /* Journal the maintenance request now, to survive a restart during the move. */
         SET_TEXT(n->leaving, why);
-        effects_add_journal_note(g, fx, node, GROUP_NOTE_LEAVING, why);
+        effects_add_note(g, fx, node, GROUP_NOTE_LEAVING, why);
     }
 }
 
 /* Begins the requested maintenance of a former owner once another server serves. Cancels it if the
  * service stays on the node or returns to it. */
-void maintenance_begin_or_cancel_deferred(struct group *g, struct group_effects *fx, int node)
+void maintenance_resolve_request(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
@@ -129,10 +127,10 @@ void maintenance_begin_or_cancel_deferred(struct group *g, struct group_effects 
     if (owner == n) {
         FORMAT_TEXT(
             why, "the maintenance of %s has not begun: no other server could take over", n->name);
-        record_maintenance_end(g, fx, node, why);
+        record_end(g, fx, node, why);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     } else if (owner->state == FSM_ACTIVE && owner->running == GROUP_YES) {
-        put_node_into_maintenance(g, fx, node, n->leaving);
+        enter_maintenance(g, fx, node, n->leaving);
     }
 }
 
@@ -140,12 +138,12 @@ enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
 {
     struct group_node *n = &g->node[node];
-    bool announce = n->maintenance[0] != '\0' && should_run_maintenance_hooks(g, node);
+    bool announce = n->maintenance[0] != '\0' && should_run_hooks(g, node);
 
-    if (!is_maintenance_requested(n)) {
+    if (!is_requested(n)) {
         return baton_fail(error, BATON_REFUSED, "%s is not in maintenance", n->name);
     }
-    record_maintenance_end(g, fx, node, why);
+    record_end(g, fx, node, why);
     effects_add_notice(
         fx, announce ? GROUP_NOTICE_MAINTENANCE_END : GROUP_NOTICE_NOTED, node, "%s: %s", n->name,
         why);
@@ -153,7 +151,7 @@ enum baton_err maintenance_end(
     return BATON_OK;
 }
 
-bool group_is_open_ended_maintenance_too_long(const struct group_node *node, int64_t wall_ms)
+bool group_is_maintenance_overlong(const struct group_node *node, int64_t wall_ms)
 {
     return node->maintenance[0] != '\0' && node->maintenance_wall.until_ms == 0 &&
            wall_ms - node->maintenance_wall.since_ms >= MAINTENANCE_FORGOTTEN_MS;
@@ -161,25 +159,25 @@ bool group_is_open_ended_maintenance_too_long(const struct group_node *node, int
 
 /* Returns the time until the maintenance ends or the next reminder is due, or GROUP_NEVER_MS if
  * this daemon handles neither. A live peer reports the end of its own maintenance. */
-static int64_t get_maintenance_timer_delay_ms(const struct group *g, int node)
+static int64_t timer_delay_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     const struct group_maintenance_wall *wall = &n->maintenance_wall;
 
-    if (!is_maintenance_requested(n) || n->alive) {
+    if (!is_requested(n) || n->alive) {
         return GROUP_NEVER_MS;
     }
     if (wall->until_ms != 0) {
         return wall->until_ms - g->wall_ms;
     }
-    if (n->maintenance[0] == '\0' || !should_run_maintenance_hooks(g, node)) {
+    if (n->maintenance[0] == '\0' || !should_run_hooks(g, node)) {
         return GROUP_NEVER_MS;
     }
     return wall->reminded_ms != 0 ? wall->reminded_ms - g->wall_ms + GROUP_DAY_MS
                                   : wall->since_ms - g->wall_ms + MAINTENANCE_FORGOTTEN_MS;
 }
 
-static void send_maintenance_reminder(struct group *g, struct group_effects *fx, int node)
+static void send_reminder(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
     char text[GROUP_TEXT_MAX];
@@ -191,21 +189,21 @@ static void send_maintenance_reminder(struct group *g, struct group_effects *fx,
         n->name, (long long)((g->wall_ms - n->maintenance_wall.since_ms) / MAINTENANCE_HOUR_MS),
         g->name, n->name);
     n->maintenance_wall.reminded_ms = g->wall_ms;
-    effects_add_journal_note(g, fx, node, GROUP_NOTE_REMINDED, text);
+    effects_add_note(g, fx, node, GROUP_NOTE_REMINDED, text);
     effects_add_notice(fx, GROUP_NOTICE_MAINTENANCE_REMINDER, node, "%s", text);
 }
 
-void maintenance_expire_or_send_reminder(struct group *g, struct group_effects *fx)
+void maintenance_advance(struct group *g, struct group_effects *fx)
 {
     for (int node = 0; node < g->n_nodes; node++) {
         int64_t until_ms = g->node[node].maintenance_wall.until_ms;
         char why[GROUP_TEXT_MAX], at[DATE_SIZE];
 
-        if (get_maintenance_timer_delay_ms(g, node) > 0) {
+        if (timer_delay_ms(g, node) > 0) {
             continue;
         }
         if (until_ms == 0) {
-            send_maintenance_reminder(g, fx, node);
+            send_reminder(g, fx, node);
         } else {
             FORMAT_TEXT(
                 why, "the node's maintenance has reached its planned end time, %s",
@@ -220,11 +218,11 @@ int64_t maintenance_next_wakeup_ms(const struct group *g)
     int64_t at_ms = GROUP_NEVER_MS;
 
     for (int node = 0; node < g->n_nodes; node++) {
-        int64_t in_ms = get_maintenance_timer_delay_ms(g, node);
+        int64_t in_ms = timer_delay_ms(g, node);
 
         if (in_ms != GROUP_NEVER_MS) {
             in_ms = in_ms < MAINTENANCE_POLL_MS ? in_ms : MAINTENANCE_POLL_MS;
-            at_ms = pick_earliest_future_ms(g, at_ms, g->now_ms + in_ms);
+            at_ms = earliest_future_ms(g, at_ms, g->now_ms + in_ms);
         }
     }
     return at_ms;
@@ -244,7 +242,7 @@ void maintenance_restore(struct group *g, const struct group_memory *memory, int
     text_copy(
         memory->leaving[node] ? n->leaving : n->maintenance, GROUP_TEXT_MAX,
         memory->maintenance[node]);
-    if (is_maintenance_requested(n)) {
+    if (is_requested(n)) {
         n->maintenance_wall = (struct group_maintenance_wall){
             sanitise_wall_ms(wall->since_ms, g->wall_ms), sanitise_wall_ms(wall->until_ms, 0),
             sanitise_wall_ms(wall->reminded_ms, 0)};
@@ -260,16 +258,15 @@ void maintenance_copy_from_peer(
 
     if (n->maintenance[0] != '\0' &&
         (member->maintenance[0] == '\0' || since_ms != n->maintenance_wall.since_ms)) {
-        record_maintenance_end(
-            g, fx, node, "end of maintenance, as reported by the node's own batond");
+        record_end(g, fx, node, "end of maintenance, as reported by the node's own batond");
     }
     if (member->maintenance[0] == '\0') {
         return;
     }
     if (until_ms != n->maintenance_wall.until_ms) {
-        record_maintenance_deadline(g, fx, node, until_ms, member->maintenance);
+        record_deadline(g, fx, node, until_ms, member->maintenance);
     }
     if (n->maintenance[0] == '\0') {
-        record_maintenance_begin(g, fx, node, member->maintenance, since_ms);
+        record_begin(g, fx, node, member->maintenance, since_ms);
     }
 }

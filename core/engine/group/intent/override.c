@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static uint32_t get_failed_probe_mask(const struct group *g, int node)
+static uint32_t failed_probe_mask(const struct group *g, int node)
 {
     uint32_t failed = 0;
 
@@ -18,21 +18,21 @@ static uint32_t get_failed_probe_mask(const struct group *g, int node)
     return failed;
 }
 
-void override_pin_forced_node(struct group *g, struct group_effects *fx, int node)
+void override_pin_node(struct group *g, struct group_effects *fx, int node)
 {
     if (g->node[node].healthy == GROUP_YES) {
         return;
     }
     g->forced = node;
-    g->forced_failed = get_failed_probe_mask(g, node);
+    g->forced_failed = failed_probe_mask(g, node);
     g->forced_unprobed = 0;
-    effects_add_journal_note(
+    effects_add_note(
         g, fx, node, GROUP_NOTE_FORCED,
         "the service is kept on this unhealthy server, because an operator forced the move");
 }
 
 /* After a restart, keeps the service on its forced node, tolerating probes that fail at once. */
-void override_restore_forced_node(struct group *g, const struct group_memory *memory)
+void override_restore(struct group *g, const struct group_memory *memory)
 {
     if (memory->forced && memory->forced_node == memory->owner) {
         g->forced = memory->owner;
@@ -40,7 +40,7 @@ void override_restore_forced_node(struct group *g, const struct group_memory *me
     }
 }
 
-static void tolerate_initially_failing_probes(struct group *g)
+static void tolerate_failing_probes(struct group *g)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         uint32_t probe = UINT32_C(1) << i;
@@ -48,12 +48,12 @@ static void tolerate_initially_failing_probes(struct group *g)
         if ((g->forced_unprobed & probe) != 0 &&
             g->node[g->forced].health[i].status != GROUP_UNKNOWN) {
             g->forced_unprobed &= ~probe;
-            g->forced_failed |= get_failed_probe_mask(g, g->forced) & probe;
+            g->forced_failed |= failed_probe_mask(g, g->forced) & probe;
         }
     }
 }
 
-void override_remap_tolerated_probes(struct group *g, const struct group_rules *rules)
+void override_remap_probes(struct group *g, const struct group_rules *rules)
 {
     uint32_t failed = 0;
 
@@ -71,21 +71,21 @@ bool override_is_owner_pinned(const struct group *g)
 {
     return g->owner != GROUP_NOBODY && g->forced == g->owner &&
            node_runs_all_resources(g, g->owner) &&
-           (get_failed_probe_mask(g, g->owner) & ~g->forced_failed) == 0;
+           (failed_probe_mask(g, g->owner) & ~g->forced_failed) == 0;
 }
 
-void override_unpin_node_if_obsolete(struct group *g, struct group_effects *fx)
+void override_update(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
 
     if (node == GROUP_NOBODY) {
         return;
     }
-    tolerate_initially_failing_probes(g);
+    tolerate_failing_probes(g);
     if (g->intent.kind == GROUP_MOVE_NONE && g->phase == GROUP_RUNNING &&
         (g->owner != node || g->node[node].healthy == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
-        effects_add_journal_note(
+        effects_add_note(
             g, fx, node, GROUP_NOTE_FREE,
             g->owner == node
                 ? "the node is healthy, so the service is no longer forced to stay there"

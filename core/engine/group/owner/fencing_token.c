@@ -32,7 +32,7 @@ uint64_t group_parse_fencing_token(const char *name)
                                                                         : 0;
 }
 
-void group_store_node_address_hash(struct group *group, int node, const struct site *site)
+void group_set_endpoint(struct group *group, int node, const struct site *site)
 {
     group->node[node].endpoint = site->node[node].endpoint_hash;
     group->node[node].token_directory = site->token_directory[node];
@@ -56,19 +56,19 @@ bool fencing_token_is_unverified(const struct group *g, int node)
 }
 
 /* Has the node's fencing token read again, because a new boot ID may mean a different machine. */
-void fencing_token_mark_for_recheck(struct group *g, int node)
+void fencing_token_invalidate(struct group *g, int node)
 {
-    if (!g->node[node].stranger && !group_is_node_confirmed_stopped(&g->node[node])) {
+    if (!g->node[node].stranger && !group_node_is_clear(&g->node[node])) {
         g->token_asked[node] = false;
     }
 }
 
-static void flag_node_as_different_machine(struct group *g, struct group_effects *fx, int node)
+static void mark_replaced(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
     n->stranger = true;
-    belief_invalidate_node_status(g, node, fencing_token_missing_text);
+    belief_invalidate_status(g, node, fencing_token_missing_text);
     node_update_health(g, node);
     effects_add_notice(
         fx, GROUP_NOTICE_UNREADY, node,
@@ -78,13 +78,13 @@ static void flag_node_as_different_machine(struct group *g, struct group_effects
 }
 
 /* Checks by its fencing token that the node is still the same machine, e.g. at a new address. */
-static void verify_node_identity(
+static void verify_identity(
     struct group *g, struct group_effects *fx, int node, bool answered, int64_t epoch)
 {
     struct group_node *n = &g->node[node];
 
     if (answered && epoch > 0 && (!n->has_token || n->stranger)) {
-        struct group_record *note = effects_add_journal_note(
+        struct group_record *note = effects_add_note(
             g, fx, node, GROUP_NOTE_HAS_TOKEN, "the node now stores a fencing token");
 
         note->value[0] = n->endpoint;
@@ -101,7 +101,7 @@ static void verify_node_identity(
         }
         n->has_token = true;
     } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->has_token) {
-        flag_node_as_different_machine(g, fx, node);
+        mark_replaced(g, fx, node);
     }
 }
 
@@ -113,10 +113,10 @@ void fencing_token_handle_response(
     int64_t epoch = ev->u.fencing_token.epoch;
     bool answered = ev->u.fencing_token.outcome != GROUP_UNKNOWN;
 
-    verify_node_identity(g, fx, node, answered, epoch);
+    verify_identity(g, fx, node, answered, epoch);
     if (!g->token_asked[node]) {
         g->token_asked[node] = true;
-        belief_mark_stopped_if_proven(g, fx, node);
+        belief_check_stop_proof(g, fx, node);
     }
     n->forgetful = answered ? n->forgetful && epoch < ev->u.fencing_token.asked_epoch
                             : n->forgetful || facts_is_reachable(g, node);
@@ -127,7 +127,7 @@ void fencing_token_handle_response(
     }
     g->nodes_epoch = epoch > g->nodes_epoch ? epoch : g->nodes_epoch;
     operation_abort(g, fx, "a second controller was detected, so the service is left as it is");
-    blocked_block_group(
+    blocked_set(
         g, fx, GROUP_BLOCKED_EPOCH, node,
         "%s got epoch %lld from another controller; this one is at %lld. Either two controllers "
         "run, or this one's state is an old copy. Stop the wrong one. If this one is right, run: "

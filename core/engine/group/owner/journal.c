@@ -2,7 +2,7 @@
 #include "base/memory.h"
 #include "engine/group/owner/lease.h"
 
-static enum baton_err reject_etcd_event_as_unsupported(
+static enum baton_err journal_handle_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
 {
@@ -10,12 +10,12 @@ static enum baton_err reject_etcd_event_as_unsupported(
     return baton_fail(error, BATON_REFUSED, "this group does not use etcd");
 }
 
-static void skip_syncing_owner_with_etcd(struct group *g, struct group_effects *fx)
+static void journal_sync_owner(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
 }
 
-static int64_t get_startup_wait_timeout_ms(const struct group *g)
+static int64_t startup_timeout_ms(const struct group *g)
 {
     int64_t status_ms = g->rules.status_deadline_ms + GROUP_LATE_MS;
 
@@ -39,7 +39,7 @@ static bool are_statuses_fresh(const struct group *g, struct group_effects *fx)
 
 /* Returns true once enough is known after start-up to choose a node. If none serves, waits for the
  * health of all nodes, because the preferred node may be healthy in a moment. */
-static bool are_nodes_checked_after_startup(const struct group *g, struct group_effects *fx)
+static bool journal_is_settled(const struct group *g, struct group_effects *fx)
 {
     int64_t age_ms = g->now_ms - g->born_ms;
     bool answered = true, judged = true, serves = false;
@@ -50,10 +50,9 @@ static bool are_nodes_checked_after_startup(const struct group *g, struct group_
         if (g->fencing_tokens && !g->token_asked[i] && age_ms < g->rules.settle_ms) {
             return false;
         }
-        answered =
-            answered && (n->running != GROUP_UNSURE || age_ms >= get_startup_wait_timeout_ms(g));
+        answered = answered && (n->running != GROUP_UNSURE || age_ms >= startup_timeout_ms(g));
         judged = judged && (n->running == GROUP_UNSURE || n->verdict != GROUP_UNSURE ||
-                            (i == g->owner && !facts_has_unmet_required_probe(g, i)));
+                            (i == g->owner && !facts_has_unmet_requirement(g, i)));
         serves = serves || (node_runs_all_resources(g, i) &&
                             (g->intent.kind == GROUP_MOVE_NONE || g->intent.target == i));
     }
@@ -63,19 +62,18 @@ static bool are_nodes_checked_after_startup(const struct group *g, struct group_
     return answered && (judged || age_ms >= 2 * g->rules.settle_ms) && are_statuses_fresh(g, fx);
 }
 
-static int64_t next_startup_wait_deadline_ms(const struct group *g)
+static int64_t journal_next_wakeup_ms(const struct group *g)
 {
-    int64_t at =
-        pick_earliest_future_ms(g, GROUP_NEVER_MS, g->born_ms + get_startup_wait_timeout_ms(g));
+    int64_t at = earliest_future_ms(g, GROUP_NEVER_MS, g->born_ms + startup_timeout_ms(g));
 
     return g->phase == GROUP_SETTLING
-               ? pick_earliest_future_ms(g, at, g->born_ms + 2 * g->rules.settle_ms)
+               ? earliest_future_ms(g, at, g->born_ms + 2 * g->rules.settle_ms)
                : GROUP_NEVER_MS;
 }
 
 /* Makes the decision table wait while a node's identity is unverified or, during a pause, while the
  * owner's status predates another running instance: the service may have been moved by hand. */
-static void delay_decision_if_node_unverified(
+static void journal_gather_facts(
     const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     bool owned = g->owner != GROUP_NOBODY;
@@ -92,14 +90,14 @@ static void delay_decision_if_node_unverified(
     }
 }
 
-static enum baton_err always_allow_move_decision(
+static enum baton_err journal_check_authority(
     const struct group *g, int node, struct baton_error *error)
 {
     (void)g, (void)node, (void)error;
     return BATON_OK;
 }
 
-static enum baton_err refuse_target_unable_to_store_token(
+static enum baton_err journal_check_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
     for (int i = 0; !by_operator && g->node[node].forgetful && i < g->n_nodes; i++) {
@@ -116,7 +114,7 @@ static enum baton_err refuse_target_unable_to_store_token(
 }
 
 /* Makes the node the owner without waiting for the journal, since the start step waits anyway. */
-static bool grant_ownership_in_journal(struct group *g, struct group_effects *fx)
+static bool journal_grant_at_once(struct group *g, struct group_effects *fx)
 {
     bool moves = g->intent.kind != GROUP_MOVE_NONE;
     const char *why = moves ? g->move.why : g->operation.row->why;
@@ -127,7 +125,7 @@ static bool grant_ownership_in_journal(struct group *g, struct group_effects *fx
     g->epoch++;
     g->was_owned = true;
     g->token = g->own_token;
-    record = effects_add_journal_record(g, fx, GROUP_REC_GRANT, why);
+    record = effects_add_record(g, fx, GROUP_REC_GRANT, why);
     record->node = g->owner;
     record->row = g->operation.row->id;
     record->move_id = moves ? g->move.id : 0;
@@ -135,44 +133,44 @@ static bool grant_ownership_in_journal(struct group *g, struct group_effects *fx
     fencing_token_add_to_record(g, record);
     g->grant_seq = record->seq;
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
-        group_record_failover_time(g);
+        group_record_failover(g);
         if (from != GROUP_NOBODY) {
             g->node[from].given_up = true;
         }
     }
-    node_update_after_owner_change(
+    node_handle_owner_change(
         g, fx, from, g->shadow ? "another tool has moved the service" : "confirmed stopped");
     if (!moves) {
-        node_adopt_as_owner(g, fx, g->owner, why);
+        node_adopt(g, fx, g->owner, why);
     }
     return true;
 }
 
-static const char *skip_lease_check_before_step(struct group *g)
+static const char *journal_begin_step(struct group *g)
 {
     (void)g;
     return NULL;
 }
 
-static bool skip_lease_update_after_step(
+static bool journal_end_step(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     (void)g, (void)fx, (void)outcome, (void)detail;
     return true;
 }
 
-static void release_ownership_in_journal(struct group *g, struct group_effects *fx, const char *why)
+static void journal_release(struct group *g, struct group_effects *fx, const char *why)
 {
     int from = g->owner;
 
-    effects_add_journal_record(g, fx, GROUP_REC_RELEASE, why)->node = from;
+    effects_add_record(g, fx, GROUP_REC_RELEASE, why)->node = from;
     g->owner = GROUP_NOBODY;
-    node_update_after_owner_change(g, fx, from, why);
+    node_handle_owner_change(g, fx, from, why);
 }
 
 /* Resuming a group that is blocked by a second controller declares this one the right one. The
  * serving node is then adopted, with an epoch above those of the other controller. */
-static enum baton_err recheck_all_nodes_on_operator_resume(
+static enum baton_err journal_resume(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
     char text[GROUP_TEXT_MAX];
@@ -190,34 +188,34 @@ static enum baton_err recheck_all_nodes_on_operator_resume(
             (long long)g->nodes_epoch);
         g->epoch = g->nodes_epoch > g->epoch ? g->nodes_epoch : g->epoch;
         g->token = 0;
-        group_recheck_all_nodes(g, fx, text);
-        release_ownership_in_journal(g, fx, text);
+        group_recheck_nodes(g, fx, text);
+        journal_release(g, fx, text);
     } else if (g->paused) {
-        group_recheck_all_nodes(g, fx, "resumed after a pause: the node is probed again");
+        group_recheck_nodes(g, fx, "resumed after a pause: the node is probed again");
     }
     return BATON_OK;
 }
 
 static const struct ownership by_journal = {
-    .read_event = reject_etcd_event_as_unsupported,
-    .follow = skip_syncing_owner_with_etcd,
-    .is_settled = are_nodes_checked_after_startup,
-    .describe = delay_decision_if_node_unverified,
-    .wake_ms = next_startup_wait_deadline_ms,
-    .decides = always_allow_move_decision,
-    .admit = refuse_target_unable_to_store_token,
-    .grant_at_once = grant_ownership_in_journal,
-    .begin_step = skip_lease_check_before_step,
-    .end_step = skip_lease_update_after_step,
-    .release = release_ownership_in_journal,
-    .resume = recheck_all_nodes_on_operator_resume,
+    .read_event = journal_handle_event,
+    .follow = journal_sync_owner,
+    .is_settled = journal_is_settled,
+    .describe = journal_gather_facts,
+    .wake_ms = journal_next_wakeup_ms,
+    .decides = journal_check_authority,
+    .admit = journal_check_target,
+    .grant_at_once = journal_grant_at_once,
+    .begin_step = journal_begin_step,
+    .end_step = journal_end_step,
+    .release = journal_release,
+    .resume = journal_resume,
 };
 
-void owner_init_journal_or_lease_mode(struct group *g, const struct group_setup *setup)
+void owner_init(struct group *g, const struct group_setup *setup)
 {
     g->epoch = setup->memory.epoch;
     if (setup->peers) {
-        peer_init_ownership(g, setup);
+        peer_init(g, setup);
         return;
     }
     g->ownership = &by_journal;
@@ -232,13 +230,13 @@ void owner_init_journal_or_lease_mode(struct group *g, const struct group_setup 
     }
 }
 
-void owner_free_peer_state(struct group *g)
+void owner_fini(struct group *g)
 {
     memory_free(g->peers);
 }
 
 /* Returns true if journal writes must not be batched: a step waits for one, or this is a peer. */
-bool group_is_waiting_for_journal(const struct group *group)
+bool group_awaits_journal(const struct group *group)
 {
     return group->peers != NULL ||
            (group->operation.row != NULL && group->operation.step.status == GROUP_STEP_RECORDING);

@@ -15,26 +15,26 @@ void peer_set_owner(struct group *g, struct group_effects *fx, int node, const c
     } else if (node != GROUP_NOBODY) {
         p->passed_by = node;
     }
-    node_update_after_owner_change(g, fx, from, why);
+    node_handle_owner_change(g, fx, from, why);
 }
 
 void peer_give_up_ownership(struct group *g, struct group_effects *fx, const char *why)
 {
-    effects_add_journal_record(g, fx, GROUP_REC_RELEASE, why)->node = g->peers->self;
+    effects_add_record(g, fx, GROUP_REC_RELEASE, why)->node = g->peers->self;
     peer_set_owner(g, fx, GROUP_NOBODY, why);
 }
 
 /* Records a change of owner in the local journal, regardless of which peer made it. */
-struct group_record *peer_write_owner_change_to_journal(
+struct group_record *peer_record_owner(
     struct group *g, struct group_effects *fx, int64_t epoch, int owner, const char *why)
 {
     struct group_record *record;
 
     if (g->peers->has_snapshot && g->peers->how == GROUP_MOVE_FAILOVER) {
-        group_record_failover_time(g);
+        group_record_failover(g);
     }
     g->epoch = epoch;
-    record = effects_add_journal_record(g, fx, GROUP_REC_GRANT, why);
+    record = effects_add_record(g, fx, GROUP_REC_GRANT, why);
     record->node = owner >= 0 ? owner : GROUP_NOBODY;
     record->move_kind = (int)g->peers->how;
     return record;
@@ -42,14 +42,13 @@ struct group_record *peer_write_owner_change_to_journal(
 
 static bool is_passing_ownership(const struct group *g)
 {
-    return group_is_node_confirmed_stopped(get_local_node(g)) &&
-           peer_is_step_of_given_kind_running(g, GROUP_STEP_GRANT) &&
+    return group_node_is_clear(local_node(g)) && peer_is_step_running(g, GROUP_STEP_GRANT) &&
            g->operation.node != g->peers->self;
 }
 
 /* Returns true if this node can't perform a move, because the journal or the stop does not work. A
  * failed stop counts only with a watchdog, which ends the service together with this daemon. */
-static bool is_handover_to_peer_stuck(const struct group *g)
+static bool is_handover_stuck(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
     bool hangs = g->operation.row != NULL && step->status == GROUP_STEP_RECORDING &&
@@ -57,32 +56,30 @@ static bool is_handover_to_peer_stuck(const struct group *g)
 
     return hangs ||
            (g->blocked == GROUP_BLOCKED_JOURNAL &&
-            g->now_ms - get_local_node(g)->health_since_ms >= GROUP_LEAVE_MS) ||
-           (g->peers->watchdog && facts_is_in_failed_stop_backoff(g, g->peers->self));
+            g->now_ms - local_node(g)->health_since_ms >= GROUP_LEAVE_MS) ||
+           (g->peers->watchdog && facts_in_stop_backoff(g, g->peers->self));
 }
 
 /* Gives up ownership as if etcd were unreachable, if the service is down, another node could serve,
  * and a regular move is impossible, for example because the local disk is full or hangs. */
-static void give_up_lease_if_handover_stuck(struct group *g)
+static void check_handover(struct group *g)
 {
     struct group_peers *p = g->peers;
 
     if (g->owner == p->self && p->mine && !p->by_consent && !g->paused &&
-        (!get_local_node(g)->whole ||
-         (get_local_node(g)->healthy == GROUP_NO &&
-          facts_do_service_health_probes_pass(g, p->self) == GROUP_NO)) &&
-        is_handover_to_peer_stuck(g) && peer_has_takeover_candidate(g)) {
+        (!local_node(g)->whole ||
+         (local_node(g)->healthy == GROUP_NO && facts_service_health(g, p->self) == GROUP_NO)) &&
+        is_handover_stuck(g) && peer_has_takeover_candidate(g)) {
         p->given_epoch = p->lapse_epoch = p->epoch;
         p->consent_ms = 0;
     }
 }
 
-bool group_should_let_lease_expire(const struct group *group)
+bool group_should_drop_lease(const struct group *group)
 {
     const struct group_peers *p = group->peers;
 
-    return p->mine && p->epoch == p->lapse_epoch &&
-           group_is_node_confirmed_stopped(get_local_node(group));
+    return p->mine && p->epoch == p->lapse_epoch && group_node_is_clear(local_node(group));
 }
 
 static const char *describe_ownership_loss(const struct group *g)
@@ -107,29 +104,28 @@ static void handle_ownership_loss(struct group *g, struct group_effects *fx)
 {
     const char *why = describe_ownership_loss(g);
     struct group_peers *p = g->peers;
-    struct group_node *n = get_local_node(g);
+    struct group_node *n = local_node(g);
 
     effects_add_notice(
         fx, GROUP_NOTICE_LEASE, p->self, "%s does not own the group any more: %s%s", n->name, why,
-        group_is_node_confirmed_stopped(n) ? "" : "; the service is being stopped");
+        group_node_is_clear(n) ? "" : "; the service is being stopped");
     peer_give_up_ownership(g, fx, why);
-    p->lost = n->instance_reported = !group_is_node_confirmed_stopped(n);
+    p->lost = n->instance_reported = !group_node_is_clear(n);
     n->stop_fails = 0;
-    if (operation_has_kind(g, DECISION_START) && step_is_starting_resource(g)) {
+    if (operation_has_kind(g, DECISION_START) && step_starts_resource(g)) {
         /* On a flaky link to etcd, no service start may ever finish: prefer other nodes. */
         node_count_failed_start(g, p->self);
     }
     operation_abort(g, fx, why);
 }
 
-static void warn_if_serving_without_ownership(struct group *g, struct group_effects *fx)
+static void check_unowned_service(struct group *g, struct group_effects *fx)
 {
-    struct group_node *n = get_local_node(g);
+    struct group_node *n = local_node(g);
     struct group_peers *p = g->peers;
     bool was = p->serves_unowned;
 
-    p->serves_unowned =
-        g->owner != p->self && p->had_epoch == 0 && peer_is_serving_without_owner_allowed(g);
+    p->serves_unowned = g->owner != p->self && p->had_epoch == 0 && peer_may_serve_unowned(g);
     n->instance_reported = n->instance_reported && p->serves_unowned == was;
     if (p->serves_unowned && p->refused && g->now_ms < p->retry_ms && !n->instance_reported) {
         effects_add_notice(
@@ -140,7 +136,7 @@ static void warn_if_serving_without_ownership(struct group *g, struct group_effe
         n->instance_reported = true;
     } else if (
         g->paused && g->owner != GROUP_NOBODY && n->running == GROUP_YES && !n->instance_reported &&
-        peer_does_local_service_lack_lease(g)) {
+        peer_runs_without_lease(g)) {
         effects_add_notice(
             fx, GROUP_NOTICE_UNEXPECTED, p->self,
             "%s runs an unexpected instance; during a pause only baton-guardian stops it. To move "
@@ -155,27 +151,27 @@ static void warn_if_serving_without_ownership(struct group *g, struct group_effe
 static void assume_ownership(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
-    bool again = p->epoch <= p->had_epoch, runs = get_local_node(g)->running == GROUP_YES;
+    bool again = p->epoch <= p->had_epoch, runs = local_node(g)->running == GROUP_YES;
     bool barred = g->blocked == GROUP_BLOCKED_EPOCH ||
                   ((again || !p->passed) && (g->paused || g->blocked == GROUP_BLOCKED_JOURNAL));
     enum group_move_kind kind =
         again || !group_move_changes_owner(p->how) ? GROUP_MOVE_START : p->how;
 
-    if (g->owner == p->self || !peer_is_local_node_owner_in_etcd(g) ||
-        !operation_is_preemptible(g) || (!runs && peer_must_delay_start(g))) {
+    if (g->owner == p->self || !peer_owns_group(g) || !operation_is_preemptible(g) ||
+        (!runs && peer_must_delay_start(g))) {
         return;
     }
     operation_abort(g, fx, "etcd names this node as the owner");
     peer_set_owner(g, fx, p->self, "");
     if (runs || barred) {
-        node_adopt_as_owner(
+        node_adopt(
             g, fx, p->self,
             runs ? "the node serves, and etcd names it as the owner"
                  : "etcd names the node as the owner");
         return;
     }
     if (kind == GROUP_MOVE_MANUAL) {
-        override_pin_forced_node(g, fx, p->self);
+        override_pin_node(g, fx, p->self);
     }
     g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
     intent_begin_move(
@@ -184,7 +180,7 @@ static void assume_ownership(struct group *g, struct group_effects *fx)
 }
 
 /* Reports, once, a peer that keeps running the service without owning the group. */
-static void report_unexpected_peer_instances(struct group *g, struct group_effects *fx)
+static void report_unexpected_instances(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
 
@@ -208,7 +204,7 @@ static void report_unexpected_peer_instances(struct group *g, struct group_effec
     }
 }
 
-static void update_group_owner_from_etcd(struct group *g, struct group_effects *fx)
+static void update_owner(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
     int other = p->has_snapshot && p->owner >= 0 && p->owner != p->self ? p->owner : GROUP_NOBODY;
@@ -222,7 +218,7 @@ static void update_group_owner_from_etcd(struct group *g, struct group_effects *
     }
     if (p->has_snapshot && p->held_before && (g->owner == p->self || p->owner != p->self)) {
         if (g->owner != p->self && g->epoch == p->had_epoch) {
-            effects_add_journal_record(
+            effects_add_record(
                 g, fx, GROUP_REC_RELEASE, "etcd does not name this node as the owner")
                 ->node = p->self;
         }
@@ -230,7 +226,7 @@ static void update_group_owner_from_etcd(struct group *g, struct group_effects *
     }
 }
 
-static void reconcile_ownership_with_etcd(struct group *g, struct group_effects *fx)
+static void peer_sync_owner(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
 
@@ -238,72 +234,69 @@ static void reconcile_ownership_with_etcd(struct group *g, struct group_effects 
         intent_end_move(
             g, fx, false, "batond was restarted; etcd determines the result of the move");
     }
-    give_up_lease_if_handover_stuck(g);
+    check_handover(g);
     peer_update_stop_deadline(p);
     if (g->owner == p->self && !peer_may_serve(g) && !is_passing_ownership(g)) {
         handle_ownership_loss(g, fx);
     }
-    update_group_owner_from_etcd(g, fx);
-    p->lost = p->lost && !group_is_node_confirmed_stopped(get_local_node(g));
-    warn_if_serving_without_ownership(g, fx);
+    update_owner(g, fx);
+    p->lost = p->lost && !group_node_is_clear(local_node(g));
+    check_unowned_service(g, fx);
     g->kill_after_ms =
-        peer_does_local_service_lack_lease(g) && get_local_node(g)->running != GROUP_NO
-            ? p->kill_after_ms
-            : 0;
+        peer_runs_without_lease(g) && local_node(g)->running != GROUP_NO ? p->kill_after_ms : 0;
     if (g->kill_after_ms > 0 && g->operation.row != NULL && !operation_has_kind(g, DECISION_STOP)) {
         operation_abort(g, fx, "this node runs the service without holding the etcd lease");
     }
     if (g->blocked != GROUP_BLOCKED_FROZEN) {
         assume_ownership(g, fx);
-        report_unexpected_peer_instances(g, fx);
+        report_unexpected_instances(g, fx);
     }
 }
 
 static int64_t peer_next_wakeup_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    const struct group_node *n = get_local_node(g);
+    const struct group_node *n = local_node(g);
     int64_t at = GROUP_NEVER_MS;
 
-    at = pick_earliest_future_ms(g, at, g->born_ms + g->rules.settle_ms);
-    at = pick_earliest_future_ms(g, at, p->retry_ms);
-    at = pick_earliest_future_ms(g, at, p->consent_given_ms);
-    at = pick_earliest_future_ms(g, at, p->forgot_ms);
+    at = earliest_future_ms(g, at, g->born_ms + g->rules.settle_ms);
+    at = earliest_future_ms(g, at, p->retry_ms);
+    at = earliest_future_ms(g, at, p->consent_given_ms);
+    at = earliest_future_ms(g, at, p->forgot_ms);
 
     for (int i = 0; i < g->n_nodes; i++) {
-        at = pick_earliest_future_ms(g, at, p->declined_until_ms[i]);
+        at = earliest_future_ms(g, at, p->declined_until_ms[i]);
     }
     if (g->owner == p->self || n->belief == GROUP_MAY_RUN) {
-        at = pick_earliest_future_ms(g, at, p->stop_at_ms);
-        at = pick_earliest_future_ms(g, at, p->lease_ms);
+        at = earliest_future_ms(g, at, p->stop_at_ms);
+        at = earliest_future_ms(g, at, p->lease_ms);
     }
     if (p->has_snapshot && p->owner == GROUP_NOBODY) {
-        at = pick_earliest_future_ms(g, at, peer_earliest_takeover_ms(g));
+        at = earliest_future_ms(g, at, peer_earliest_takeover_ms(g));
     }
     return at;
 }
 
-static bool has_initial_etcd_and_node_status(const struct group *g, struct group_effects *fx)
+static bool peer_is_settled(const struct group *g, struct group_effects *fx)
 {
     (void)fx;
     return g->peers->has_snapshot &&
-           (get_local_node(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
+           (local_node(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
-static bool defer_ownership_grant_to_etcd(struct group *g, struct group_effects *fx)
+static bool peer_grant_at_once(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
     return false;
 }
 
-static void give_up_ownership_of_current_epoch(
-    struct group *g, struct group_effects *fx, const char *why)
+static void peer_release(struct group *g, struct group_effects *fx, const char *why)
 {
     g->peers->given_epoch = g->peers->epoch;
     peer_give_up_ownership(g, fx, why);
 }
 
-static enum baton_err recheck_local_node_on_operator_resume(
+static enum baton_err peer_resume(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
     if (g->blocked == GROUP_BLOCKED_EPOCH) {
@@ -317,20 +310,20 @@ static enum baton_err recheck_local_node_on_operator_resume(
 
 static const struct ownership by_lease = {
     .read_event = peer_handle_event,
-    .follow = reconcile_ownership_with_etcd,
-    .is_settled = has_initial_etcd_and_node_status,
-    .describe = peer_add_lease_decision_inputs,
+    .follow = peer_sync_owner,
+    .is_settled = peer_is_settled,
+    .describe = peer_gather_facts,
     .wake_ms = peer_next_wakeup_ms,
-    .decides = peer_check_this_node_may_decide,
-    .admit = peer_check_move_target,
-    .grant_at_once = defer_ownership_grant_to_etcd,
-    .begin_step = peer_check_lease_before_step,
-    .end_step = peer_apply_ownership_step_result,
-    .release = give_up_ownership_of_current_epoch,
-    .resume = recheck_local_node_on_operator_resume,
+    .decides = peer_check_authority,
+    .admit = peer_check_target,
+    .grant_at_once = peer_grant_at_once,
+    .begin_step = peer_begin_step,
+    .end_step = peer_end_step,
+    .release = peer_release,
+    .resume = peer_resume,
 };
 
-void peer_init_ownership(struct group *g, const struct group_setup *setup)
+void peer_init(struct group *g, const struct group_setup *setup)
 {
     const struct group_memory *memory = &setup->memory;
     struct group_peers *p = g->peers = memory_calloc(1, sizeof *p);

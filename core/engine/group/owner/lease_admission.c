@@ -1,8 +1,7 @@
 /* Peer mode: checks which daemon decides on a move, and whether the local daemon can make it. */
 #include "engine/group/owner/lease.h"
 
-enum baton_err peer_check_this_node_may_decide(
-    const struct group *g, int node, struct baton_error *error)
+enum baton_err peer_check_authority(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
@@ -45,7 +44,7 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     const struct group_peers *p = group->peers;
     const struct group_node *n = &group->node[p->self];
 
-    if (blocked_is_caused_by_daemon_fault(group->blocked)) {
+    if (blocked_is_daemon_fault(group->blocked)) {
         baton_fail(error, BATON_REFUSED, "its batond is blocked: %s", group->blocked_why);
     } else if (p->difference[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", p->difference);
@@ -60,8 +59,7 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     return GROUP_NO;
 }
 
-static enum baton_err check_can_pass_ownership(
-    const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_pass(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
     const char *name = g->node[node].name;
@@ -80,17 +78,17 @@ static enum baton_err check_can_pass_ownership(
             error, BATON_REFUSED,
             "batond on %s is not responding, so it could not start the service", name);
     }
-    if (blocked_is_caused_by_daemon_fault(blocked)) {
+    if (blocked_is_daemon_fault(blocked)) {
         return baton_fail(
             error, BATON_REFUSED, "batond on %s is blocked (%s)", name,
-            group_blocked_reason_name(blocked));
+            group_blocked_name(blocked));
     }
     return BATON_OK;
 }
 
 /* Checks whether this node may acquire an unowned group. A node that already serves must become the
  * owner or stop first. At a cold start, the peers need a moment to report that they serve. */
-static enum baton_err check_can_acquire_ownership(const struct group *g, struct baton_error *error)
+static enum baton_err check_acquire(const struct group *g, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
@@ -120,13 +118,12 @@ static enum baton_err check_can_acquire_ownership(const struct group *g, struct 
     return BATON_OK;
 }
 
-static enum baton_err check_can_acquire_or_pass_group(
-    const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_owner_change(const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
     if (node != p->self) {
-        return check_can_pass_ownership(g, node, error);
+        return check_pass(g, node, error);
     }
     if (g->now_ms >= p->lease_ms) {
         return baton_fail(
@@ -134,14 +131,14 @@ static enum baton_err check_can_acquire_or_pass_group(
             "%s can't become the active node: its etcd lease has not been renewed",
             g->node[node].name);
     }
-    if (p->owner == GROUP_NOBODY && check_can_acquire_ownership(g, error) != BATON_OK) {
+    if (p->owner == GROUP_NOBODY && check_acquire(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (peer_get_takeover_ban_end_ms(g) > g->now_ms) {
+    if (peer_ban_end_ms(g) > g->now_ms) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s waits %lld s more, because another node may still own the group",
-            g->node[node].name, seconds_until(g, peer_get_takeover_ban_end_ms(g)));
+            g->node[node].name, seconds_until(g, peer_ban_end_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {
         return baton_fail(
@@ -152,11 +149,11 @@ static enum baton_err check_can_acquire_or_pass_group(
 }
 
 /* Checks that `node` may take over. An operator's command skips back-offs and priority delays. */
-enum baton_err peer_check_move_target(
+enum baton_err peer_check_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
-    enum baton_err err = check_can_acquire_or_pass_group(g, node, error);
+    enum baton_err err = check_owner_change(g, node, error);
 
     if (err != BATON_OK || by_operator) {
         return err;

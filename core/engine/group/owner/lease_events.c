@@ -29,7 +29,7 @@ void peer_update_stop_deadline(struct group_peers *p)
 
 /* Returns true if etcd shows the last change of owner that this node knows of. Comparing epochs is
  * not enough, because an etcd restored from a backup uses the same epoch again. */
-static bool is_known_ownership_grant(const struct group *g, const struct group_event *ev)
+static bool is_known_grant(const struct group *g, const struct group_event *ev)
 {
     const struct group_peers *p = g->peers;
 
@@ -37,25 +37,24 @@ static bool is_known_ownership_grant(const struct group *g, const struct group_e
            ev->u.store.granted_at == p->known_at && ev->u.store.owner == p->known_owner;
 }
 
-static void apply_etcd_snapshot(
-    struct group *g, struct group_effects *fx, const struct group_event *ev)
+static void apply_snapshot(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
     int64_t epoch = ev->u.store.epoch;
     bool mine = ev->u.store.mine && ev->u.store.owner == p->self;
 
     if (epoch < g->epoch) {
-        blocked_block_group(
+        blocked_set(
             g, fx, GROUP_BLOCKED_EPOCH, GROUP_NOBODY,
             "etcd is at epoch %lld, but was at %lld before: it was restored from an old copy, or "
             "is another cluster. If it is the right one, run: baton resume %s",
             (long long)epoch, (long long)g->epoch, g->name);
     } else if (mine && epoch <= p->gone_epoch) {
         return; /* The etcd snapshot predates this node's release or loss of ownership. */
-    } else if (g->blocked == GROUP_BLOCKED_EPOCH && is_known_ownership_grant(g, ev)) {
-        blocked_unblock_group(g, fx, "etcd has the last known grant of ownership again");
+    } else if (g->blocked == GROUP_BLOCKED_EPOCH && is_known_grant(g, ev)) {
+        blocked_clear(g, fx, "etcd has the last known grant of ownership again");
     } else if (g->blocked == GROUP_BLOCKED_EPOCH && epoch > g->epoch) {
-        blocked_unblock_group(g, fx, "the epoch in etcd is now higher than any known before");
+        blocked_clear(g, fx, "the epoch in etcd is now higher than any known before");
         p->free_since_ms = g->now_ms; /* Restart the takeover delay: preferred nodes go first. */
         memset(p->blocked, 0, sizeof p->blocked);
     }
@@ -85,7 +84,7 @@ static void apply_etcd_snapshot(
         g->was_owned || p->owner != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
 
-        peer_write_owner_change_to_journal(g, fx, epoch, p->owner, p->why);
+        peer_record_owner(g, fx, epoch, p->owner, p->why);
     }
     if (p->owner != GROUP_NOBODY && p->owner != p->self) {
         p->consent_ms = 0;
@@ -97,7 +96,7 @@ static void apply_etcd_snapshot(
 }
 
 /* Handles the loss of the etcd lease, which also voids ownership and a pending request for it. */
-static void clear_lease_and_ownership_state(struct group *g)
+static void clear_lease(struct group *g)
 {
     struct group_peers *p = g->peers;
 
@@ -106,12 +105,12 @@ static void clear_lease_and_ownership_state(struct group *g)
         p->gone_epoch = p->epoch > p->gone_epoch ? p->epoch : p->gone_epoch;
         p->mine = false;
     }
-    if (peer_is_step_of_given_kind_running(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
+    if (peer_is_step_running(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
         p->void_seq = g->operation.step.record_seq;
     }
 }
 
-static void apply_lease_or_consent_update(
+static void apply_lease_update(
     struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
@@ -122,13 +121,13 @@ static void apply_lease_or_consent_update(
         p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
     }
     if (!ev->u.proven.by_consent && until_ms == 0) {
-        clear_lease_and_ownership_state(g);
+        clear_lease(g);
     } else if (!ev->u.proven.by_consent) {
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
     p->proof_known = true;
     SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
-    get_local_node(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
+    local_node(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
     node_update_health(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
     peer_update_stop_deadline(p);
@@ -142,7 +141,7 @@ static void apply_lease_or_consent_update(
     }
 }
 
-static void copy_peer_probe_results(
+static void copy_probe_results(
     struct group *g, struct group_node *n, const struct group_member *member)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
@@ -190,7 +189,7 @@ static void apply_peer_report(
     if (node == p->self) {
         return;
     }
-    copy_peer_probe_results(g, n, m);
+    copy_probe_results(g, n, m);
     if (m != NULL) {
         maintenance_copy_from_peer(g, fx, node, m);
     }
@@ -211,7 +210,7 @@ static void apply_peer_report(
         /* The takeover delay starts now: no node could take over while the peer ran the service. */
         p->free_since_ms = g->now_ms;
     }
-    belief_copy_peer_resource_states(g, node, m);
+    belief_copy_from_peer(g, node, m);
     SET_TEXT(n->state_why, m->state_why);
     SET_TEXT(n->health_why, m->health_why);
     SET_TEXT(n->verdict_why, m->health_why);
@@ -219,7 +218,7 @@ static void apply_peer_report(
 
 /* Handles the request of an owner that is cut off from etcd: this node promises not to take over
  * for a while. Any unresolved ownership request of this node must predate the owner's epoch. */
-static enum baton_err answer_peer_request_to_keep_serving(
+static enum baton_err handle_consent_request(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     struct group_peers *p = g->peers;
@@ -229,12 +228,12 @@ static enum baton_err answer_peer_request_to_keep_serving(
     if (g->owner == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group itself", n->name);
     }
-    if (!group_is_node_confirmed_stopped(n)) {
+    if (!group_node_is_clear(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
             n->running == GROUP_YES ? "serves" : "is not confirmed stopped");
     }
-    if (intent_move_involves_node(g, p->self)) {
+    if (intent_involves_node(g, p->self)) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take over the group", n->name);
     }
     if (p->tried_epoch > epoch && p->tried_epoch > g->epoch) {
@@ -259,7 +258,7 @@ static enum baton_err answer_peer_request_to_keep_serving(
     return BATON_OK;
 }
 
-bool peer_is_takeover_banned_by_consent(const struct group *g)
+bool peer_is_takeover_banned(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -271,7 +270,7 @@ bool peer_is_takeover_banned_by_consent(const struct group *g)
 }
 
 /* Returns when this node's promises to the owner not to take over expire. */
-int64_t peer_get_takeover_ban_end_ms(const struct group *g)
+int64_t peer_ban_end_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -284,21 +283,21 @@ enum baton_err peer_handle_event(
 {
     switch (ev->kind) {
     case GROUP_EV_STORE:
-        apply_etcd_snapshot(g, fx, ev);
+        apply_snapshot(g, fx, ev);
         break;
     case GROUP_EV_PROVEN:
-        apply_lease_or_consent_update(g, fx, ev);
+        apply_lease_update(g, fx, ev);
         break;
     case GROUP_EV_MEMBER:
         apply_peer_report(g, fx, ev);
         break;
     case GROUP_EV_PREPARE: /* The journal write tests this node's journal before a takeover. */
-        effects_add_journal_note(
+        effects_add_note(
             g, fx, g->peers->self, "prepare", "the active node has asked this node to take over");
         break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);
-        return answer_peer_request_to_keep_serving(g, ev, error);
+        return handle_consent_request(g, ev, error);
     }
     peer_update_stop_deadline(g->peers);
     return BATON_OK;

@@ -4,7 +4,7 @@
 #include "engine/group/owner/lease.h"
 
 /* Returns true if etcd names this node as owner, and no pending request can change that. */
-bool peer_is_local_node_owner_in_etcd(const struct group *g)
+bool peer_owns_group(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
@@ -13,10 +13,10 @@ bool peer_is_local_node_owner_in_etcd(const struct group *g)
 
 /* Returns true if resources may run on the local node. After a restart, this is false until the
  * first status arrives, because the service may be adopted. */
-static bool might_service_be_running_locally(const struct group *g)
+static bool may_run_locally(const struct group *g)
 {
-    return get_local_node(g)->belief == GROUP_MAY_RUN &&
-           (g->peers->lost || get_local_node(g)->running_seen_ms > 0);
+    return local_node(g)->belief == GROUP_MAY_RUN &&
+           (g->peers->lost || local_node(g)->running_seen_ms > 0);
 }
 
 /* Returns true for a short time while this node, which already serves, requests ownership. */
@@ -33,16 +33,16 @@ static bool is_ownership_available(const struct group *g)
     const struct group_peers *p = g->peers;
 
     return p->has_snapshot && p->owner == GROUP_NOBODY && g->now_ms < p->lease_ms &&
-           peer_get_takeover_ban_end_ms(g) <= g->now_ms && p->difference[0] == '\0';
+           peer_ban_end_ms(g) <= g->now_ms && p->difference[0] == '\0';
 }
 
 /* Returns true if the local service may keep running while the group has no owner. A former owner
  * must stop, unless it can acquire ownership again at once. */
-bool peer_is_serving_without_owner_allowed(const struct group *g)
+bool peer_may_serve_unowned(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    if (!is_ownership_available(g) || p->lost || get_local_node(g)->running != GROUP_YES ||
+    if (!is_ownership_available(g) || p->lost || local_node(g)->running != GROUP_YES ||
         g->blocked == GROUP_BLOCKED_FROZEN || g->blocked == GROUP_BLOCKED_EPOCH) {
         return false;
     }
@@ -72,22 +72,21 @@ static bool is_in_startup_grace(const struct group *g)
 }
 
 /* Returns true if the local service runs without a lease, and so must stop with top priority. */
-bool peer_does_local_service_lack_lease(const struct group *g)
+bool peer_runs_without_lease(const struct group *g)
 {
-    return g->owner != g->peers->self && !peer_is_local_node_owner_in_etcd(g) &&
-           !peer_may_serve(g) && might_service_be_running_locally(g) &&
-           !peer_is_serving_without_owner_allowed(g) && !is_in_startup_grace(g);
+    return g->owner != g->peers->self && !peer_owns_group(g) && !peer_may_serve(g) &&
+           may_run_locally(g) && !peer_may_serve_unowned(g) && !is_in_startup_grace(g);
 }
 
 /* Returns true if all service probes fail, or an owner-only probe does. One failing probe is not
  * enough: if the IMAP or disk probe fails on every server, SMTP clients must still be served. */
-static bool are_all_local_service_probes_failing(const struct group *g)
+static bool is_service_failing(const struct group *g)
 {
     int asked = 0, failed = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_probe_rules *probe = &g->rules.probe[i];
-        bool fails = probe->own && get_local_node(g)->health[i].status == GROUP_FAIL;
+        bool fails = probe->own && local_node(g)->health[i].status == GROUP_FAIL;
 
         if (fails && probe->on == GROUP_ON_OWNER) {
             return true;
@@ -101,20 +100,20 @@ static bool are_all_local_service_probes_failing(const struct group *g)
 /* Returns true if this node serves clients. A status check that times out does not change that. */
 bool group_is_serving_locally(const struct group *group, int64_t now_ms)
 {
-    const struct group_node *n = get_local_node(group);
+    const struct group_node *n = local_node(group);
 
     return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
-           n->whole && !are_all_local_service_probes_failing(group) &&
+           n->whole && !is_service_failing(group) &&
            !(operation_has_kind(group, DECISION_STOP) &&
              group->operation.step.node == group->owner);
 }
 
-static bool is_other_node_able_to_take_over(const struct group *g, int node)
+static bool can_take_over(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
     if (!g->node[node].alive || p->unavailable[node] ||
-        blocked_is_caused_by_daemon_fault((enum group_blocked)p->blocked[node])) {
+        blocked_is_daemon_fault((enum group_blocked)p->blocked[node])) {
         return false;
     }
     return g->node[node].healthy == GROUP_YES ||
@@ -124,7 +123,7 @@ static bool is_other_node_able_to_take_over(const struct group *g, int node)
 bool peer_has_takeover_candidate(const struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->peers->self && is_other_node_able_to_take_over(g, i)) {
+        if (i != g->peers->self && can_take_over(g, i)) {
             return true;
         }
     }
@@ -143,9 +142,7 @@ int64_t peer_cold_start_end_ms(const struct group *g)
 int64_t peer_earliest_takeover_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    int64_t at = p->free_since_ms > peer_get_takeover_ban_end_ms(g)
-                     ? p->free_since_ms
-                     : peer_get_takeover_ban_end_ms(g);
+    int64_t at = p->free_since_ms > peer_ban_end_ms(g) ? p->free_since_ms : peer_ban_end_ms(g);
     bool healthy = g->node[p->self].healthy == GROUP_YES;
 
     if (!g->was_owned) {
@@ -156,9 +153,8 @@ int64_t peer_earliest_takeover_ms(const struct group *g)
         at = at > ready_ms ? at : ready_ms;
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        at += i != p->self && (i < p->self || !healthy) && is_other_node_able_to_take_over(g, i)
-                  ? p->candidate_ms
-                  : 0;
+        at +=
+            i != p->self && (i < p->self || !healthy) && can_take_over(g, i) ? p->candidate_ms : 0;
     }
     return healthy ? at : at + GROUP_LEAVE_MS;
 }
@@ -169,15 +165,14 @@ bool peer_must_delay_start(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_is_takeover_banned_by_consent(g) ||
-           (get_local_node(g)->running_seen_ms == 0 && !p->passed &&
-            g->now_ms - g->born_ms < g->rules.settle_ms);
+    return peer_is_takeover_banned(g) || (local_node(g)->running_seen_ms == 0 && !p->passed &&
+                                          g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
 /* Describes a peer to the decision table. A peer that owns the group is managed by its own batond.
  * Any other peer that may run a resource blocks a start, unless it has just passed ownership to
  * this node: its report of the stop arrives later. */
-static void fill_peer_decision_inputs(
+static void gather_peer(
     const struct group *g, const struct group_intent *intent, int node, struct situation *now)
 {
     const struct group_peers *p = g->peers;
@@ -198,18 +193,18 @@ static void fill_peer_decision_inputs(
         now->unsure = now->unsure || (!s->clear && now->target == p->self &&
                                       p->blocked[node] == GROUP_BLOCKED_NONE);
         s->lacks =
-            lacks || peer_check_move_target(
+            lacks || peer_check_target(
                          g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
     } else if (
         now->owner == GROUP_NOBODY && !now->elsewhere &&
-        !(might_service_be_running_locally(g) && get_local_node(g)->whole)) {
+        !(may_run_locally(g) && local_node(g)->whole)) {
         /* Before the group's first owner, the service may run on a node that has no batond yet. */
-        s->clear = (n->belief != GROUP_MAY_RUN || might_service_be_running_locally(g)) &&
+        s->clear = (n->belief != GROUP_MAY_RUN || may_run_locally(g)) &&
                    (n->met || g->epoch > 0 || intent->by_operator);
     }
 }
 
-void peer_add_lease_decision_inputs(
+void peer_gather_facts(
     const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     const struct group_peers *p = g->peers;
@@ -219,15 +214,15 @@ void peer_add_lease_decision_inputs(
                    (p->mine || p->owner == GROUP_NOBODY) && g->blocked != GROUP_BLOCKED_JOURNAL;
 
     now->may_fence = false;
-    now->elsewhere = now->owner == GROUP_NOBODY &&
-                     !(is_ownership_available(g) && (!might_service_be_running_locally(g) ||
-                                                     peer_is_serving_without_owner_allowed(g)));
+    now->elsewhere =
+        now->owner == GROUP_NOBODY &&
+        !(is_ownership_available(g) && (!may_run_locally(g) || peer_may_serve_unowned(g)));
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self) {
-            fill_peer_decision_inputs(g, intent, i, now);
+            gather_peer(g, intent, i, now);
         }
     }
-    self->seen = self->seen || get_local_node(g)->listener[0] == '\0';
+    self->seen = self->seen || local_node(g)->listener[0] == '\0';
     if (owns) {
         self->lease_free = may_ask && !wanted && !p->mine && !self->clear;
         /* The previous owner handed over to this node, so no back-off or prerequisite delays it. */
@@ -235,20 +230,18 @@ void peer_add_lease_decision_inputs(
             self->backs_off = self->lacks = false;
         }
     } else {
-        self->clear = !might_service_be_running_locally(g);
+        self->clear = !may_run_locally(g);
         self->lacks = self->lacks || now->owner != GROUP_NOBODY || now->elsewhere ||
-                      peer_check_move_target(g, p->self, wanted, NULL) != BATON_OK;
+                      peer_check_target(g, p->self, wanted, NULL) != BATON_OK;
         self->lease_unused = may_ask && p->mine && p->epoch <= p->given_epoch &&
-                             p->epoch == g->epoch &&
-                             group_is_node_confirmed_stopped(get_local_node(g));
+                             p->epoch == g->epoch && group_node_is_clear(local_node(g));
     }
-    if (peer_does_local_service_lack_lease(g)) {
+    if (peer_runs_without_lease(g)) {
         now->unsure = false;
         now->paused = g->paused && !p->lost && now->owner != GROUP_NOBODY;
         now->stuck = GROUP_NOBODY;
     } else if (!owns) {
-        now->unsure = now->unsure || peer_is_local_node_owner_in_etcd(g) ||
-                      (might_service_be_running_locally(g) &&
-                       !(peer_is_serving_without_owner_allowed(g) && may_ask));
+        now->unsure = now->unsure || peer_owns_group(g) ||
+                      (may_run_locally(g) && !(peer_may_serve_unowned(g) && may_ask));
     }
 }

@@ -3,7 +3,7 @@
 
 /* Notes that the ownership request about to be sent may succeed. Returns false if it is
  * obsolete. */
-static bool validate_and_note_ownership_request(struct group *g)
+static bool admit_request(struct group *g)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
@@ -12,12 +12,11 @@ static bool validate_and_note_ownership_request(struct group *g)
         return false;
     }
     if (op->step.kind == GROUP_STEP_GRANT && op->node == p->self) {
-        if (p->owner != GROUP_NOBODY ||
-            (peer_get_takeover_ban_end_ms(g) > g->now_ms && g->owner != p->self)) {
+        if (p->owner != GROUP_NOBODY || (peer_ban_end_ms(g) > g->now_ms && g->owner != p->self)) {
             return false;
         }
         p->tried_epoch = op->epoch + 1;
-    } else if (!p->mine || !group_is_node_confirmed_stopped(get_local_node(g))) {
+    } else if (!p->mine || !group_node_is_clear(local_node(g))) {
         return false;
     } else {
         p->given_epoch = op->epoch;
@@ -26,12 +25,11 @@ static bool validate_and_note_ownership_request(struct group *g)
     return true;
 }
 
-const char *peer_check_lease_before_step(struct group *g)
+const char *peer_begin_step(struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    if ((step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) &&
-        !validate_and_note_ownership_request(g)) {
+    if ((step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) && !admit_request(g)) {
         return "step skipped: the owner or the etcd lease has changed";
     }
     if (step->kind == GROUP_STEP_START && !peer_may_serve(g)) {
@@ -41,7 +39,7 @@ const char *peer_check_lease_before_step(struct group *g)
 }
 
 /* Applies a change of owner that etcd accepted. Returns false if it is outdated or unusable. */
-static bool apply_owner_change_accepted_by_etcd(struct group *g, struct group_effects *fx)
+static bool apply_owner_change(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
@@ -55,18 +53,17 @@ static bool apply_owner_change_accepted_by_etcd(struct group *g, struct group_ef
     p->owner = op->node;
     p->epoch = op->epoch + 1;
     p->passed = !to_self;
-    p->how = group_get_move_kind_to_store_in_etcd(g);
+    p->how = group_grant_move_kind(g);
     if (!in_snapshot) {
         p->mine = to_self;
-        peer_write_owner_change_to_journal(
-            g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)
-            ->move_id = moves ? g->move.id : 0;
+        peer_record_owner(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)->move_id =
+            moves ? g->move.id : 0;
     }
     if (!to_self) {
         p->consent_ms = 0;
     }
     peer_update_stop_deadline(p);
-    if (to_self && (!peer_may_serve(g) || peer_is_takeover_banned_by_consent(g))) {
+    if (to_self && (!peer_may_serve(g) || peer_is_takeover_banned(g))) {
         return false; /* Start only with a renewed lease, and no open promise not to take over. */
     }
     if (moves) {
@@ -77,7 +74,7 @@ static bool apply_owner_change_accepted_by_etcd(struct group *g, struct group_ef
 }
 
 /* An operator's failover is stored as a manual move, so that no peer counts it as unplanned. */
-enum group_move_kind group_get_move_kind_to_store_in_etcd(const struct group *group)
+enum group_move_kind group_grant_move_kind(const struct group *group)
 {
     const struct group_intent *intent = &group->intent;
 
@@ -88,7 +85,7 @@ enum group_move_kind group_get_move_kind_to_store_in_etcd(const struct group *gr
 
 /* Handles etcd's reply to an ownership request. An unanswered request to pass ownership may still
  * be applied, so this node gives up ownership. */
-static bool handle_ownership_acquire_or_pass_result(
+static bool handle_grant_result(
     struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
@@ -96,7 +93,7 @@ static bool handle_ownership_acquire_or_pass_result(
     int64_t refused_ms = p->serves_unowned ? GROUP_ADOPT_RETRY_MS : GROUP_REFUSED_MS;
 
     if (outcome == GROUP_OK) {
-        return apply_owner_change_accepted_by_etcd(g, fx);
+        return apply_owner_change(g, fx);
     }
     p->refused = outcome == GROUP_FAIL && p->void_seq != op->step.record_seq;
     p->retry_ms = g->now_ms + (p->refused ? refused_ms : GROUP_UNANSWERED_MS);
@@ -109,7 +106,7 @@ static bool handle_ownership_acquire_or_pass_result(
     return false;
 }
 
-static bool handle_ownership_release_result(struct group *g, enum group_outcome outcome)
+static bool handle_release_result(struct group *g, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
 
@@ -130,29 +127,28 @@ static bool handle_ownership_release_result(struct group *g, enum group_outcome 
 }
 
 /* Updates the back-off of a peer that declined a move. The back-off doubles with each refusal. */
-static void update_declined_takeover_backoff(struct group *g, int node, bool agreed)
+static void update_backoff(struct group *g, int node, bool agreed)
 {
     struct group_peers *p = g->peers;
 
     p->declines[node] = agreed ? 0 : p->declines[node] + 1;
     p->declined_until_ms[node] =
         agreed ? 0
-               : g->now_ms + compute_exponential_backoff_ms(
-                                 GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
+               : g->now_ms +
+                     group_backoff_ms(GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
 }
 
-bool peer_apply_ownership_step_result(
+bool peer_end_step(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     const struct group_step_state *step = &g->operation.step;
     bool counts = true;
 
     if (step->kind == GROUP_STEP_PREPARE) {
-        update_declined_takeover_backoff(g, step->node, outcome == GROUP_OK);
+        update_backoff(g, step->node, outcome == GROUP_OK);
     } else if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
-        counts = step->kind == GROUP_STEP_GRANT
-                     ? handle_ownership_acquire_or_pass_result(g, fx, outcome)
-                     : handle_ownership_release_result(g, outcome);
+        counts = step->kind == GROUP_STEP_GRANT ? handle_grant_result(g, fx, outcome)
+                                                : handle_release_result(g, outcome);
         SET_TEXT(g->peers->refused_why, detail);
         peer_update_stop_deadline(g->peers);
     }

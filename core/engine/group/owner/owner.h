@@ -44,7 +44,7 @@ struct ownership {
 };
 
 /* Chooses journal-based or lease-based ownership, and loads the owner and the epoch. */
-void owner_init_journal_or_lease_mode(struct group *g, const struct group_setup *setup);
-void owner_free_peer_state(struct group *g);
+void owner_init(struct group *g, const struct group_setup *setup);
+void owner_fini(struct group *g);
 
 #endif

@@ -29,24 +29,23 @@ static const char *get_string_field(const json_t *object, const char *field)
     return text != NULL ? text : "";
 }
 
-static bool is_etcd_key_in_list(const struct lease_claims *claims, const char *name)
+static bool has_claim(const struct lease_claims *claims, const char *name)
 {
     return names_find(NAMES_OF(claims->claim, claims->count), name) >= 0;
 }
 
 /* Adds an etcd key name to the list `claims`, unless that or the list `unless` already has it. */
-static void add_etcd_key_to_list_if_new(
+static void add_claim(
     struct lease_claims *claims, const struct lease_claims *unless, const char *name)
 {
-    if (!is_etcd_key_in_list(claims, name) &&
-        (unless == NULL || !is_etcd_key_in_list(unless, name))) {
+    if (!has_claim(claims, name) && (unless == NULL || !has_claim(unless, name))) {
         claims->claim =
             memory_resize(claims->claim, (size_t)(claims->count + 1) * sizeof claims->claim[0]);
         text_copy(claims->claim[claims->count++].name, LEASE_CLAIM_MAX, name);
     }
 }
 
-static void derive_etcd_keys_from_config(
+static void derive_claims(
     struct lease_claims *claims, const struct lease_claims *unless, json_t *configuration)
 {
     const char *ip = get_string_field(configuration, "address"),
@@ -56,11 +55,11 @@ static void derive_etcd_keys_from_config(
     json_t *address;
 
     snprintf(claim, sizeof claim, "group/%s", get_string_field(configuration, "group"));
-    add_etcd_key_to_list_if_new(claims, unless, claim);
+    add_claim(claims, unless, claim);
     if (ip[0] != '\0') {
         for (; ip[0] != '\0'; ip += strcspn(ip, " "), ip += strspn(ip, " ")) {
             snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/ "), ip);
-            add_etcd_key_to_list_if_new(claims, unless, claim);
+            add_claim(claims, unless, claim);
         }
     } else if (service[0] != '\0') {
         json_object_foreach(json_object_get(configuration, "servers"), server, address)
@@ -71,12 +70,12 @@ static void derive_etcd_keys_from_config(
                     text_hash(TEXT_HASH, service),
                     json_is_string(address) ? json_string_value(address) : ""),
                 server);
-            add_etcd_key_to_list_if_new(claims, unless, claim);
+            add_claim(claims, unless, claim);
         }
     }
 }
 
-void agreement_free_local_config(struct lease_site *ours)
+void agreement_free_config(struct lease_site *ours)
 {
     kv_value_unref(ours->shared);
     memory_free(ours->claims.claim);
@@ -84,7 +83,7 @@ void agreement_free_local_config(struct lease_site *ours)
 }
 
 /* Serialises the shared configuration with sorted keys, because etcd compares it byte by byte. */
-void agreement_set_local_config(
+void agreement_set_config(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service)
 {
@@ -92,31 +91,30 @@ void agreement_set_local_config(
     char *text, addresses[SITE_ADDRESSES_TEXT_MAX];
 
     for (int i = 0; i < site->n_nodes; i++) {
-        json_object_set_new(
-            servers, site->node[i].name, text_to_json_string(site->node[i].address));
+        json_object_set_new(servers, site->node[i].name, text_to_json(site->node[i].address));
     }
     shared = json_pack(
         "{s:s, s:s*, s:o, s:o, s:o}", "group", site->group, "address",
         site->floating != NULL ? site_format_floating_ips(site, addresses) : NULL, "service",
-        text_to_json_string(service), "servers", servers, "lease",
+        text_to_json(service), "servers", servers, "lease",
         json_sprintf(
             "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,
             (long long)times->stop_ms, (long long)times->guardian_ms, (long long)times->margin_ms));
     text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
-    agreement_free_local_config(ours);
+    agreement_free_config(ours);
     ours->shared = kv_value_from_text(text);
-    derive_etcd_keys_from_config(&ours->claims, NULL, shared);
+    derive_claims(&ours->claims, NULL, shared);
     free(text);
     json_decref(shared);
 }
 
-static struct kv_value *ref_kv_value(struct kv_value *value)
+static struct kv_value *ref_value(struct kv_value *value)
 {
     value->refs++;
     return value;
 }
 
-static void add_peer_and_agreed_config_reads(const struct lease_site *site, struct kv_call *call)
+static void add_config_reads(const struct lease_site *site, struct kv_call *call)
 {
     kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
     for (int i = 0; i < site->claims.count; i++) {
@@ -124,25 +122,25 @@ static void add_peer_and_agreed_config_reads(const struct lease_site *site, stru
     }
 }
 
-void agreement_propose_local_config(const struct lease_op *op, struct kv_call *call)
+void agreement_propose(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
-    kv_add(call, KV_PUT, op->lease, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
-    add_peer_and_agreed_config_reads(site, call);
+    kv_add(call, KV_PUT, op->lease, ref_value(site->shared), OFFERED, site->keys, site->self);
+    add_config_reads(site, call);
 }
 
-void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *call)
+void agreement_read_peers(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
-    kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
-    add_peer_and_agreed_config_reads(site, call);
+    kv_add(call, KV_IF_TEXT, 0, ref_value(site->shared), OFFERED, site->keys, site->self);
+    add_config_reads(site, call);
 }
 
 /* Deletes the etcd keys of the old configuration. A renamed group must have no owner under its old
  * name, unless this node adopts the service that is already running. */
-static void delete_old_config_keys(const struct lease_op *op, struct kv_call *call)
+static void delete_old_keys(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_agreement *found = &op->agreement;
     bool takes_up = op->op == WORLD_LEASE_ACQUIRE && op->how == GROUP_MOVE_RESTORE;
@@ -158,7 +156,7 @@ static void delete_old_config_keys(const struct lease_op *op, struct kv_call *ca
     }
 }
 
-void agreement_require_or_set_config(const struct lease_op *op, struct kv_call *call)
+void agreement_require_config(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     bool changes = op->agreement.state == LEASE_AGREEABLE;
@@ -169,43 +167,41 @@ void agreement_require_or_set_config(const struct lease_op *op, struct kv_call *
         if (changes) {
             kv_add(call, KV_IF_UNCHANGED, op->agreement.revision, NULL, AGREED, claim);
         }
-        kv_add(call, changes ? KV_PUT : KV_IF_TEXT, 0, ref_kv_value(site->shared), AGREED, claim);
+        kv_add(call, changes ? KV_PUT : KV_IF_TEXT, 0, ref_value(site->shared), AGREED, claim);
     }
     if (changes) {
-        delete_old_config_keys(op, call);
+        delete_old_keys(op, call);
     }
 }
 
-void agreement_require_target_config_match(const struct lease_op *op, struct kv_call *call)
+void agreement_require_target(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     const struct lease_agreement *found = &op->agreement;
 
     if (found->state == LEASE_DIFFERENT && found->target_offer != NULL) {
         kv_add(
-            call, KV_IF_TEXT, 0, ref_kv_value(found->target_offer), OFFERED, site->keys,
-            op->target);
-        kv_add(
-            call, KV_IF_TEXT, 0, ref_kv_value(found->target_offer), AGREED, "group/", site->group);
+            call, KV_IF_TEXT, 0, ref_value(found->target_offer), OFFERED, site->keys, op->target);
+        kv_add(call, KV_IF_TEXT, 0, ref_value(found->target_offer), AGREED, "group/", site->group);
     } else {
-        kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, op->target);
-        agreement_require_or_set_config(op, call);
+        kv_add(call, KV_IF_TEXT, 0, ref_value(site->shared), OFFERED, site->keys, op->target);
+        agreement_require_config(op, call);
     }
 }
 
-void agreement_mark_server_removed(const struct lease_op *op, struct kv_call *call)
+void agreement_remove_server(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_ABSENT, 0, NULL, op->site->keys, "member/", op->target);
     kv_add(call, KV_PUT, 0, kv_value_from_text(REMOVED), OFFERED, op->site->keys, op->target);
 }
 
 /* Returns the value of the key `first` + `second` + `third`; NULL if it is missing or empty. */
-static struct kv_value *find_text_value_by_key(
+static struct kv_value *find_value(
     const struct kv_answer *answer, const char *first, const char *second, const char *third)
 {
     for (int i = 0; i < answer->n_pairs; i++) {
         const char *rest = kv_strip_prefix(answer->pair[i]->key, first);
-        const char *text = kv_value_get_if_kind(answer->pair[i]->value, KV_TEXT);
+        const char *text = kv_value_get(answer->pair[i]->value, KV_TEXT);
 
         rest = rest != NULL ? kv_strip_prefix(rest, second) : NULL;
         if (rest != NULL && strcmp(rest, third) == 0 && text != NULL && text[0] != '\0') {
@@ -239,7 +235,7 @@ static const char *find_differing_field(json_t *ours, json_t *theirs)
     return NULL;
 }
 
-static void describe_config_difference(
+static void describe_difference(
     struct lease_op *op, json_t *agreed, const char *server, bool silent)
 {
     json_t *ours = json_loads(op->site->shared->bytes, 0, NULL), *here = ours, *there = agreed;
@@ -271,7 +267,7 @@ static void describe_config_difference(
 }
 
 /* Checks whether every server of an older agreed configuration now has this node's version. */
-static void check_all_servers_have_new_config(
+static void check_servers(
     struct lease_op *op, const struct kv_answer *answer, const struct kv_value *configuration)
 {
     struct lease_agreement *found = &op->agreement;
@@ -280,19 +276,18 @@ static void check_all_servers_have_new_config(
 
     json_object_foreach(json_object_get(agreed, "servers"), server, address)
     {
-        const struct kv_value *offer =
-            find_text_value_by_key(answer, OFFERED, op->site->keys, server);
+        const struct kv_value *offer = find_value(answer, OFFERED, op->site->keys, server);
 
         found->target_listed = found->target_listed || strcmp(server, op->target) == 0;
         if (found->state != LEASE_DIFFERENT && !equals_local_config(op, offer) &&
             (offer == NULL || strcmp(offer->bytes, REMOVED) != 0)) {
             found->state = LEASE_DIFFERENT;
-            describe_config_difference(
+            describe_difference(
                 op, agreed, server,
                 offer == NULL && strcmp(get_string_field(agreed, "group"), op->site->group) == 0);
         }
     }
-    derive_etcd_keys_from_config(&found->old, &op->site->claims, agreed);
+    derive_claims(&found->old, &op->site->claims, agreed);
     json_decref(agreed);
 }
 
@@ -302,19 +297,18 @@ void agreement_fini(struct lease_agreement *agreement)
     memory_free(agreement->old.claim);
 }
 
-void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer *answer)
+void agreement_compare(struct lease_op *op, const struct kv_answer *answer)
 {
     const struct lease_site *site = op->site;
     struct lease_agreement *found = &op->agreement;
-    struct kv_value *offer = find_text_value_by_key(answer, OFFERED, site->keys, op->target);
+    struct kv_value *offer = find_value(answer, OFFERED, site->keys, op->target);
 
     agreement_fini(found);
     *found = (struct lease_agreement){.state = LEASE_AGREED,
                                       .revision = answer->revision,
-                                      .target_offer = offer != NULL ? ref_kv_value(offer) : NULL};
+                                      .target_offer = offer != NULL ? ref_value(offer) : NULL};
     for (int i = 0; i < site->claims.count; i++) {
-        const struct kv_value *agreed =
-            find_text_value_by_key(answer, AGREED, site->claims.claim[i].name, "");
+        const struct kv_value *agreed = find_value(answer, AGREED, site->claims.claim[i].name, "");
 
         if (equals_local_config(op, agreed)) {
             found->target_listed = found->target_listed || op->to != GROUP_NOBODY;
@@ -322,7 +316,7 @@ void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer 
         }
         found->state = found->state == LEASE_AGREED ? LEASE_AGREEABLE : found->state;
         if (agreed != NULL) {
-            check_all_servers_have_new_config(op, answer, agreed);
+            check_servers(op, answer, agreed);
         }
     }
 }

@@ -40,15 +40,15 @@ struct lease_client {
     struct operation *operations;
 };
 
-static struct lease_end *get_lease_operation_result(struct operation *operation)
+static struct lease_end *operation_result(struct operation *operation)
 {
     return operation->of_pool ? &operation->op.pool.end : &operation->op.lease.end;
 }
 
-static void free_etcd_operation(struct operation *operation)
+static void free_operation(struct operation *operation)
 {
     if (operation->of_pool) {
-        pool_free_etcd_operation(&operation->op.pool);
+        pool_op_fini(&operation->op.pool);
     } else {
         lease_op_fini(&operation->op.lease);
     }
@@ -56,10 +56,10 @@ static void free_etcd_operation(struct operation *operation)
 }
 
 /* Completes a lease operation; `last` is etcd's last reply. The callback may free the client. */
-static void complete_etcd_operation(
+static void complete_operation(
     struct operation *operation, const struct world_result *last, int code)
 {
-    const struct lease_end *end = get_lease_operation_result(operation);
+    const struct lease_end *end = operation_result(operation);
     const struct lease_op *op = &operation->op.lease;
     char detail[LEASE_DETAIL_MAX + 320];
     struct world_result result = {
@@ -87,12 +87,12 @@ static void complete_etcd_operation(
     result.out_len = strlen(result.out);
     DL_DELETE(operation->client->operations, operation);
     operation->done(operation->arg, operation->number, &result);
-    free_etcd_operation(operation);
+    free_operation(operation);
 }
 
-static void on_etcd_reply(void *arg, uint64_t request, const struct world_result *result);
+static void on_reply(void *arg, uint64_t request, const struct world_result *result);
 
-static void send_etcd_request(struct operation *operation, enum lease_next next, int64_t now_ms)
+static void send_request(struct operation *operation, enum lease_next next, int64_t now_ms)
 {
     struct world_request request = {
         .kind = WORLD_STORE, .timeout_ms = operation->until_ms - now_ms};
@@ -103,33 +103,31 @@ static void send_etcd_request(struct operation *operation, enum lease_next next,
         request.timeout_ms = WATCH_POLL_MS;
     }
     request.u.store.total_timeout_ms = operation->timeout_ms;
-    request.u.store.call = operation->of_pool ? pool_op_build_etcd_request(&operation->op.pool)
-                           : operation->watching
-                               ? transaction_build_watch_request(&operation->op.lease)
-                               : lease_op_build_etcd_request(&operation->op.lease);
-    operation->call =
-        world_start_io_request(operation->client->front.behind, &request, on_etcd_reply, operation);
+    request.u.store.call = operation->of_pool    ? pool_op_build_request(&operation->op.pool)
+                           : operation->watching ? transaction_new_watch(&operation->op.lease)
+                                                 : lease_op_build_request(&operation->op.lease);
+    operation->call = world_start(operation->client->front.behind, &request, on_reply, operation);
     kv_call_unref(request.u.store.call);
 }
 
 /* Ends a lease operation that has timed out or can't reach etcd. */
-static void fail_timed_out_etcd_operation(
+static void time_out_operation(
     struct operation *operation, const struct world_result *last, bool store_replied)
 {
-    *get_lease_operation_result(operation) = (struct lease_end){.outcome = WORLD_UNKNOWN};
+    *operation_result(operation) = (struct lease_end){.outcome = WORLD_UNKNOWN};
     if (last->outcome != WORLD_UNKNOWN || operation->watching) {
-        lease_end_etcd_op_with_outcome(
-            get_lease_operation_result(operation), WORLD_UNKNOWN, "%s within %.6g s",
+        lease_op_end(
+            operation_result(operation), WORLD_UNKNOWN, "%s within %.6g s",
             operation->watching ? "no changes" : "not completed",
             (double)operation->timeout_ms / 1000);
     }
     if (!operation->of_pool) {
-        lease_op_fail_renewal_if_expired(&operation->op.lease);
+        lease_op_handle_timeout(&operation->op.lease);
     }
-    complete_etcd_operation(operation, last, store_replied ? 0 : -1);
+    complete_operation(operation, last, store_replied ? 0 : -1);
 }
 
-static void on_etcd_reply(void *arg, uint64_t request, const struct world_result *result)
+static void on_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct operation *operation = arg;
     int64_t now_ms = world_now_ms(operation->client->front.behind);
@@ -138,40 +136,38 @@ static void on_etcd_reply(void *arg, uint64_t request, const struct world_result
 
     (void)request;
     if (operation->watching && (result->outcome == WORLD_OK || now_ms > operation->call_start_ms)) {
-        next = lease_op_reread_keys_after_etcd_watch(
-            &operation->op.lease, result->outcome == WORLD_OK);
+        next = lease_op_continue_watch(&operation->op.lease, result->outcome == WORLD_OK);
     } else if (result->outcome == WORLD_UNKNOWN) {
-        fail_timed_out_etcd_operation(
+        time_out_operation(
             operation, result,
             late && now_ms - operation->call_start_ms < WATCH_POLL_MS &&
                 operation->timeout_ms > WATCH_POLL_MS);
         return;
     } else if (result->outcome == WORLD_FAIL) {
-        get_lease_operation_result(operation)->refused = true;
-        next = lease_end_etcd_op_with_outcome(
-            get_lease_operation_result(operation), WORLD_FAIL, "etcd refused the request: %.400s",
+        operation_result(operation)->refused = true;
+        next = lease_op_end(
+            operation_result(operation), WORLD_FAIL, "etcd refused the request: %.400s",
             result->detail);
     } else {
-        next = operation->of_pool ? pool_op_handle_etcd_reply(&operation->op.pool, result->answer)
+        next = operation->of_pool ? pool_op_handle_reply(&operation->op.pool, result->answer)
                                   : lease_op_handle_reply(&operation->op.lease, result->answer);
     }
     if (next == LEASE_END) {
-        complete_etcd_operation(operation, result, -1);
+        complete_operation(operation, result, -1);
     } else if (late) {
-        fail_timed_out_etcd_operation(operation, result, true);
+        time_out_operation(operation, result, true);
     } else {
-        send_etcd_request(operation, next, now_ms);
+        send_request(operation, next, now_ms);
     }
 }
 
-static void complete_operation_from_timer(
-    void *arg, uint64_t request, const struct world_result *result)
+static void on_completion_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    complete_etcd_operation(arg, result, -1);
+    complete_operation(arg, result, -1);
 }
 
-static uint64_t lease_client_start_request(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct lease_client *client = (struct lease_client *)world;
@@ -181,7 +177,7 @@ static uint64_t lease_client_start_request(
     int64_t now_ms;
 
     if (request->kind != WORLD_LEASE && request->kind != WORLD_POOL) {
-        return world_start_io_request(behind, request, done, arg);
+        return world_start(behind, request, done, arg);
     }
     now_ms = world_now_ms(behind);
     operation = memory_calloc(1, sizeof *operation);
@@ -195,33 +191,31 @@ static uint64_t lease_client_start_request(
     DL_APPEND(client->operations, operation);
     next =
         operation->of_pool
-            ? pool_begin_etcd_operation(
-                  &operation->op.pool, &client->site, &client->memory, request, behind)
+            ? pool_op_begin(&operation->op.pool, &client->site, &client->memory, request, behind)
             : lease_op_begin(&operation->op.lease, &client->site, &client->memory, request, behind);
-    if (next == LEASE_END) { /* callbacks must not run from within world_start_io_request */
-        operation->call = world_start_io_request(
-            behind, &(struct world_request){.kind = WORLD_SLEEP}, complete_operation_from_timer,
-            operation);
+    if (next == LEASE_END) { /* callbacks must not run from within world_start */
+        operation->call = world_start(
+            behind, &(struct world_request){.kind = WORLD_SLEEP}, on_completion_timer, operation);
     } else {
-        send_etcd_request(operation, next, now_ms);
+        send_request(operation, next, now_ms);
     }
     return operation->number;
 }
 
-static void lease_client_cancel_request(struct world *world, uint64_t request)
+static void cancel_request(struct world *world, uint64_t request)
 {
     struct lease_client *client = (struct lease_client *)world;
     struct operation *operation;
 
     if ((request & OWN_REQUEST_BIT) == 0) {
-        world_cancel_io_request(client->front.behind, request);
+        world_cancel(client->front.behind, request);
         return;
     }
     DL_SEARCH_SCALAR(client->operations, operation, number, request);
     if (operation != NULL) {
-        world_cancel_io_request(client->front.behind, operation->call);
+        world_cancel(client->front.behind, operation->call);
         DL_DELETE(client->operations, operation);
-        free_etcd_operation(operation);
+        free_operation(operation);
     }
 }
 
@@ -230,8 +224,8 @@ struct lease_client *lease_client_new(struct world *behind, const char *self, ui
     struct lease_client *client = memory_calloc(1, sizeof *client);
 
     world_proxy_init(&client->front, behind);
-    client->front.ops.start = lease_client_start_request;
-    client->front.ops.cancel = lease_client_cancel_request;
+    client->front.ops.start = start_request;
+    client->front.ops.cancel = cancel_request;
     text_copy(client->site.self, sizeof client->site.self, self);
     client->site.machine = machine;
     return client;
@@ -243,18 +237,18 @@ void lease_client_free(struct lease_client *client)
         return;
     }
     while (client->operations != NULL) {
-        lease_client_cancel_request(&client->front.world, client->operations->number);
+        cancel_request(&client->front.world, client->operations->number);
     }
-    agreement_free_local_config(&client->site);
+    agreement_free_config(&client->site);
     memory_free(client);
 }
 
-struct world *lease_client_get_io_interface(struct lease_client *client)
+struct world *lease_client_world(struct lease_client *client)
 {
     return &client->front.world;
 }
 
-void lease_client_set_group_config(
+void lease_client_configure(
     struct lease_client *client, const struct site *site, const struct lease_times *times,
     const char *service)
 {
@@ -266,12 +260,12 @@ void lease_client_set_group_config(
     for (int i = 0; i < site->n_nodes; i++) {
         text_copy(ours->node[i].name, sizeof ours->node[i].name, site->node[i].name);
     }
-    agreement_set_local_config(ours, site, times, service);
+    agreement_set_config(ours, site, times, service);
 }
 
 /* Hashes the lease client's state for the simulator. Of each pending operation only the progress is
  * included; its arguments are hashed elsewhere. */
-uint64_t lease_client_hash_state(
+uint64_t lease_client_hash(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash)
 {
     const struct lease_memory *memory = &client->memory;

@@ -35,11 +35,11 @@ struct lease_client;
 struct lease_client *lease_client_new(struct world *behind, const char *self, uint32_t machine);
 /* Cancels all pending requests and frees the client. Accepts NULL. */
 void lease_client_free(struct lease_client *client);
-struct world *lease_client_get_io_interface(struct lease_client *client);
+struct world *lease_client_world(struct lease_client *client);
 
 /* Sets the group for WORLD_LEASE requests; call it before the first request and after each reload.
  * `service` lists the policy's resources. The arguments are copied, and must match on all peers. */
-void lease_client_set_group_config(
+void lease_client_configure(
     struct lease_client *client, const struct site *site, const struct lease_times *times,
     const char *service);
 
@@ -50,7 +50,7 @@ struct lease_names {
     uint64_t (*revision)(const void *arg, int64_t revision);
     const void *arg;
 };
-uint64_t lease_client_hash_state(
+uint64_t lease_client_hash(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash);
 
 #endif

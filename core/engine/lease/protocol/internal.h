@@ -62,7 +62,7 @@ struct lease_end { /* the result of a lease operation */
 };
 
 /* Sets the outcome and the message of a lease operation. Always returns LEASE_END. */
-enum lease_next lease_end_etcd_op_with_outcome(
+enum lease_next lease_op_end(
     struct lease_end *end, enum world_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -84,7 +84,7 @@ struct lease_view {
 /* Parses a group's keys; without `values`, only their names and revisions. An unreadable node
  * state, forwarded command or command result is ignored. An unreadable owner becomes
  * GROUP_UNKNOWN_OWNER (so no node acquires the group); an unreadable pause key means paused. */
-void lease_view_parse_etcd_keys(
+void lease_view_parse(
     const struct lease_site *site, const struct kv_answer *answer, bool values,
     struct lease_view *view);
 
@@ -144,38 +144,37 @@ enum lease_next lease_op_begin(
     const struct world_request *request, struct world *world);
 enum lease_next lease_op_handle_reply(struct lease_op *op, const struct kv_answer *answer);
 /* Continues watching the group's keys after etcd reported a change or the poll interval passed. */
-enum lease_next lease_op_reread_keys_after_etcd_watch(struct lease_op *op, bool changed);
+enum lease_next lease_op_continue_watch(struct lease_op *op, bool changed);
 /* On a timeout, reports a lease renewal as failed if the lease is known to have expired. */
-void lease_op_fail_renewal_if_expired(struct lease_op *op);
+void lease_op_handle_timeout(struct lease_op *op);
 void lease_op_fini(struct lease_op *op);
 
 /* ---- transaction.c: each function returns a new call ---- */
 
-struct kv_call *transaction_new_lease_grant_renew_revoke(
-    enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
-struct kv_call *transaction_build_watch_request(const struct lease_op *op);
-struct kv_call *lease_op_build_etcd_request(const struct lease_op *op);
+struct kv_call *transaction_new_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
+struct kv_call *transaction_new_watch(const struct lease_op *op);
+struct kv_call *lease_op_build_request(const struct lease_op *op);
 
 /* ---- agreement.c ---- */
 
-void agreement_set_local_config(
+void agreement_set_config(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service);
-void agreement_free_local_config(struct lease_site *ours);
+void agreement_free_config(struct lease_site *ours);
 /* Extends an etcd transaction to write this node's configuration and read those of its peers. */
-void agreement_propose_local_config(const struct lease_op *op, struct kv_call *call);
+void agreement_propose(const struct lease_op *op, struct kv_call *call);
 /* Extends an etcd transaction to read the peers' configurations, without writing this node's. */
-void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *call);
+void agreement_read_peers(const struct lease_op *op, struct kv_call *call);
 /* Compares the configurations in etcd's reply with this node's, and fills in `op->agreement`. */
-void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer *answer);
+void agreement_compare(struct lease_op *op, const struct kv_answer *answer);
 void agreement_fini(struct lease_agreement *agreement);
 /* Extends an etcd transaction to require that this node's configuration is the one that the peers
  * agreed on, or to store it as such if no peer has the old one any more. */
-void agreement_require_or_set_config(const struct lease_op *op, struct kv_call *call);
+void agreement_require_config(const struct lease_op *op, struct kv_call *call);
 /* Adds transaction conditions that the node `op->target` has the peers' agreed configuration. */
-void agreement_require_target_config_match(const struct lease_op *op, struct kv_call *call);
+void agreement_require_target(const struct lease_op *op, struct kv_call *call);
 /* Extends a transaction to mark the node `op->target` as removed for good, if it has no lease. */
-void agreement_mark_server_removed(const struct lease_op *op, struct kv_call *call);
+void agreement_remove_server(const struct lease_op *op, struct kv_call *call);
 
 /* ---- pool.c --------------------------------------------------------------------------------- */
 
@@ -203,11 +202,11 @@ struct pool_op {
 };
 
 /* Like the lease_op functions, but for the etcd operations of a controller pool. */
-enum lease_next pool_begin_etcd_operation(
+enum lease_next pool_op_begin(
     struct pool_op *op, const struct lease_site *site, struct lease_memory *memory,
     const struct world_request *request, struct world *world);
-struct kv_call *pool_op_build_etcd_request(const struct pool_op *op);
-enum lease_next pool_op_handle_etcd_reply(struct pool_op *op, const struct kv_answer *answer);
-void pool_free_etcd_operation(struct pool_op *op);
+struct kv_call *pool_op_build_request(const struct pool_op *op);
+enum lease_next pool_op_handle_reply(struct pool_op *op, const struct kv_answer *answer);
+void pool_op_fini(struct pool_op *op);
 
 #endif

@@ -11,13 +11,13 @@
 #define CONTROLLERS "pool/controller/"
 #define GROUPS      "pool/group/"
 
-static enum lease_next set_etcd_operation_state(struct pool_op *op, enum pool_stage stage)
+static enum lease_next enter_stage(struct pool_op *op, enum pool_stage stage)
 {
     op->stage = stage;
     return LEASE_CALL;
 }
 
-static struct kv_call *add_pool_key_reads_to_request(
+static struct kv_call *add_key_reads(
     const struct pool_op *op, struct kv_call *call, enum kv_op read)
 {
     if (op->op == WORLD_POOL_RENEW) {
@@ -29,7 +29,7 @@ static struct kv_call *add_pool_key_reads_to_request(
 }
 
 /* Builds the operation's etcd transaction, which reads the current keys if a condition fails. */
-static struct kv_call *build_controller_pool_transaction(const struct pool_op *op)
+static struct kv_call *build_transaction(const struct pool_op *op)
 {
     struct kv_call *call = kv_call_new(KV_TRANSACTION);
 
@@ -38,7 +38,7 @@ static struct kv_call *build_controller_pool_transaction(const struct pool_op *o
             call, op->stage == POOL_STAGE_JOIN ? KV_IF_ABSENT : KV_IF_LEASE,
             op->stage == POOL_STAGE_JOIN ? 0 : op->lease, NULL, CONTROLLERS, op->self);
         kv_add(call, KV_PUT, op->lease, kv_value_from_text(op->text), CONTROLLERS, op->self);
-        return add_pool_key_reads_to_request(op, call, KV_ELSE_GET_ALL);
+        return add_key_reads(op, call, KV_ELSE_GET_ALL);
     }
     kv_add(
         call, op->op == WORLD_POOL_ACQUIRE ? KV_IF_ABSENT : KV_IF_LEASE, op->lease, NULL, GROUPS,
@@ -53,23 +53,23 @@ static struct kv_call *build_controller_pool_transaction(const struct pool_op *o
     } else {
         kv_add(call, KV_DELETE, 0, NULL, GROUPS, op->group, "/controller");
     }
-    return add_pool_key_reads_to_request(op, call, KV_ELSE_GET_ALL);
+    return add_key_reads(op, call, KV_ELSE_GET_ALL);
 }
 
-struct kv_call *pool_op_build_etcd_request(const struct pool_op *op)
+struct kv_call *pool_op_build_request(const struct pool_op *op)
 {
     switch (op->stage) {
     case POOL_STAGE_READ:
     case POOL_STAGE_PROOF:
-        return add_pool_key_reads_to_request(op, kv_call_new(KV_READ), KV_GET_ALL);
+        return add_key_reads(op, kv_call_new(KV_READ), KV_GET_ALL);
     case POOL_STAGE_GRANT:
-        return transaction_new_lease_grant_renew_revoke(KV_GRANT, op->lease, op->ttl_ms);
+        return transaction_new_lease(KV_GRANT, op->lease, op->ttl_ms);
     case POOL_STAGE_ALIVE:
-        return transaction_new_lease_grant_renew_revoke(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_new_lease(KV_KEEP_ALIVE, op->lease, 0);
     case POOL_STAGE_REVOKE:
-        return transaction_new_lease_grant_renew_revoke(KV_REVOKE, op->lease, 0);
+        return transaction_new_lease(KV_REVOKE, op->lease, 0);
     default:
-        return build_controller_pool_transaction(op);
+        return build_transaction(op);
     }
 }
 
@@ -89,8 +89,7 @@ static const char *key_basename(const struct kv_pair *pair)
     return slash != NULL ? slash + 1 : pair->key;
 }
 
-static struct keys parse_controller_pool_keys(
-    const struct pool_op *op, const struct kv_answer *answer)
+static struct keys parse_keys(const struct pool_op *op, const struct kv_answer *answer)
 {
     struct keys keys = {.answer = answer};
 
@@ -113,7 +112,7 @@ static struct keys parse_controller_pool_keys(
     return keys;
 }
 
-static void append_to_heap_string(char **text, const char *more)
+static void append_text(char **text, const char *more)
 {
     size_t len = *text != NULL ? strlen(*text) : 0, size = more != NULL ? strlen(more) + 1 : 1;
 
@@ -121,125 +120,118 @@ static void append_to_heap_string(char **text, const char *more)
     memcpy(*text + len, more != NULL ? more : "", size);
 }
 
-static enum lease_next fail_op_as_controller_name_taken(struct pool_op *op)
+static enum lease_next fail_name_taken(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_end_etcd_op_with_outcome(
+    return lease_op_end(
         &op->end, WORLD_FAIL,
         "a controller named %s is already registered: if that is this controller's previous run, "
         "wait a moment; otherwise set self=\"NAME\" in <controllers>",
         op->self);
 }
 
-static enum lease_next fail_op_as_controller_lease_lost(struct pool_op *op)
+static enum lease_next fail_lease_lost(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_end_etcd_op_with_outcome(
+    return lease_op_end(
         &op->end, WORLD_FAIL, "the lease of %s has expired, so it has lost its groups", op->self);
 }
 
 /* Confirms a lease renewal by a quorum read: the same Raft term shows that etcd's leader did it. */
-static enum lease_next verify_lease_renewal_by_raft_term(
-    struct pool_op *op, const struct keys *keys)
+static enum lease_next confirm_renewal(struct pool_op *op, const struct keys *keys)
 {
     if (keys->answer->term != op->term) {
         return ++op->tries < LEASE_TRIES_MAX
-                   ? set_etcd_operation_state(op, POOL_STAGE_ALIVE)
-                   : lease_end_etcd_op_with_outcome(
-                         &op->end, WORLD_UNKNOWN, "etcd keeps changing its leader");
+                   ? enter_stage(op, POOL_STAGE_ALIVE)
+                   : lease_op_end(&op->end, WORLD_UNKNOWN, "etcd keeps changing its leader");
     }
     if (keys->lease != op->lease) {
-        return fail_op_as_controller_lease_lost(op);
+        return fail_lease_lost(op);
     }
     if (keys->groups_hash != NULL && strcmp(keys->groups_hash, op->text) != 0 && op->tries++ == 0) {
-        return set_etcd_operation_state(op, POOL_STAGE_UPDATE);
+        return enter_stage(op, POOL_STAGE_UPDATE);
     }
     for (int i = 0; i < keys->answer->n_pairs; i++) {
-        append_to_heap_string(&op->out, key_basename(keys->answer->pair[i]));
-        append_to_heap_string(&op->out, " ");
-        append_to_heap_string(&op->out, keys->answer->pair[i]->value->bytes);
-        append_to_heap_string(&op->out, "\n");
+        append_text(&op->out, key_basename(keys->answer->pair[i]));
+        append_text(&op->out, " ");
+        append_text(&op->out, keys->answer->pair[i]->value->bytes);
+        append_text(&op->out, "\n");
     }
-    return lease_end_etcd_op_with_outcome(
-        &op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
+    return lease_op_end(&op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
 }
 
-static enum lease_next handle_controller_lease_reply(struct pool_op *op, const struct keys *keys)
+static enum lease_next handle_lease_reply(struct pool_op *op, const struct keys *keys)
 {
     switch (op->stage) {
     case POOL_STAGE_READ:
-        return keys->lease != 0 ? fail_op_as_controller_name_taken(op)
-                                : set_etcd_operation_state(op, POOL_STAGE_GRANT);
+        return keys->lease != 0 ? fail_name_taken(op) : enter_stage(op, POOL_STAGE_GRANT);
     case POOL_STAGE_GRANT:
-        return set_etcd_operation_state(op, POOL_STAGE_JOIN);
+        return enter_stage(op, POOL_STAGE_JOIN);
     case POOL_STAGE_JOIN:
         if (!keys->answer->done && keys->lease != op->lease) {
-            return fail_op_as_controller_name_taken(op);
+            return fail_name_taken(op);
         }
         op->memory->lease = op->lease;
-        return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
+        return enter_stage(op, POOL_STAGE_ALIVE);
     case POOL_STAGE_UPDATE:
-        return set_etcd_operation_state(op, POOL_STAGE_PROOF);
+        return enter_stage(op, POOL_STAGE_PROOF);
     case POOL_STAGE_PROOF:
-        return verify_lease_renewal_by_raft_term(op, keys);
+        return confirm_renewal(op, keys);
     default:
         op->term = keys->answer->term;
-        return keys->answer->ttl_s > 0 ? set_etcd_operation_state(op, POOL_STAGE_PROOF)
-                                       : fail_op_as_controller_lease_lost(op);
+        return keys->answer->ttl_s > 0 ? enter_stage(op, POOL_STAGE_PROOF) : fail_lease_lost(op);
     }
 }
 
-static enum lease_next handle_group_acquire_reply(struct pool_op *op, const struct keys *keys)
+static enum lease_next handle_acquire_reply(struct pool_op *op, const struct keys *keys)
 {
     if (keys->answer->done) {
-        return lease_end_etcd_op_with_outcome(
+        return lease_op_end(
             &op->end, WORLD_OK, "taken"); /* `op->out` already holds the group's saved state */
     }
     if (keys->controller != NULL && keys->lease == op->lease) {
         memory_replace_string(&op->out, keys->saved != NULL ? keys->saved : "");
         op->end.value = keys->saved_revision;
-        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "taken");
+        return lease_op_end(&op->end, WORLD_OK, "taken");
     }
     if (keys->controller != NULL) {
         memory_replace_string(&op->out, keys->controller);
-        return lease_end_etcd_op_with_outcome(
-            &op->end, WORLD_FAIL, "controller %s controls the group", op->out);
+        return lease_op_end(&op->end, WORLD_FAIL, "controller %s controls the group", op->out);
     }
     if (++op->tries > LEASE_TRIES_MAX) {
-        return lease_end_etcd_op_with_outcome(
+        return lease_op_end(
             &op->end, WORLD_UNKNOWN, "the etcd transaction conflicted with others %d times",
             LEASE_TRIES_MAX);
     }
     memory_replace_string(&op->out, keys->saved != NULL ? keys->saved : "");
     op->end.value = op->seen = keys->saved_revision;
-    return set_etcd_operation_state(op, POOL_STAGE_CHANGE);
+    return enter_stage(op, POOL_STAGE_CHANGE);
 }
 
-static enum lease_next handle_group_save_or_release_reply(
-    struct pool_op *op, const struct keys *keys)
+static enum lease_next handle_write_reply(struct pool_op *op, const struct keys *keys)
 {
     bool ours = keys->controller != NULL && keys->lease == op->lease;
 
     if (keys->answer->done) {
         op->end.value = keys->answer->revision;
-        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "done");
+        return lease_op_end(&op->end, WORLD_OK, "done");
     }
     if (op->op == WORLD_POOL_RELEASE && !ours) {
-        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "the group was already released");
+        return lease_op_end(&op->end, WORLD_OK, "the group was already released");
     }
     if (ours && op->op == WORLD_POOL_SAVE && keys->saved != NULL &&
         strcmp(keys->saved, op->text) == 0) { /* a duplicate of this request saved the state */
         op->end.value = keys->saved_revision;
-        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "done");
+        return lease_op_end(&op->end, WORLD_OK, "done");
     }
-    return lease_end_etcd_op_with_outcome(
+    return lease_op_end(
         &op->end, WORLD_FAIL, "%s controls the group now",
         ours                       ? "another batond process with this controller's name"
         : keys->controller != NULL ? keys->controller
                                    : "nobody");
 }
 
-enum lease_next pool_begin_etcd_operation(
+enum lease_next pool_op_begin(
     struct pool_op *op, const struct lease_site *site, struct lease_memory *memory,
     const struct world_request *request, struct world *world)
 {
@@ -250,43 +242,42 @@ enum lease_next pool_begin_etcd_operation(
     op->ttl_ms = request->u.pool.ttl_ms;
     op->seen = request->u.pool.seen;
     op->lease = memory->lease;
-    append_to_heap_string(&op->text, request->u.pool.text);
+    append_text(&op->text, request->u.pool.text);
     if (op->op == WORLD_POOL_RENEW && op->lease == 0) {
         op->lease = (int64_t)(world->ops->random(world) >> 1) | 1; /* lease ids must be positive */
-        return set_etcd_operation_state(op, POOL_STAGE_READ);
+        return enter_stage(op, POOL_STAGE_READ);
     }
     if (op->op == WORLD_POOL_RENEW) {
-        return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
+        return enter_stage(op, POOL_STAGE_ALIVE);
     }
     if (op->lease == 0) {
-        return lease_end_etcd_op_with_outcome(
+        return lease_op_end(
             &op->end, op->op == WORLD_POOL_END ? WORLD_OK : WORLD_FAIL, "%s has no lease",
             op->self);
     }
     if (op->op == WORLD_POOL_END) {
         memory->lease = 0;
-        return set_etcd_operation_state(op, POOL_STAGE_REVOKE);
+        return enter_stage(op, POOL_STAGE_REVOKE);
     }
-    return set_etcd_operation_state(
-        op, op->op == WORLD_POOL_ACQUIRE ? POOL_STAGE_READ : POOL_STAGE_CHANGE);
+    return enter_stage(op, op->op == WORLD_POOL_ACQUIRE ? POOL_STAGE_READ : POOL_STAGE_CHANGE);
 }
 
-enum lease_next pool_op_handle_etcd_reply(struct pool_op *op, const struct kv_answer *answer)
+enum lease_next pool_op_handle_reply(struct pool_op *op, const struct kv_answer *answer)
 {
-    struct keys keys = parse_controller_pool_keys(op, answer);
+    struct keys keys = parse_keys(op, answer);
 
     if (op->op == WORLD_POOL_END) {
-        return lease_end_etcd_op_with_outcome(&op->end, WORLD_OK, "ended");
+        return lease_op_end(&op->end, WORLD_OK, "ended");
     }
     if (answer->no_lease) {
-        return fail_op_as_controller_lease_lost(op);
+        return fail_lease_lost(op);
     }
-    return op->op == WORLD_POOL_RENEW     ? handle_controller_lease_reply(op, &keys)
-           : op->op == WORLD_POOL_ACQUIRE ? handle_group_acquire_reply(op, &keys)
-                                          : handle_group_save_or_release_reply(op, &keys);
+    return op->op == WORLD_POOL_RENEW     ? handle_lease_reply(op, &keys)
+           : op->op == WORLD_POOL_ACQUIRE ? handle_acquire_reply(op, &keys)
+                                          : handle_write_reply(op, &keys);
 }
 
-void pool_free_etcd_operation(struct pool_op *op)
+void pool_op_fini(struct pool_op *op)
 {
     memory_free(op->text);
     memory_free(op->out);

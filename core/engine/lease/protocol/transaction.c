@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct kv_call *new_etcd_request_for_group(
-    const struct lease_site *site, enum kv_call_kind kind)
+static struct kv_call *new_call(const struct lease_site *site, enum kv_call_kind kind)
 {
     struct kv_call *call = kv_call_new(kind);
 
@@ -14,8 +13,7 @@ static struct kv_call *new_etcd_request_for_group(
     return call;
 }
 
-struct kv_call *transaction_new_lease_grant_renew_revoke(
-    enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
+struct kv_call *transaction_new_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms)
 {
     struct kv_call *call = kv_call_new(kind);
 
@@ -24,19 +22,18 @@ struct kv_call *transaction_new_lease_grant_renew_revoke(
     return call;
 }
 
-static struct kv_call *build_read_all_group_keys_request(
-    const struct lease_site *site, bool keys_only)
+static struct kv_call *build_group_read(const struct lease_site *site, bool keys_only)
 {
-    struct kv_call *call = new_etcd_request_for_group(site, KV_READ);
+    struct kv_call *call = new_call(site, KV_READ);
 
     call->keys_only = keys_only;
     kv_add(call, KV_GET_ALL, 0, NULL, site->keys);
     return call;
 }
 
-static struct kv_call *build_etcd_leader_check_request(const struct lease_site *site)
+static struct kv_call *build_leader_check(const struct lease_site *site)
 {
-    struct kv_call *call = new_etcd_request_for_group(site, KV_READ);
+    struct kv_call *call = new_call(site, KV_READ);
 
     call->keys_only = true;
     kv_add(call, KV_GET, 0, NULL, site->keys, "epoch");
@@ -44,16 +41,16 @@ static struct kv_call *build_etcd_leader_check_request(const struct lease_site *
 }
 
 /* Watches from the last revision that was read, so that older changes are not reported again. */
-struct kv_call *transaction_build_watch_request(const struct lease_op *op)
+struct kv_call *transaction_new_watch(const struct lease_op *op)
 {
-    struct kv_call *call = new_etcd_request_for_group(op->site, KV_WATCH);
+    struct kv_call *call = new_call(op->site, KV_WATCH);
     int64_t read = op->view.snapshot.revision;
 
     kv_add(call, KV_GET_ALL, read > op->seen ? read : op->seen, NULL, op->site->keys);
     return call;
 }
 
-static struct kv_value *make_kv_value_from_epoch(int64_t epoch)
+static struct kv_value *make_epoch_value(int64_t epoch)
 {
     char text[24];
 
@@ -67,11 +64,11 @@ static void add_epoch_condition(struct kv_call *call, int64_t epoch)
     if (epoch == 0) {
         kv_add(call, KV_IF_ABSENT, 0, NULL, call->group, "epoch");
     } else {
-        kv_add(call, KV_IF_TEXT, 0, make_kv_value_from_epoch(epoch), call->group, "epoch");
+        kv_add(call, KV_IF_TEXT, 0, make_epoch_value(epoch), call->group, "epoch");
     }
 }
 
-static void add_key_write_to_transaction(
+static void add_write(
     const struct lease_op *op, struct kv_call *call, int64_t lease, const char *key,
     const char *name)
 {
@@ -79,29 +76,28 @@ static void add_key_write_to_transaction(
     kv_add(call, KV_PUT, lease, op->value, call->group, key, name);
 }
 
-static void add_owner_and_epoch_writes(
-    const struct lease_op *op, struct kv_call *call, int64_t lease)
+static void add_owner_writes(const struct lease_op *op, struct kv_call *call, int64_t lease)
 {
     add_epoch_condition(call, op->epoch - 1);
-    add_key_write_to_transaction(op, call, lease, "owner", "");
-    kv_add(call, KV_PUT, 0, make_kv_value_from_epoch(op->epoch), call->group, "epoch");
+    add_write(op, call, lease, "owner", "");
+    kv_add(call, KV_PUT, 0, make_epoch_value(op->epoch), call->group, "epoch");
 }
 
-static void add_group_pause_writes(const struct lease_op *op, struct kv_call *call)
+static void add_pause_writes(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_REVISION, op->view.pause_revision, NULL, call->group, "pause");
-    add_key_write_to_transaction(op, call, 0, "pause", "");
+    add_write(op, call, 0, "pause", "");
     if (op->epoch > op->view.snapshot.epoch) {
         add_epoch_condition(call, op->view.snapshot.epoch);
-        kv_add(call, KV_PUT, 0, make_kv_value_from_epoch(op->epoch), call->group, "epoch");
+        kv_add(call, KV_PUT, 0, make_epoch_value(op->epoch), call->group, "epoch");
     }
 }
 
-static void add_command_result_writes(const struct lease_op *op, struct kv_call *call)
+static void add_result_writes(const struct lease_op *op, struct kv_call *call)
 {
-    const struct lease_answer *answer = kv_value_get_if_kind(op->value, KV_ANSWER);
+    const struct lease_answer *answer = kv_value_get(op->value, KV_ANSWER);
 
-    add_key_write_to_transaction(op, call, 0, "answer", "");
+    add_write(op, call, 0, "answer", "");
     if (op->stage == LEASE_STAGE_LATE) {
         kv_add(call, KV_IF_REVISION, op->view.answer_revision, NULL, call->group, "answer");
     } else {
@@ -111,7 +107,7 @@ static void add_command_result_writes(const struct lease_op *op, struct kv_call 
 }
 
 /* Extends a transaction to bind the owner key, or this node's state key, to the new lease. */
-static void add_rebind_key_to_new_lease(const struct lease_op *op, struct kv_call *call)
+static void add_rebind(const struct lease_op *op, struct kv_call *call)
 {
     const char *key = op->stage == LEASE_STAGE_OWNER ? "owner" : "member/";
     const char *name = op->stage == LEASE_STAGE_OWNER ? "" : op->site->self;
@@ -120,21 +116,21 @@ static void add_rebind_key_to_new_lease(const struct lease_op *op, struct kv_cal
     kv_add(call, KV_REBIND, (int64_t)op->random, NULL, call->group, key, name);
 }
 
-static void add_lease_op_steps_to_transaction(const struct lease_op *op, struct kv_call *call)
+static void add_steps(const struct lease_op *op, struct kv_call *call)
 {
     const char *keys = call->group, *self = op->site->self;
 
     switch (op->op) {
     case WORLD_LEASE_ACQUIRE:
         kv_add(call, KV_IF_ABSENT, 0, NULL, keys, "owner");
-        add_owner_and_epoch_writes(op, call, op->lease);
-        agreement_require_or_set_config(op, call);
+        add_owner_writes(op, call, op->lease);
+        agreement_require_config(op, call);
         break;
     case WORLD_LEASE_PASS:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "owner");
         kv_add(call, KV_IF_LEASE, op->to_lease, NULL, keys, "member/", op->target);
-        add_owner_and_epoch_writes(op, call, op->to_lease);
-        agreement_require_target_config_match(op, call);
+        add_owner_writes(op, call, op->to_lease);
+        agreement_require_target(op, call);
         break;
     case WORLD_LEASE_RELEASE:
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "owner");
@@ -143,30 +139,30 @@ static void add_lease_op_steps_to_transaction(const struct lease_op *op, struct 
         break;
     case WORLD_LEASE_PUBLISH:
         kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
-        add_key_write_to_transaction(op, call, op->lease, "member/", self);
-        agreement_propose_local_config(op, call);
+        add_write(op, call, op->lease, "member/", self);
+        agreement_propose(op, call);
         break;
     case WORLD_LEASE_VERIFY:
         kv_add(call, KV_IF_REVISION, op->memory->member_revision, NULL, keys, "member/", self);
         kv_add(call, KV_IF_LEASE, op->lease, NULL, keys, "member/", self);
-        agreement_add_peer_config_reads(op, call);
+        agreement_read_peers(op, call);
         break;
     case WORLD_LEASE_PAUSE:
-        add_group_pause_writes(op, call);
+        add_pause_writes(op, call);
         break;
     case WORLD_LEASE_FORWARD:
         kv_add(call, KV_IF_REVISION, op->view.forwarded_revision, NULL, keys, "command");
         kv_add(call, KV_IF_REVISION, op->answer_revision, NULL, keys, "answer");
-        add_key_write_to_transaction(op, call, 0, "command", "");
+        add_write(op, call, 0, "command", "");
         break;
     case WORLD_LEASE_ANSWER:
-        add_command_result_writes(op, call);
+        add_result_writes(op, call);
         break;
     case WORLD_LEASE_STRIKE_OUT:
-        agreement_mark_server_removed(op, call);
+        agreement_remove_server(op, call);
         break;
     case WORLD_LEASE_RENEW:
-        add_rebind_key_to_new_lease(op, call);
+        add_rebind(op, call);
         break;
     case WORLD_LEASE_WATCH:
         break;
@@ -175,9 +171,9 @@ static void add_lease_op_steps_to_transaction(const struct lease_op *op, struct 
 
 /* etcd checks its quota, its alarms and the user's permissions before it evaluates the conditions.
  * So it refuses this transaction whenever it would refuse a real write, and never changes a key. */
-static struct kv_call *build_etcd_write_test_request(const struct lease_site *site)
+static struct kv_call *build_write_test(const struct lease_site *site)
 {
-    struct kv_call *call = new_etcd_request_for_group(site, KV_TRANSACTION);
+    struct kv_call *call = new_call(site, KV_TRANSACTION);
 
     kv_add(call, KV_IF_REVISION, -1, NULL, site->keys, "never");
     kv_add(call, KV_PUT, 0, kv_value_from_text(""), site->keys, "never");
@@ -186,16 +182,16 @@ static struct kv_call *build_etcd_write_test_request(const struct lease_site *si
 }
 
 /* Builds a lease operation's next etcd transaction, which reads all keys if a condition fails. */
-static struct kv_call *transaction_build_for_lease_op(const struct lease_op *op)
+static struct kv_call *build_transaction(const struct lease_op *op)
 {
-    struct kv_call *call = new_etcd_request_for_group(op->site, KV_TRANSACTION);
+    struct kv_call *call = new_call(op->site, KV_TRANSACTION);
 
     if (op->stage == LEASE_STAGE_OFFER) {
-        agreement_propose_local_config(op, call);
+        agreement_propose(op, call);
     } else if (op->stage == LEASE_STAGE_AGREE) {
-        agreement_require_or_set_config(op, call);
+        agreement_require_config(op, call);
     } else {
-        add_lease_op_steps_to_transaction(op, call);
+        add_steps(op, call);
     }
     kv_add(call, KV_ELSE_GET_ALL, 0, NULL, call->group);
     /* If etcd refuses the request, retry only a release of ownership or the write of a command's
@@ -205,21 +201,21 @@ static struct kv_call *transaction_build_for_lease_op(const struct lease_op *op)
     return call;
 }
 
-struct kv_call *lease_op_build_etcd_request(const struct lease_op *op)
+struct kv_call *lease_op_build_request(const struct lease_op *op)
 {
     switch (op->stage) {
     case LEASE_STAGE_ALL:
     case LEASE_STAGE_CHECK:
-        return build_read_all_group_keys_request(op->site, op->stage == LEASE_STAGE_CHECK);
+        return build_group_read(op->site, op->stage == LEASE_STAGE_CHECK);
     case LEASE_STAGE_PROOF:
-        return build_etcd_leader_check_request(op->site);
+        return build_leader_check(op->site);
     case LEASE_STAGE_TRY:
-        return build_etcd_write_test_request(op->site);
+        return build_write_test(op->site);
     case LEASE_STAGE_KEEP:
-        return transaction_new_lease_grant_renew_revoke(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_new_lease(KV_KEEP_ALIVE, op->lease, 0);
     case LEASE_STAGE_GRANT:
-        return transaction_new_lease_grant_renew_revoke(KV_GRANT, (int64_t)op->random, op->ttl_ms);
+        return transaction_new_lease(KV_GRANT, (int64_t)op->random, op->ttl_ms);
     default:
-        return transaction_build_for_lease_op(op);
+        return build_transaction(op);
     }
 }

@@ -16,11 +16,11 @@ static void record_unreadable_key(struct lease_view *view, const char *key, cons
 }
 
 /* Returns a key's value. If the value is unreadable, records the error and returns NULL. */
-static const void *get_etcd_value_or_record_error(
+static const void *read_value(
     struct lease_view *view, const char *key, const struct kv_pair *pair, enum kv_kind kind)
 {
-    const char *why = kv_value_get_if_kind(pair->value, KV_UNREADABLE);
-    const void *value = kv_value_get_if_kind(pair->value, kind);
+    const char *why = kv_value_get(pair->value, KV_UNREADABLE);
+    const void *value = kv_value_get(pair->value, kind);
 
     if (value == NULL) {
         record_unreadable_key(view, key, why != NULL ? why : "the etcd key has no value");
@@ -28,10 +28,10 @@ static const void *get_etcd_value_or_record_error(
     return value;
 }
 
-static void parse_etcd_owner_key(
+static void parse_owner(
     const struct lease_site *site, struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_owner *stored = get_etcd_value_or_record_error(view, "owner", pair, KV_OWNER);
+    const struct kv_owner *stored = read_value(view, "owner", pair, KV_OWNER);
     struct store_snapshot *snapshot = &view->snapshot;
     char why[GROUP_TEXT_MAX];
 
@@ -57,9 +57,9 @@ static void parse_etcd_owner_key(
 
 /* Parses the etcd key with the group's epoch. If it is unreadable, the next epoch is unknown, so
  * the owner is set to unknown, which keeps all nodes from acquiring the group. */
-static void parse_etcd_epoch_key(struct lease_view *view, const struct kv_pair *pair)
+static void parse_epoch(struct lease_view *view, const struct kv_pair *pair)
 {
-    const char *text = kv_value_get_if_kind(pair->value, KV_TEXT);
+    const char *text = kv_value_get(pair->value, KV_TEXT);
     char *end = NULL;
     int64_t epoch = text != NULL ? strtoll(text, &end, 10) : 0;
 
@@ -72,7 +72,7 @@ static void parse_etcd_epoch_key(struct lease_view *view, const struct kv_pair *
     }
 }
 
-static void parse_etcd_node_state_key(
+static void parse_node_state(
     const struct lease_site *site, struct lease_view *view, const char *key,
     const struct kv_pair *pair)
 {
@@ -88,13 +88,13 @@ static void parse_etcd_node_state_key(
     if (pair->lease == 0) {
         record_unreadable_key(view, key, "the etcd key is not bound to a lease");
     } else {
-        view->snapshot.member[node] = get_etcd_value_or_record_error(view, key, pair, KV_MEMBER);
+        view->snapshot.member[node] = read_value(view, key, pair, KV_MEMBER);
     }
 }
 
-static void parse_etcd_pause_key(struct lease_view *view, const struct kv_pair *pair)
+static void parse_pause(struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_pause *pause = get_etcd_value_or_record_error(view, "pause", pair, KV_PAUSE);
+    const struct kv_pause *pause = read_value(view, "pause", pair, KV_PAUSE);
 
     view->pause_revision = pair->revision;
     view->snapshot.paused = pause == NULL || pause->paused;
@@ -103,11 +103,10 @@ static void parse_etcd_pause_key(struct lease_view *view, const struct kv_pair *
         pause != NULL ? pause->why : "the pause key in etcd can't be read");
 }
 
-static void parse_etcd_command_key(
+static void parse_command(
     const struct lease_site *site, struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct kv_command *wanted =
-        get_etcd_value_or_record_error(view, "command", pair, KV_COMMAND);
+    const struct kv_command *wanted = read_value(view, "command", pair, KV_COMMAND);
     int node = wanted != NULL ? names_find(NODES_OF(site), wanted->node) : GROUP_NOBODY;
 
     view->forwarded_revision = pair->revision;
@@ -122,10 +121,9 @@ static void parse_etcd_command_key(
     }
 }
 
-static void parse_etcd_command_result_key(struct lease_view *view, const struct kv_pair *pair)
+static void parse_command_result(struct lease_view *view, const struct kv_pair *pair)
 {
-    const struct lease_answer *answer =
-        get_etcd_value_or_record_error(view, "answer", pair, KV_ANSWER);
+    const struct lease_answer *answer = read_value(view, "answer", pair, KV_ANSWER);
 
     view->answer_revision = pair->revision;
     if (answer != NULL) {
@@ -133,26 +131,26 @@ static void parse_etcd_command_result_key(struct lease_view *view, const struct 
     }
 }
 
-static void parse_etcd_key_of_group(
+static void parse_key(
     const struct lease_site *site, struct lease_view *view, const char *key,
     const struct kv_pair *pair)
 {
     if (strcmp(key, "owner") == 0) {
-        parse_etcd_owner_key(site, view, pair);
+        parse_owner(site, view, pair);
     } else if (strcmp(key, "epoch") == 0) {
-        parse_etcd_epoch_key(view, pair);
+        parse_epoch(view, pair);
     } else if (kv_strip_prefix(key, "member/") != NULL) {
-        parse_etcd_node_state_key(site, view, key, pair);
+        parse_node_state(site, view, key, pair);
     } else if (strcmp(key, "pause") == 0) {
-        parse_etcd_pause_key(view, pair);
+        parse_pause(view, pair);
     } else if (strcmp(key, "command") == 0) {
-        parse_etcd_command_key(site, view, pair);
+        parse_command(site, view, pair);
     } else if (strcmp(key, "answer") == 0) {
-        parse_etcd_command_result_key(view, pair);
+        parse_command_result(view, pair);
     }
 }
 
-void lease_view_parse_etcd_keys(
+void lease_view_parse(
     const struct lease_site *site, const struct kv_answer *answer, bool values,
     struct lease_view *view)
 {
@@ -169,7 +167,7 @@ void lease_view_parse_etcd_keys(
             view->keys_hash += hash_mix(text_hash(TEXT_HASH, key), (uint64_t)pair->revision);
         }
         if (key != NULL && values) {
-            parse_etcd_key_of_group(site, view, key, pair);
+            parse_key(site, view, key, pair);
         }
     }
     if (view->snapshot.owner == GROUP_NOBODY) {

@@ -22,7 +22,7 @@ struct dry_world {
     bool silent; /* a request has timed out, so all later ones time out too */
 };
 
-static uint64_t queue_simulated_io_request(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct dry_world *w = (struct dry_world *)world;
@@ -47,12 +47,12 @@ static uint64_t queue_simulated_io_request(
     free->unanswered =
         w->silent || (!free->connects && w->dry->commands == w->dry->unanswered_command);
     if (free->unanswered && w->dry->line == 0 && w->policy->running != NULL) {
-        w->dry->line = find_current_policy_file_line(w->policy->running);
+        w->dry->line = host_current_line(w->policy->running);
     }
     return free->id;
 }
 
-static void cancel_simulated_io_request(struct world *world, uint64_t id)
+static void cancel_request(struct world *world, uint64_t id)
 {
     struct dry_world *w = (struct dry_world *)world;
 
@@ -62,7 +62,7 @@ static void cancel_simulated_io_request(struct world *world, uint64_t id)
 }
 
 /* Completes one pending request: sleeps last, the shortest first. Returns false if none is left. */
-static bool fail_next_simulated_io_request(struct dry_world *w)
+static bool fail_next_request(struct dry_world *w)
 {
     struct world_result result = {.outcome = WORLD_FAIL, .code = -1, .out = "", .err = ""};
     struct dry_request *next = NULL, pending;
@@ -89,7 +89,7 @@ static bool fail_next_simulated_io_request(struct dry_world *w)
     return true;
 }
 
-static void store_dry_run_result(void *arg, const struct policy_result *result)
+static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct host_dry *dry = arg;
 
@@ -108,13 +108,13 @@ void dry_run_task(struct policy *policy, enum policy_entry entry, int index, str
     int64_t deadline_ms = world_now_ms(world) + policy->table.rules.status_deadline_ms;
     struct policy_task *task;
 
-    ops.start = queue_simulated_io_request;
-    ops.cancel = cancel_simulated_io_request;
+    ops.start = start_request;
+    ops.cancel = cancel_request;
     /* cppcheck-suppress autoVariables ; the pointer is restored below */
     policy->world = &w.world;
-    task = policy_start_task(policy, entry, index, 0, deadline_ms, store_dry_run_result, dry, NULL);
+    task = policy_start_task(policy, entry, index, 0, deadline_ms, on_task_done, dry, NULL);
     for (int turn = 0; task != NULL && !dry->ended && turn < HOST_DRY_TURNS_MAX; turn++) {
-        if (!fail_next_simulated_io_request(&w)) {
+        if (!fail_next_request(&w)) {
             break;
         }
     }

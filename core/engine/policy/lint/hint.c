@@ -15,13 +15,13 @@
 
 EMBED_TEXT(hint_rules, BATON_HINT_RULES);
 
-static void abort_on_instruction_limit(lua_State *L, lua_Debug *ar)
+static void on_instruction_limit(lua_State *L, lua_Debug *ar)
 {
     (void)ar;
     luaL_error(L, "too many instructions");
 }
 
-static int push_edit_distance(lua_State *L)
+static int edit_distance(lua_State *L)
 {
     lua_pushinteger(L, names_edit_distance(luaL_checkstring(L, 1), luaL_checkstring(L, 2)));
     return 1;
@@ -29,7 +29,7 @@ static int push_edit_distance(lua_State *L)
 
 /* Copies the string keys of the table on top of `from` to the table on top of L, and pops the
  * former. A value becomes its type name or, if `nested`, a table of its own keys. MAY_THROW in L */
-static void copy_table_keys_between_states(lua_State *from, lua_State *L, bool nested, int *left)
+static void copy_keys(lua_State *from, lua_State *L, bool nested, int *left)
 {
     for (lua_pushnil(from); lua_next(from, -2); lua_pop(from, 1)) {
         luaL_argcheck(L, --*left > 0, 1, "too many names");
@@ -39,7 +39,7 @@ static void copy_table_keys_between_states(lua_State *from, lua_State *L, bool n
         if (nested && lua_istable(from, -1)) {
             lua_newtable(L);
             lua_pushvalue(from, -1);
-            copy_table_keys_between_states(from, L, false, left);
+            copy_keys(from, L, false, left);
         } else {
             lua_pushstring(L, luaL_typename(from, -1));
         }
@@ -49,7 +49,7 @@ static void copy_table_keys_between_states(lua_State *from, lua_State *L, bool n
 }
 
 /* Runs hint.lua, which explains a Lua error. Arguments (light userdata): context, error text. */
-static int run_error_hint_script(lua_State *L)
+static int run_script(lua_State *L)
 {
     const struct hint_context *context = lua_touserdata(L, 1);
     int left = HINT_NAMES_MAX, tables[] = {LUA_RIDX_GLOBALS, context->modules_ref};
@@ -62,25 +62,25 @@ static int run_error_hint_script(lua_State *L)
     lua_pushlstring(L, context->source, context->len <= HINT_SOURCE_MAX ? context->len : 0);
     lua_pushstring(L, context->file);
     lua_pushinteger(L, context->line);
-    lua_pushcfunction(L, push_edit_distance);
+    lua_pushcfunction(L, edit_distance);
     for (int i = 0; i < 2; i++) {
         lua_newtable(L);
         if (context->L != NULL && lua_checkstack(context->L, 8)) {
             lua_rawgeti(context->L, LUA_REGISTRYINDEX, tables[i]);
-            copy_table_keys_between_states(context->L, L, true, &left);
+            copy_keys(context->L, L, true, &left);
         }
     }
-    lua_sethook(L, abort_on_instruction_limit, LUA_MASKCOUNT, HINT_INSTRUCTIONS_MAX);
+    lua_sethook(L, on_instruction_limit, LUA_MASKCOUNT, HINT_INSTRUCTIONS_MAX);
     lua_call(L, 7, 1);
     return 1;
 }
 
-void hint_add_likely_cause_to_error(const struct hint_context *context, char *text, size_t size)
+void hint_explain_error(const struct hint_context *context, char *text, size_t size)
 {
     lua_State *L = luaL_newstate();
     int top = context->L != NULL ? lua_gettop(context->L) : 0;
 
-    lua_pushcfunction(L, run_error_hint_script);
+    lua_pushcfunction(L, run_script);
     lua_pushlightuserdata(L, (void *)context);
     lua_pushlightuserdata(L, text);
     if (lua_pcall(L, 2, 1, 0) == LUA_OK && lua_type(L, -1) == LUA_TSTRING) {
@@ -92,13 +92,12 @@ void hint_add_likely_cause_to_error(const struct hint_context *context, char *te
     }
 }
 
-void hint_rewrite_syntax_error(lua_State *L, const char *source, size_t len)
+void hint_explain_syntax_error(lua_State *L, const char *source, size_t len)
 {
     char text[BATON_ERROR_TEXT_MAX];
 
     text_copy(text, sizeof text, lua_tostring(L, -1));
-    hint_add_likely_cause_to_error(
-        &(struct hint_context){.source = source, .len = len}, text, sizeof text);
+    hint_explain_error(&(struct hint_context){.source = source, .len = len}, text, sizeof text);
     lua_pop(L, 1);
     lua_pushstring(L, text);
 }

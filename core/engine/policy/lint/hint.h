@@ -19,9 +19,9 @@ struct hint_context {
 };
 
 /* Rewrites the error in `text`, which may end in a traceback, in place. Never throws. */
-void hint_add_likely_cause_to_error(const struct hint_context *context, char *text, size_t size);
+void hint_explain_error(const struct hint_context *context, char *text, size_t size);
 
 /* Rewrites the error from compiling `source`, on top of the stack. [-1, +1] MAY_THROW */
-void hint_rewrite_syntax_error(lua_State *L, const char *source, size_t len);
+void hint_explain_syntax_error(lua_State *L, const char *source, size_t len);
 
 #endif

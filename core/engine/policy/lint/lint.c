@@ -13,7 +13,7 @@
 #define LINT_DAY_MS       (24 * 3600 * INT64_C(1000))
 #define LINT_COMMANDS_MAX 8 /* most commands of a status check that lint times out */
 
-void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
+void lint_warn(struct lint *lint, struct host_location place, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -29,7 +29,7 @@ void lint_report_warning(struct lint *lint, struct host_location place, const ch
 
 /* ---- Verdicts, evaluated on a scratch group ------------------------------------------- */
 
-static void apply_group_event(struct lint *lint, const struct group_event *event)
+static void apply_event(struct lint *lint, const struct group_event *event)
 {
     struct group_event recorded = {.kind = GROUP_EV_RECORDED};
     struct baton_error error;
@@ -45,7 +45,7 @@ static void apply_group_event(struct lint *lint, const struct group_event *event
 }
 
 /* Feeds one probe result for every node to lint's temporary group, whose thresholds are all 1. */
-static void set_probe_result_on_all_nodes(struct lint *lint, int probe, enum group_outcome outcome)
+static void set_probe_result(struct lint *lint, int probe, enum group_outcome outcome)
 {
     int node;
 
@@ -57,7 +57,7 @@ static void set_probe_result_on_all_nodes(struct lint *lint, int probe, enum gro
         event.u.observed.outcome = outcome;
         event.u.observed.detail = "";
         if (!group_is_probe_inactive(lint->group, node, probe)) {
-            apply_group_event(lint, &event);
+            apply_event(lint, &event);
         }
     }
 }
@@ -78,21 +78,20 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
         place.line = (int)strtol(text + len + 1, &end, 10);
         text = end + strspn(end, ": ");
     }
-    lint_report_warning(
+    lint_warn(
         lint, place, "%.*s; this error would block the group", (int)strcspn(text, "\n"), text);
 }
 
-static void warn_if_probe_used_as_boolean(
-    struct lint *lint, enum host_verdict kind, int index, int node)
+static void check_probe_use(struct lint *lint, enum host_verdict kind, int index, int node)
 {
     struct host_condition found;
 
-    while (find_probe_used_as_boolean(lint->policy, kind, index, node, lint->bare, &found)) {
+    while (probe_condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
         const char *name = lint->policy->table.rules.probe[found.probe].name;
 
         lint->bare |= (uint32_t)1 << found.probe;
         lint->error_reported = lint->error_reported || found.breaks;
-        lint_report_warning(
+        lint_warn(
             lint, (struct host_location){.line = found.line},
             "node.%s is the probe, not its result: as a condition it is always true, even if %s "
             "has failed; write node.%s.ok or node.%s.failed",
@@ -101,8 +100,7 @@ static void warn_if_probe_used_as_boolean(
 }
 
 /* Records if `health` returned true, nil or nothing. nil is legitimate while a probe is unknown. */
-static void record_health_return_value_kind(
-    struct lint *lint, int node, const struct policy_verdict *verdict)
+static void record_health_result(struct lint *lint, int node, const struct policy_verdict *verdict)
 {
     const struct policy *policy = lint->policy;
 
@@ -120,19 +118,19 @@ static void record_health_return_value_kind(
     }
 }
 
-static void warn_if_health_returns_nil(struct lint *lint)
+static void check_health_results(struct lint *lint)
 {
     struct host_location place = {
-        .line = find_function_definition_line(lint->policy, lint->policy->health_ref)};
+        .line = host_function_line(lint->policy, lint->policy->health_ref)};
 
     if (lint->health_had_no_result) {
-        lint_report_warning(
+        lint_warn(
             lint, place,
             "the health function ends without a return, which counts as unknown: such a node "
             "neither takes over "
             "nor is failed over; end every path with return true or return false");
     } else if (lint->health_was_nil && !lint->health_was_true) {
-        lint_report_warning(
+        lint_warn(
             lint, place,
             "the health function returns nil and never true, so no node takes over; if a function "
             "that it calls "
@@ -141,7 +139,7 @@ static void warn_if_health_returns_nil(struct lint *lint)
 }
 
 /* Evaluates `health` for each node, and records which probes it reads. */
-static void evaluate_health_of_all_nodes(struct lint *lint)
+static void evaluate_health(struct lint *lint)
 {
     struct policy_verdict verdict;
     struct baton_error error;
@@ -151,23 +149,23 @@ static void evaluate_health_of_all_nodes(struct lint *lint)
     for (node = 0; node < lint->group->n_nodes; node++) {
         struct group_event event = {.kind = GROUP_EV_VERDICT, .now_ms = lint->group->now_ms};
 
-        warn_if_probe_used_as_boolean(lint, HOST_HEALTH_VERDICT, 0, node);
+        check_probe_use(lint, HOST_HEALTH_VERDICT, 0, node);
         if (policy_evaluate_health(lint->policy, node, &verdict, &error) != BATON_OK) {
             report_script_error(lint, &error);
             continue;
         }
-        record_health_return_value_kind(lint, node, &verdict);
+        record_health_result(lint, node, &verdict);
         event.u.verdict.node = node;
         event.u.verdict.healthy = verdict.answer;
         event.u.verdict.why = verdict.why;
-        apply_group_event(lint, &event);
+        apply_event(lint, &event);
     }
     lint->read_by_health |=
         lint->policy->health_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
     lint->read |= lint->read_by_health;
 }
 
-static void evaluate_guards_and_remediations(struct lint *lint)
+static void evaluate_conditions(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     struct policy_verdict verdict;
@@ -177,15 +175,14 @@ static void evaluate_guards_and_remediations(struct lint *lint)
     lint->policy->touched = 0;
     for (node = 0; node < lint->group->n_nodes; node++) {
         for (i = 0; i < table->n_transitions; i++) {
-            warn_if_probe_used_as_boolean(lint, HOST_GUARD_VERDICT, i, node);
+            check_probe_use(lint, HOST_GUARD_VERDICT, i, node);
             if (policy_evaluate_guard(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 report_script_error(lint, &error);
             }
         }
         for (i = 0; i < table->rules.n_remediations; i++) {
-            warn_if_probe_used_as_boolean(lint, HOST_WHEN_VERDICT, i, node);
-            if (policy_evaluate_repair_condition(lint->policy, i, node, &verdict, &error) !=
-                BATON_OK) {
+            check_probe_use(lint, HOST_WHEN_VERDICT, i, node);
+            if (policy_evaluate_remediation(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 report_script_error(lint, &error);
             }
         }
@@ -223,12 +220,12 @@ static void create_scratch_group(struct lint *lint, int owner)
         event.u.status.status = &status;
         event.u.status.began_ms = setup.now_ms;
         event.u.status.detail = "";
-        apply_group_event(lint, &event);
+        apply_event(lint, &event);
     }
     for (i = 0; i < rules.n_probes; i++) {
-        set_probe_result_on_all_nodes(lint, i, GROUP_OK);
+        set_probe_result(lint, i, GROUP_OK);
     }
-    evaluate_health_of_all_nodes(lint);
+    evaluate_health(lint);
 }
 
 static void free_scratch_group(struct lint *lint)
@@ -238,7 +235,7 @@ static void free_scratch_group(struct lint *lint)
     lint->group = NULL;
 }
 
-static bool did_policy_read_all_probes(const struct lint *lint)
+static bool are_all_probes_read(const struct lint *lint)
 {
     int n = lint->policy->table.rules.n_probes;
     uint32_t all = n == 32 ? ~(uint32_t)0 : ((uint32_t)1 << n) - 1;
@@ -246,51 +243,50 @@ static bool did_policy_read_all_probes(const struct lint *lint)
     return (lint->read & all) == all;
 }
 
-static void evaluate_health_and_conditions(struct lint *lint)
+static void evaluate_all(struct lint *lint)
 {
-    evaluate_health_of_all_nodes(lint);
-    evaluate_guards_and_remediations(lint);
+    evaluate_health(lint);
+    evaluate_conditions(lint);
 }
 
 /* Evaluates the policy with all probe results set to `most`, then each in turn set to `one`. */
-static void evaluate_with_each_probe_flipped(
-    struct lint *lint, enum group_outcome most, enum group_outcome one)
+static void flip_each_probe(struct lint *lint, enum group_outcome most, enum group_outcome one)
 {
     int n = lint->policy->table.rules.n_probes, i;
 
     for (i = 0; i < n; i++) {
-        set_probe_result_on_all_nodes(lint, i, most);
+        set_probe_result(lint, i, most);
     }
-    evaluate_health_and_conditions(lint);
+    evaluate_all(lint);
     for (i = 0; i < n; i++) {
-        set_probe_result_on_all_nodes(lint, i, one);
-        evaluate_health_and_conditions(lint);
-        set_probe_result_on_all_nodes(lint, i, most);
+        set_probe_result(lint, i, one);
+        evaluate_all(lint);
+        set_probe_result(lint, i, most);
     }
 }
 
 /* Tries combinations of probe results and times, to find probes that are only rarely read. */
-static void evaluate_probe_result_combinations(struct lint *lint, int owner)
+static void vary_probe_results(struct lint *lint, int owner)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};
 
     create_scratch_group(lint, owner);
-    evaluate_with_each_probe_flipped(lint, GROUP_OK, GROUP_FAIL);
-    evaluate_with_each_probe_flipped(lint, GROUP_FAIL, GROUP_OK);
-    evaluate_with_each_probe_flipped(lint, GROUP_UNKNOWN, GROUP_OK);
+    flip_each_probe(lint, GROUP_OK, GROUP_FAIL);
+    flip_each_probe(lint, GROUP_FAIL, GROUP_OK);
+    flip_each_probe(lint, GROUP_UNKNOWN, GROUP_OK);
     tick.now_ms = lint->group->now_ms + LINT_DAY_MS / 2;
-    apply_group_event(lint, &tick);
-    evaluate_with_each_probe_flipped(lint, GROUP_FAIL, GROUP_OK);
-    evaluate_with_each_probe_flipped(lint, GROUP_OK, GROUP_FAIL);
+    apply_event(lint, &tick);
+    flip_each_probe(lint, GROUP_FAIL, GROUP_OK);
+    flip_each_probe(lint, GROUP_OK, GROUP_FAIL);
     tick.now_ms += LINT_DAY_MS / 4;
-    apply_group_event(lint, &tick);
-    evaluate_health_and_conditions(lint);
+    apply_event(lint, &tick);
+    evaluate_all(lint);
     free_scratch_group(lint);
 }
 
 /* Warns of guards that would move the service too eagerly: away from a healthy active node, or back
  * to a preferred node that has only just become healthy. */
-static void warn_of_too_eager_move_guards(struct lint *lint)
+static void check_eager_guards(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     int last = lint->policy->site->n_nodes - 1, i;
@@ -311,13 +307,13 @@ static void warn_of_too_eager_move_guards(struct lint *lint)
             continue;
         }
         if (!back) {
-            lint_report_warning(
+            lint_warn(
                 lint, place,
                 "this failover is requested (\"%.100s\") although the active node serves and is "
                 "healthy; wait for it to be unhealthy, such as when = active_unhealthy_for(6)",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
-            lint_report_warning(
+            lint_warn(
                 lint, place,
                 "this failback is requested (\"%.100s\") as soon as the node is healthy again, so "
                 "a flapping node would interrupt the service; add a delay, such as when = "
@@ -338,12 +334,12 @@ static void simulate_unreachable_nodes(struct lint *lint)
         bool command = probe->scripted || probe->request.kind == WORLD_EXEC ||
                        probe->request.kind == WORLD_ADDRESS;
 
-        set_probe_result_on_all_nodes(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
+        set_probe_result(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
     }
 }
 
 /* Returns true if the status check reports "stopped" when one or all of its requests time out. */
-static bool does_status_treat_timeout_as_stopped(struct lint *lint, int *line)
+static bool treats_timeout_as_stopped(struct lint *lint, int *line)
 {
     struct host_dry dry = {0};
     int commands;
@@ -364,14 +360,14 @@ static bool does_status_treat_timeout_as_stopped(struct lint *lint, int *line)
     return false;
 }
 
-static void warn_of_unproven_stopped_status(struct lint *lint)
+static void check_status_script(struct lint *lint)
 {
     struct policy *policy = lint->policy;
     int line = 0;
 
     create_scratch_group(lint, 0);
-    if (does_status_treat_timeout_as_stopped(lint, &line)) {
-        lint_report_warning(
+    if (treats_timeout_as_stopped(lint, &line)) {
+        lint_warn(
             lint, (struct host_location){.line = line},
             "a status function treats \"no answer\" as \"stopped\": an unreachable server would "
             "count as stopped, which risks a split brain; return nil if the result of a request is "
@@ -379,7 +375,7 @@ static void warn_of_unproven_stopped_status(struct lint *lint)
     }
     free_scratch_group(lint);
     if (policy->only_ports) {
-        lint_report_warning(
+        lint_warn(
             lint, LINT_AT_TABLE,
             "a status function reports \"stopped\" only because a port does not answer, which "
             "Baton ignores: a starting or hung service does the same; check its unit or process "
@@ -387,7 +383,7 @@ static void warn_of_unproven_stopped_status(struct lint *lint)
     }
 }
 
-static void dry_run_script_for_errors(struct lint *lint, enum policy_entry entry, int index)
+static void dry_run_script(struct lint *lint, enum policy_entry entry, int index)
 {
     struct host_dry dry = {0};
 
@@ -406,33 +402,33 @@ static void dry_run_all_scripts(struct lint *lint)
     create_scratch_group(lint, 0);
     for (int i = 0; i < rules->n_probes; i++) {
         if (policy->table.probe[i].scripted && !rules->probe[i].external) {
-            dry_run_script_for_errors(lint, POLICY_PROBE, i);
+            dry_run_script(lint, POLICY_PROBE, i);
         }
     }
     for (int i = 0; i < rules->n_resources; i++) {
-        dry_run_script_for_errors(lint, POLICY_RESOURCE_START, i);
-        dry_run_script_for_errors(lint, POLICY_RESOURCE_STOP, i);
-        dry_run_script_for_errors(lint, POLICY_RESOURCE_KILL, i);
+        dry_run_script(lint, POLICY_RESOURCE_START, i);
+        dry_run_script(lint, POLICY_RESOURCE_STOP, i);
+        dry_run_script(lint, POLICY_RESOURCE_KILL, i);
     }
     for (int i = 0; i < rules->n_fences; i++) {
-        dry_run_script_for_errors(lint, POLICY_FENCE, i);
+        dry_run_script(lint, POLICY_FENCE, i);
     }
     for (int i = 0; i < rules->n_remediations; i++) {
         if (!policy->table.rules.remediation[i].restarts) {
-            dry_run_script_for_errors(lint, POLICY_REMEDIATION, i);
+            dry_run_script(lint, POLICY_REMEDIATION, i);
         }
     }
     free_scratch_group(lint);
 }
 
-static void evaluate_with_varied_active_node(struct lint *lint)
+static void vary_active_node(struct lint *lint)
 {
-    evaluate_probe_result_combinations(lint, 0);
-    if (!did_policy_read_all_probes(lint)) {
-        evaluate_probe_result_combinations(lint, lint->policy->site->n_nodes - 1);
+    vary_probe_results(lint, 0);
+    if (!are_all_probes_read(lint)) {
+        vary_probe_results(lint, lint->policy->site->n_nodes - 1);
     }
-    if (!did_policy_read_all_probes(lint)) {
-        evaluate_probe_result_combinations(lint, GROUP_NOBODY);
+    if (!are_all_probes_read(lint)) {
+        vary_probe_results(lint, GROUP_NOBODY);
     }
 }
 
@@ -442,15 +438,15 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
 
     assert(policy->group == NULL);
     lint.fx = memory_calloc(1, sizeof *lint.fx);
-    evaluate_with_varied_active_node(&lint);
-    warn_if_health_returns_nil(&lint);
-    lint_rules_and_probes(&lint);
-    warn_of_too_eager_move_guards(&lint);
-    warn_of_unproven_stopped_status(&lint);
+    vary_active_node(&lint);
+    check_health_results(&lint);
+    lint_check_table(&lint);
+    check_eager_guards(&lint);
+    check_status_script(&lint);
     dry_run_all_scripts(&lint);
-    time_units_warn_of_likely_ms(&lint, source);
-    setting_warn_of_typos(&lint, source);
-    lint_check_remediation_time_limits(&lint);
+    time_units_warn(&lint, source);
+    setting_check_spelling(&lint, source);
+    lint_check_remediations(&lint);
     memory_free(lint.fx);
     return lint.count;
 }

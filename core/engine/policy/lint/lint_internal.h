@@ -24,19 +24,19 @@ struct lint {
 /* Counts a finding, and passes it on to the caller of lint_policy. A `place` without a file is in
  * the policy file, and a `place` without a line stands for the policy's table. */
 #define LINT_AT_TABLE ((struct host_location){0})
-void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
+void lint_warn(struct lint *lint, struct host_location place, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Warns of bad policy settings and unused probes. The policy's functions must have run before. */
-void lint_rules_and_probes(struct lint *lint);
+void lint_check_table(struct lint *lint);
 
-void lint_check_remediation_time_limits(struct lint *lint);
+void lint_check_remediations(struct lint *lint);
 
 /* Warns of settings that look like misspellings of a `param.NAME` in the policy's text `source`,
  * because direct use of `param` is not validated. */
-void setting_warn_of_typos(struct lint *lint, const char *source);
+void setting_check_spelling(struct lint *lint, const char *source);
 
 /* Warns of each duration that looks like milliseconds, at its line in policy or configuration. */
-void time_units_warn_of_likely_ms(struct lint *lint, const char *source);
+void time_units_warn(struct lint *lint, const char *source);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 /* Formats milliseconds as seconds ("0.2", "3600"), independently of the locale. */
-static const char *format_ms_as_seconds(int64_t ms, char text[32])
+static const char *format_seconds(int64_t ms, char text[32])
 {
     int len = snprintf(text, 32, "%lld.%03d", (long long)(ms / 1000), (int)(ms % 1000));
 
@@ -17,7 +17,7 @@ static const char *format_ms_as_seconds(int64_t ms, char text[32])
     return text;
 }
 
-static void warn_of_bad_probe_settings(struct lint *lint, int i)
+static void check_probe(struct lint *lint, int i)
 {
     const struct policy_probe *probe = &lint->policy->table.probe[i];
     const struct group_probe_rules *rules = &lint->policy->table.rules.probe[i];
@@ -30,16 +30,16 @@ static void warn_of_bad_probe_settings(struct lint *lint, int i)
     if (!probe->scripted && (probe->request.kind != WORLD_EXEC || in_policy_file) &&
         probe->timeout_ms >= probe->every_ms &&
         !time_units_look_like_ms("timeout", probe->timeout_ms)) {
-        lint_report_warning(
+        lint_warn(
             lint, place,
             "probe %s: timeout = %s is not below every = %s: during timeouts the probe runs less "
             "often than configured, and fall = %d takes %s s; give it a shorter timeout",
-            rules->name, format_ms_as_seconds(probe->timeout_ms, timeout),
-            format_ms_as_seconds(probe->every_ms, every), rules->fall,
-            format_ms_as_seconds(probe->timeout_ms * rules->fall, fall));
+            rules->name, format_seconds(probe->timeout_ms, timeout),
+            format_seconds(probe->every_ms, every), rules->fall,
+            format_seconds(probe->timeout_ms * rules->fall, fall));
     }
     if (rules->fall == 1 && !rules->external && (lint->read_by_health >> i & 1) != 0) {
-        lint_report_warning(
+        lint_warn(
             lint, place,
             "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",
             rules->name);
@@ -49,7 +49,7 @@ static void warn_of_bad_probe_settings(struct lint *lint, int i)
         return;
     }
     if (((lint->read | lint->bare) >> i & 1) == 0) {
-        lint_report_warning(
+        lint_warn(
             lint, place,
             "probe %s: neither health nor a guard or remediation ever reads it; use it in one of "
             "them, or remove it",
@@ -57,25 +57,25 @@ static void warn_of_bad_probe_settings(struct lint *lint, int i)
     }
 }
 
-static void warn_if_attempts_exceed_window(struct lint *lint, int i)
+static void check_attempts(struct lint *lint, int i)
 {
     const struct group_remediation_rules *rules = &lint->policy->table.rules.remediation[i];
     char each[32], within[32];
 
     if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
         !time_units_look_like_ms("deadline", rules->action.deadline_ms)) {
-        lint_report_warning(
+        lint_warn(
             lint, lint->policy->remediation_place[i],
             "remediation %s: %d attempts of up to %s s do not fit into within = %s, so it may be "
             "retried for ever, without a failover; use a longer `within`",
             rules->action.name, rules->attempts_max,
-            format_ms_as_seconds(rules->action.deadline_ms, each),
-            format_ms_as_seconds(rules->within_ms, within));
+            format_seconds(rules->action.deadline_ms, each),
+            format_seconds(rules->within_ms, within));
     }
 }
 
 /* Warns of a floating address that no resource moves: clients would not follow a failover. */
-static void warn_if_floating_ip_is_unmanaged(struct lint *lint)
+static void check_floating_ip(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
 
@@ -85,36 +85,36 @@ static void warn_if_floating_ip_is_unmanaged(struct lint *lint)
         }
     }
     if (lint->policy->site->floating != NULL) {
-        lint_report_warning(
+        lint_warn(
             lint, LINT_AT_TABLE,
             "the group has a floating address, and no resource moves it: add address.floating() "
             "to resources, or configure none");
     }
 }
 
-void lint_rules_and_probes(struct lint *lint)
+void lint_check_table(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
     int i;
 
     if (rules->status_fall == 1) {
-        lint_report_warning(
+        lint_warn(
             lint, LINT_AT_TABLE,
             "status_fall = 1: a single failed status check makes the active node unhealthy; use 2 "
             "or more");
     }
-    warn_if_floating_ip_is_unmanaged(lint);
+    check_floating_ip(lint);
     for (i = 0; i < rules->n_probes; i++) {
-        warn_of_bad_probe_settings(lint, i);
+        check_probe(lint, i);
     }
 }
 
-void lint_check_remediation_time_limits(struct lint *lint)
+void lint_check_remediations(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
     int i;
 
     for (i = 0; i < rules->n_remediations; i++) {
-        warn_if_attempts_exceed_window(lint, i);
+        check_attempts(lint, i);
     }
 }

@@ -5,7 +5,7 @@
  * error or is unaffected. If the answer changes instead, the probe was used as a boolean. */
 #include "engine/policy/host.h"
 
-bool probe_condition_log_probe_access(lua_State *L, int probe)
+bool probe_condition_record_fetch(lua_State *L, int probe)
 {
     struct host_fetches *fetches = host_get_policy(L)->fetches;
     int at = fetches->count;
@@ -19,7 +19,7 @@ bool probe_condition_log_probe_access(lua_State *L, int probe)
     if (at != fetches->replaced) {
         return false;
     }
-    fetches->line = find_current_policy_file_line(L);
+    fetches->line = host_current_line(L);
     if (fetches->stand_in == GROUP_UNSURE) {
         lua_pushnil(L);
     } else {
@@ -28,7 +28,7 @@ bool probe_condition_log_probe_access(lua_State *L, int probe)
     return true;
 }
 
-void probe_condition_mark_not_used_as_boolean(struct host_fetches *fetches, int probe)
+void probe_condition_record_read(struct host_fetches *fetches, int probe)
 {
     if (fetches->count > 0 && fetches->fetch[fetches->count - 1].probe == probe) {
         fetches->fetch[fetches->count - 1].read = true;
@@ -36,7 +36,7 @@ void probe_condition_mark_not_used_as_boolean(struct host_fetches *fetches, int 
 }
 
 /* Evaluates a policy function, logging its probe accesses. Returns its answer, or -1 on error. */
-static int evaluate_logging_probe_accesses(
+static int trace_fetches(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct host_fetches *fetches)
 {
@@ -45,26 +45,26 @@ static int evaluate_logging_probe_accesses(
 
     policy->fetches = fetches;
     policy->memo_generation++;
-    err = verdict_evaluate_or_use_cache(policy, kind, index, node, &verdict, NULL);
+    err = verdict_evaluate(policy, kind, index, node, &verdict, NULL);
     policy->memo_generation++; /* don't cache a result that was computed with a faked probe */
     policy->fetches = NULL;
     return err == BATON_OK ? (int)verdict.answer : -1;
 }
 
-bool find_probe_used_as_boolean(
+bool probe_condition_find(
     struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
     struct host_condition *found)
 {
     static const enum group_answer stand_ins[] = {GROUP_NO, GROUP_YES, GROUP_UNSURE};
     struct host_fetches plain = {.replaced = -1};
-    int answer = evaluate_logging_probe_accesses(policy, kind, index, node, &plain);
+    int answer = trace_fetches(policy, kind, index, node, &plain);
 
     for (int at = 0; at < plain.count && !policy->limits.broken; at++) {
         int probe = plain.fetch[at].probe;
 
         for (int i = 0; i < 3 && !plain.fetch[at].read && (known >> probe & 1) == 0; i++) {
             struct host_fetches changed = {.replaced = at, .stand_in = stand_ins[i]};
-            int other = evaluate_logging_probe_accesses(policy, kind, index, node, &changed);
+            int other = trace_fetches(policy, kind, index, node, &changed);
 
             if (other >= 0 && other != answer) {
                 *found = (struct host_condition){probe, changed.line, answer < 0};

@@ -36,8 +36,7 @@ bool time_units_look_like_ms(const char *key, int64_t ms)
     return false;
 }
 
-void time_units_record_if_likely_ms(
-    struct policy *policy, const char *key, int64_t ms, int own_line)
+void time_units_record(struct policy *policy, const char *key, int64_t ms, int own_line)
 {
     struct host_time *time = policy->odd_time;
 
@@ -55,14 +54,13 @@ void time_units_record_if_likely_ms(
     policy->n_odd_times++;
 }
 
-int time_units_record_lua_arg_if_ms(lua_State *L)
+int time_units_note_seconds(lua_State *L)
 {
     const char *key = luaL_checkstring(L, 1);
     lua_Number seconds = luaL_checknumber(L, 2);
 
     if (seconds > 0 && seconds < 1e9) {
-        time_units_record_if_likely_ms(
-            host_get_policy(L), key, (int64_t)(seconds * 1000), find_current_policy_file_line(L));
+        time_units_record(host_get_policy(L), key, (int64_t)(seconds * 1000), host_current_line(L));
     }
     return 0;
 }
@@ -99,7 +97,7 @@ static int find_duration_line(const char *source, const char *key, int64_t ms, i
 }
 
 /* Returns the index of a policy setting with this duration, preferably named like `key`; or -1. */
-static int find_setting_with_duration_value(const struct site *site, const char *key, int64_t ms)
+static int find_setting(const struct site *site, const char *key, int64_t ms)
 {
     int found = -1;
 
@@ -117,8 +115,7 @@ static int find_setting_with_duration_value(const struct site *site, const char 
 /* Finds the line that set a duration. The stack may not show it (modules, tail calls), so search
  * for the number: beside its key in the policy, in the configuration, then anywhere in the policy.
  * Returns false if the number is not found, which means that a module computed it. */
-static bool find_duration_source_location(
-    const struct policy *policy, const char *source, struct host_time *time)
+static bool locate_duration(const struct policy *policy, const char *source, struct host_time *time)
 {
     int line = find_duration_line(source, time->key, time->ms, time->place.line), setting;
     const struct site_origin *origin;
@@ -128,8 +125,8 @@ static bool find_duration_source_location(
         /* Don't warn without a policy line: library modules use long timeouts on purpose. */
         return time->place.line > 0;
     }
-    setting = find_setting_with_duration_value(policy->site, time->key, time->ms);
-    origin = setting_source_location(policy->site, setting);
+    setting = find_setting(policy->site, time->key, time->ms);
+    origin = setting_origin(policy->site, setting);
     if (setting >= 0) {
         snprintf(time->key, sizeof time->key, "%s", policy->site->param[setting].name);
         time->place.file = origin != NULL ? origin->file : policy->file[1];
@@ -140,14 +137,14 @@ static bool find_duration_source_location(
     return time->place.line > 0;
 }
 
-void time_units_warn_of_likely_ms(struct lint *lint, const char *source)
+void time_units_warn(struct lint *lint, const char *source)
 {
     struct policy *policy = lint->policy;
     struct host_time *time = policy->odd_time;
 
     for (int i = 0; i < policy->n_odd_times; i++) {
         long long s = (long long)(time[i].ms / 1000);
-        bool is_new = find_duration_source_location(policy, source, &time[i]), hours = s >= 7200;
+        bool is_new = locate_duration(policy, source, &time[i]), hours = s >= 7200;
 
         /* One suspicious duration may be used by many probes and actions; report it only once. */
         for (int j = 0; is_new && j < i; j++) {
@@ -155,7 +152,7 @@ void time_units_warn_of_likely_ms(struct lint *lint, const char *source)
                      time[j].place.line != time[i].place.line || time[j].ms != time[i].ms;
         }
         if (is_new) {
-            lint_report_warning(
+            lint_warn(
                 lint, time[i].place,
                 "%s: %lld looks like milliseconds, but times are in seconds, so this is about %lld "
                 "%s; write %.10g",

@@ -33,7 +33,7 @@
 #define BACKOFF_FACTOR 20
 #define BACKOFF_MAX_MS 1000
 
-static bool grow_table_location_array(struct policy *policy)
+static bool grow_origins(struct policy *policy)
 {
     int size = policy->size_origins == 0 ? 256 : policy->size_origins * 2;
 
@@ -50,13 +50,13 @@ static bool grow_table_location_array(struct policy *policy)
 
 /* Records the line that creates a table during loading, so that an error in the table can name that
  * line. The allocator can do this because Lua passes it the type of each new object. */
-static void record_table_source_line(struct policy *policy, const void *table)
+static void record_origin(struct policy *policy, const void *table)
 {
     lua_Debug ar = {.source = ""};
     struct host_table_origin *origin;
     int level;
 
-    if (!policy->loading || policy->running == NULL || !grow_table_location_array(policy)) {
+    if (!policy->loading || policy->running == NULL || !grow_origins(policy)) {
         return;
     }
     for (level = 0; lua_getstack(policy->running, level, &ar); level++) {
@@ -78,8 +78,7 @@ static void record_table_source_line(struct policy *policy, const void *table)
 
 /* Corrects the lines of new tables. Lua attributes the instruction that creates a table to the
  * token before the brace, but the next instruction to the line of the first field. */
-static void correct_recorded_table_creation_lines(
-    struct policy *policy, lua_State *L, lua_Debug *ar)
+static void correct_origins(struct policy *policy, lua_State *L, lua_Debug *ar)
 {
     for (int i = policy->n_origins - 1; i >= 0 && policy->origins[i].pending; i--) {
         lua_getinfo(L, "l", ar);
@@ -95,7 +94,7 @@ static void correct_recorded_table_creation_lines(
 
 /* Returns true if the allocation is a table's hash part with more than KEYS_MAX slots. String
  * buffers of C functions can have the same size, so only allocations by Lua code count. */
-static bool is_lua_hash_table_too_large(lua_State *running, size_t wanted)
+static bool is_table_too_large(lua_State *running, size_t wanted)
 {
     size_t slots = wanted / KEY_BYTES;
     lua_Debug ar;
@@ -105,7 +104,7 @@ static bool is_lua_hash_table_too_large(lua_State *running, size_t wanted)
            *ar.what != 'C';
 }
 
-static void update_longest_string_size(struct host_limits *limits)
+static void update_longest_string(struct host_limits *limits)
 {
     limits->longest = 0;
     for (int i = 0; i < limits->n_texts; i++) {
@@ -134,7 +133,7 @@ static void untrack_long_string(struct host_limits *limits, const void *block)
     }
     if (i < limits->n_texts) {
         limits->text[i] = limits->text[--limits->n_texts];
-        update_longest_string_size(limits);
+        update_longest_string(limits);
     }
 }
 
@@ -147,9 +146,9 @@ static bool is_allocation_allowed(
            (!is_string || wanted <= HOST_STRING_MAX);
 }
 
-static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar);
+static void on_count_hook(lua_State *L, lua_Debug *ar);
 
-void *limits_alloc_capped_lua_memory(void *arg, void *block, size_t old_size, size_t new_size)
+void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct policy *policy = arg;
     struct host_limits *limits = &policy->limits;
@@ -169,8 +168,7 @@ void *limits_alloc_capped_lua_memory(void *arg, void *block, size_t old_size, si
         if (!is_allocation_allowed(limits, is_text, old, new_size)) {
             return NULL;
         }
-        if (block == NULL && old_size == 0 &&
-            is_lua_hash_table_too_large(policy->running, new_size)) {
+        if (block == NULL && old_size == 0 && is_table_too_large(policy->running, new_size)) {
             limits->too_many_keys = true;
             return NULL;
         }
@@ -184,11 +182,11 @@ void *limits_alloc_capped_lua_memory(void *arg, void *block, size_t old_size, si
     if ((new_size >= LARGE_BLOCK || (is_text && new_size >= LONG_TEXT)) &&
         policy->running != NULL && !policy->loading) {
         lua_sethook(
-            policy->running, enforce_budget_in_count_hook, LUA_MASKCOUNT,
+            policy->running, on_count_hook, LUA_MASKCOUNT,
             1); /* lua_sethook is safe in the allocator: it is even async-signal-safe */
     }
     if (block == NULL && old_size == LUA_TTABLE) {
-        record_table_source_line(policy, made);
+        record_origin(policy, made);
     }
     return made;
 }
@@ -197,7 +195,7 @@ void *limits_alloc_capped_lua_memory(void *arg, void *block, size_t old_size, si
  * pcall; there can be thousands, and each scans the whole stack. If no yield is possible, the C
  * stack limits their number. Inside the hook, lua_yield returns and takes effect after the hook.
  * [-0, +0] MAY_THROW */
-static int abort_coroutine_by_yield_or_error(lua_State *L)
+static int abort_coroutine(lua_State *L)
 {
     if (lua_isyieldable(L)) {
         return lua_yield(L, 0);
@@ -207,28 +205,28 @@ static int abort_coroutine_by_yield_or_error(lua_State *L)
 }
 
 /* Records the first limit that the current Lua call has exceeded, and where. [-0, +0] */
-static void mark_limit_exceeded(lua_State *L, const char *why)
+static void mark_exceeded(lua_State *L, const char *why)
 {
     struct host_limits *limits = &host_get_policy(L)->limits;
     char where[HOST_FILE_MAX + 16];
 
     if (!limits->broken) {
         limits->broken = true;
-        format_lua_file_and_line(L, false, where, sizeof where);
+        host_format_location(L, false, where, sizeof where);
         snprintf(limits->why, sizeof limits->why, "%s: %s", where, why);
     }
 }
 
 /* Aborts a script that has exceeded its budget. [-0, +0] MAY_THROW; returns only in the hook */
-static int abort_script_over_budget(lua_State *L)
+static int abort_script(lua_State *L)
 {
     char why[80];
 
     snprintf(
         why, sizeof why, "the policy used up its budget of %d instructions",
         host_get_policy(L)->limits.instructions_max);
-    mark_limit_exceeded(L, why);
-    return abort_coroutine_by_yield_or_error(L);
+    mark_exceeded(L, why);
+    return abort_coroutine(L);
 }
 
 /* Returns true if the innermost Lua function outside the prelude belongs to a module. [-0, +0] */
@@ -246,7 +244,7 @@ static bool is_module_running(lua_State *L)
 }
 
 /* Marks the current Lua call as over its limit if it has used too much CPU time. [-0, +0] */
-static void flag_if_cpu_time_exceeded(lua_State *L)
+static void check_cpu_time(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
@@ -268,12 +266,12 @@ static void flag_if_cpu_time_exceeded(lua_State *L)
     limits->own_ns += policy->loading || is_module_running(L) ? 0 : sample_ns;
     if (limits->own_ns > CPU_MAX_OWN_NS ||
         limits->slow_ns > (policy->loading ? CPU_MAX_LOADING_NS : CPU_MAX_NS)) {
-        mark_limit_exceeded(
+        mark_exceeded(
             L, "the policy used up its budget of CPU time with few but slow instructions");
     }
 }
 
-void limits_adjust_hook_interval(lua_State *L)
+void limits_adjust_hook(lua_State *L)
 {
     const struct host_limits *limits = &host_get_policy(L)->limits;
     int step = limits->slow && limits->step > STEP_SLOW ? STEP_SLOW : limits->step;
@@ -283,27 +281,27 @@ void limits_adjust_hook_interval(lua_State *L)
     step = step < 1 ? 1 : step;
 
     if (lua_gethookcount(L) != step) {
-        lua_sethook(L, enforce_budget_in_count_hook, LUA_MASKCOUNT, step);
+        lua_sethook(L, on_count_hook, LUA_MASKCOUNT, step);
     }
 }
 
-static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar)
+static void on_count_hook(lua_State *L, lua_Debug *ar)
 {
     struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
     int step = lua_gethookcount(L);
 
     if (policy->loading) {
-        correct_recorded_table_creation_lines(policy, L, ar);
+        correct_origins(policy, L, ar);
     }
     limits->left -= step;
     limits->instructions += step;
     if (!policy->loading || limits->left % LOADING_CHECK_STEP == 0) {
-        flag_if_cpu_time_exceeded(L);
+        check_cpu_time(L);
     }
-    limits_adjust_hook_interval(L);
+    limits_adjust_hook(L);
     if (limits->left < 0 || limits->broken) {
-        abort_script_over_budget(L);
+        abort_script(L);
     }
 }
 
@@ -319,7 +317,7 @@ void limits_install_hook(lua_State *L)
     if (limits->step < 1 || policy->loading) {
         limits->step = 1; /* hook every instruction, to find the source lines of new tables */
     }
-    lua_sethook(L, enforce_budget_in_count_hook, LUA_MASKCOUNT, limits->step);
+    lua_sethook(L, on_count_hook, LUA_MASKCOUNT, limits->step);
 }
 
 void limits_reset_budget(struct policy *policy)
@@ -335,27 +333,27 @@ void limits_reset_budget(struct policy *policy)
     limits->entries++;
 }
 
-void limits_charge_instructions(lua_State *L, lua_Integer n)
+void limits_charge(lua_State *L, lua_Integer n)
 {
     struct host_limits *limits = &host_get_policy(L)->limits;
 
-    flag_if_cpu_time_exceeded(L);
+    check_cpu_time(L);
     if (n > limits->left || limits->broken) {
-        abort_script_over_budget(L);
+        abort_script(L);
     }
     if (n > 0) {
         limits->left -= n;
     }
 }
 
-void limits_charge_string_args(lua_State *L)
+void limits_charge_strings(lua_State *L)
 {
     size_t len = 0;
 
     for (int i = lua_gettop(L); i > 0; i--) {
         len += lua_type(L, i) == LUA_TSTRING ? lua_rawlen(L, i) : 0;
     }
-    limits_charge_instructions(L, (lua_Integer)(len / LIMITS_BYTES));
+    limits_charge(L, (lua_Integer)(len / LIMITS_BYTES));
 }
 
 int64_t limits_backoff_until_ms(const struct policy *policy)
@@ -379,22 +377,21 @@ void limits_format_memory_error(const struct host_limits *limits, char *text, si
     }
 }
 
-void limits_rethrow_if_exceeded(lua_State *L, int status)
+void limits_rethrow(lua_State *L, int status)
 {
     const struct host_limits *limits = &host_get_policy(L)->limits;
     char cap[80];
 
     if (status == LUA_ERRMEM) {
         limits_format_memory_error(limits, cap, sizeof cap);
-        mark_limit_exceeded(L, cap);
+        mark_exceeded(L, cap);
     }
     if (limits->broken) {
-        abort_coroutine_by_yield_or_error(L);
+        abort_coroutine(L);
     }
 }
 
-static const struct host_table_origin *find_table_source_line(
-    const struct policy *policy, const void *table)
+static const struct host_table_origin *find_origin(const struct policy *policy, const void *table)
 {
     /* Search the newest first, because the address of a freed table may have been reused. */
     for (int i = policy->n_origins - 1; i >= 0; i--) {
@@ -405,26 +402,24 @@ static const struct host_table_origin *find_table_source_line(
     return NULL;
 }
 
-struct host_location limits_find_table_location(lua_State *L, int index)
+struct host_location limits_table_location(lua_State *L, int index)
 {
     const struct policy *policy = host_get_policy(L);
-    const struct host_table_origin *origin =
-        find_table_source_line(policy, lua_topointer(L, index));
+    const struct host_table_origin *origin = find_origin(policy, lua_topointer(L, index));
 
     return origin != NULL ? origin->place : (struct host_location){policy->file[1], 0};
 }
 
-void limits_copy_table_source_line(lua_State *L, int index, int copy)
+void limits_copy_location(lua_State *L, int index, int copy)
 {
     struct policy *policy = host_get_policy(L);
-    const struct host_table_origin *origin =
-        find_table_source_line(policy, lua_topointer(L, index));
+    const struct host_table_origin *origin = find_origin(policy, lua_topointer(L, index));
 
     if (origin != NULL) {
         struct host_table_origin copied = *origin; /* copied, because growing the array moves it */
 
         copied.table = lua_topointer(L, copy);
-        if (grow_table_location_array(policy)) {
+        if (grow_origins(policy)) {
             policy->origins[policy->n_origins++] = copied;
         }
     }

@@ -17,7 +17,7 @@ static void add_byte_to_set(struct pattern_set *set, uint8_t byte)
     set->bits[byte / 32] |= (uint32_t)1 << (byte % 32);
 }
 
-bool pattern_is_byte_in_class(uint8_t letter, uint8_t byte)
+bool pattern_class_contains(uint8_t letter, uint8_t byte)
 {
     int c = byte < 0x80 ? byte : 0; /* ASCII only, independent of the locale */
     bool in;
@@ -71,12 +71,12 @@ struct parser {
     size_t len, at;
 };
 
-static bool is_pattern_byte_at_offset(const struct parser *parser, size_t ahead, char byte)
+static bool is_byte_ahead(const struct parser *parser, size_t ahead, char byte)
 {
     return parser->at + ahead < parser->len && parser->text[parser->at + ahead] == byte;
 }
 
-static struct pattern_item *add_pattern_item(struct parser *parser, enum pattern_kind kind)
+static struct pattern_item *add_item(struct parser *parser, enum pattern_kind kind)
 {
     struct pattern *pattern = parser->pattern;
     struct pattern_item *item = &pattern->item[pattern->n_items++];
@@ -87,9 +87,9 @@ static struct pattern_item *add_pattern_item(struct parser *parser, enum pattern
 }
 
 /* Adds a pattern item that raises the error `words`, and stops parsing: no match gets past it. */
-static void add_pattern_error_item(struct parser *parser, const char *words)
+static void add_error_item(struct parser *parser, const char *words)
 {
-    add_pattern_item(parser, ITEM_ERROR);
+    add_item(parser, ITEM_ERROR);
     snprintf(parser->pattern->wrong, sizeof parser->pattern->wrong, "%s", words);
     parser->at = parser->len;
 }
@@ -101,15 +101,15 @@ static void add_set_members(struct parser *parser, struct pattern_set *set, size
 
     for (size_t i = from; i < end; i++) {
         if (text[i] == '%') {
-            limits_charge_instructions(parser->L, MEMBER_COST);
+            limits_charge(parser->L, MEMBER_COST);
             i++;
             for (int byte = 0; byte <= UINT8_MAX; byte++) {
-                if (pattern_is_byte_in_class((uint8_t)text[i], (uint8_t)byte)) {
+                if (pattern_class_contains((uint8_t)text[i], (uint8_t)byte)) {
                     add_byte_to_set(set, (uint8_t)byte);
                 }
             }
         } else if (i + 2 < end && text[i + 1] == '-') {
-            limits_charge_instructions(parser->L, MEMBER_COST);
+            limits_charge(parser->L, MEMBER_COST);
             for (int byte = (uint8_t)text[i]; byte <= (uint8_t)text[i + 2]; byte++) {
                 add_byte_to_set(set, (uint8_t)byte);
             }
@@ -122,10 +122,10 @@ static void add_set_members(struct parser *parser, struct pattern_set *set, size
 
 /* Parses the set at the current position. A ']' does not end the set if it is the first member or
  * follows a '%'. */
-static bool parse_character_set(struct parser *parser, uint32_t *index)
+static bool parse_set(struct parser *parser, uint32_t *index)
 {
     struct pattern *pattern = parser->pattern;
-    bool inverse = is_pattern_byte_at_offset(parser, 1, '^');
+    bool inverse = is_byte_ahead(parser, 1, '^');
     size_t first = parser->at + (inverse ? 2 : 1), end;
     struct pattern_set *set;
 
@@ -138,7 +138,7 @@ static bool parse_character_set(struct parser *parser, uint32_t *index)
         }
     }
     if (end >= parser->len) {
-        add_pattern_error_item(parser, "malformed pattern (missing ']')");
+        add_error_item(parser, "malformed pattern (missing ']')");
         return false;
     }
     *index = pattern->n_sets++;
@@ -153,32 +153,32 @@ static bool parse_character_set(struct parser *parser, uint32_t *index)
     return true;
 }
 
-static enum pattern_repeat parse_repeat_suffix(struct parser *parser)
+static enum pattern_repeat parse_repeat(struct parser *parser)
 {
-    enum pattern_repeat repeat = is_pattern_byte_at_offset(parser, 0, '?')   ? REPEAT_MAYBE
-                                 : is_pattern_byte_at_offset(parser, 0, '*') ? REPEAT_ANY
-                                 : is_pattern_byte_at_offset(parser, 0, '+') ? REPEAT_SOME
-                                 : is_pattern_byte_at_offset(parser, 0, '-') ? REPEAT_FEW
-                                                                             : REPEAT_ONCE;
+    enum pattern_repeat repeat = is_byte_ahead(parser, 0, '?')   ? REPEAT_MAYBE
+                                 : is_byte_ahead(parser, 0, '*') ? REPEAT_ANY
+                                 : is_byte_ahead(parser, 0, '+') ? REPEAT_SOME
+                                 : is_byte_ahead(parser, 0, '-') ? REPEAT_FEW
+                                                                 : REPEAT_ONCE;
 
     parser->at += repeat != REPEAT_ONCE;
     return repeat;
 }
 
 /* Parses an item that matches one byte, with its optional repetition suffix. */
-static void parse_single_byte_item(struct parser *parser)
+static void parse_single_byte(struct parser *parser)
 {
     char c = parser->text[parser->at];
     struct pattern_item item = {.kind = ITEM_BYTE, .byte = (uint8_t)c};
 
     if (c == '[') {
         item.kind = ITEM_SET;
-        if (!parse_character_set(parser, &item.index)) {
+        if (!parse_set(parser, &item.index)) {
             return;
         }
     } else if (c == '%') {
         if (parser->at + 1 == parser->len) {
-            add_pattern_error_item(parser, "malformed pattern (ends with '%')");
+            add_error_item(parser, "malformed pattern (ends with '%')");
             return;
         }
         item.kind = ITEM_CLASS;
@@ -188,33 +188,33 @@ static void parse_single_byte_item(struct parser *parser)
         item.kind = c == '.' ? ITEM_ANY : ITEM_BYTE;
         parser->at++;
     }
-    item.repeat = parse_repeat_suffix(parser);
-    *add_pattern_item(parser, item.kind) = item;
+    item.repeat = parse_repeat(parser);
+    *add_item(parser, item.kind) = item;
 }
 
-static void parse_balanced_match(struct parser *parser)
+static void parse_balanced(struct parser *parser)
 {
     struct pattern_item *item;
 
     if (parser->at + 3 >= parser->len) {
-        add_pattern_error_item(parser, "malformed pattern (missing arguments to '%b')");
+        add_error_item(parser, "malformed pattern (missing arguments to '%b')");
         return;
     }
-    item = add_pattern_item(parser, ITEM_BALANCE);
+    item = add_item(parser, ITEM_BALANCE);
     item->byte = (uint8_t)parser->text[parser->at + 2];
     item->closer = (uint8_t)parser->text[parser->at + 3];
     parser->at += 4;
 }
 
-static void parse_frontier_pattern(struct parser *parser)
+static void parse_frontier(struct parser *parser)
 {
     uint32_t index;
 
     parser->at += 2;
-    if (!is_pattern_byte_at_offset(parser, 0, '[')) {
-        add_pattern_error_item(parser, "missing '[' after '%f' in pattern");
-    } else if (parse_character_set(parser, &index)) {
-        add_pattern_item(parser, ITEM_FRONTIER)->index = index;
+    if (!is_byte_ahead(parser, 0, '[')) {
+        add_error_item(parser, "missing '[' after '%f' in pattern");
+    } else if (parse_set(parser, &index)) {
+        add_item(parser, ITEM_FRONTIER)->index = index;
     }
 }
 
@@ -228,12 +228,12 @@ static void parse_back_reference(struct parser *parser)
     if (number < 1 || number > pattern->n_captures ||
         pattern->capture[number - 1].kind == CAPTURE_OPEN) {
         snprintf(words, sizeof words, "invalid capture index %%%d", number);
-        add_pattern_error_item(parser, words);
+        add_error_item(parser, words);
     } else if (pattern->capture[number - 1].kind == CAPTURE_POSITION) {
-        add_pattern_item(parser, ITEM_NEVER);
+        add_item(parser, ITEM_NEVER);
         parser->at += 2;
     } else {
-        add_pattern_item(parser, ITEM_BACKREF)->index = (uint32_t)number - 1;
+        add_item(parser, ITEM_BACKREF)->index = (uint32_t)number - 1;
         parser->at += 2;
     }
 }
@@ -241,14 +241,13 @@ static void parse_back_reference(struct parser *parser)
 static void parse_capture_open(struct parser *parser)
 {
     struct pattern *pattern = parser->pattern;
-    bool position = is_pattern_byte_at_offset(parser, 1, ')');
+    bool position = is_byte_ahead(parser, 1, ')');
 
     if (pattern->n_captures == PATTERN_CAPTURES_MAX) {
-        add_pattern_error_item(parser, "too many captures");
+        add_error_item(parser, "too many captures");
         return;
     }
-    add_pattern_item(parser, position ? ITEM_POSITION : ITEM_OPEN)->index =
-        (uint32_t)pattern->n_captures;
+    add_item(parser, position ? ITEM_POSITION : ITEM_OPEN)->index = (uint32_t)pattern->n_captures;
     pattern->capture[pattern->n_captures++] =
         (struct pattern_capture){.kind = position ? CAPTURE_POSITION : CAPTURE_OPEN};
     parser->at += position ? 2 : 1;
@@ -261,15 +260,15 @@ static void parse_capture_close(struct parser *parser)
     for (int i = pattern->n_captures - 1; i >= 0; i--) {
         if (pattern->capture[i].kind == CAPTURE_OPEN) {
             pattern->capture[i].kind = CAPTURE_SPAN;
-            add_pattern_item(parser, ITEM_CLOSE)->index = (uint32_t)i;
+            add_item(parser, ITEM_CLOSE)->index = (uint32_t)i;
             parser->at++;
             return;
         }
     }
-    add_pattern_error_item(parser, "invalid pattern capture");
+    add_error_item(parser, "invalid pattern capture");
 }
 
-static void parse_pattern_item(struct parser *parser)
+static void parse_item(struct parser *parser)
 {
     char c = parser->text[parser->at];
     char next = '\0';
@@ -282,16 +281,16 @@ static void parse_pattern_item(struct parser *parser)
     } else if (c == ')') {
         parse_capture_close(parser);
     } else if (c == '$' && parser->at + 1 == parser->len) {
-        add_pattern_item(parser, ITEM_LAST);
+        add_item(parser, ITEM_LAST);
         parser->at++;
     } else if (c == '%' && next == 'b') {
-        parse_balanced_match(parser);
+        parse_balanced(parser);
     } else if (c == '%' && next == 'f') {
-        parse_frontier_pattern(parser);
+        parse_frontier(parser);
     } else if (c == '%' && next >= '0' && next <= '9') {
         parse_back_reference(parser);
     } else {
-        parse_single_byte_item(parser);
+        parse_single_byte(parser);
     }
 }
 
@@ -327,17 +326,17 @@ struct pattern *pattern_compile(lua_State *L, const char *text, size_t len, bool
     if (len > HOST_STRING_MAX) {
         luaL_error(L, "pattern too long");
     }
-    limits_charge_instructions(L, (lua_Integer)len / 2 + 1);
+    limits_charge(L, (lua_Integer)len / 2 + 1);
     parser.pattern = allocate_pattern(L, text, len);
     if (anchors && len > 0 && text[0] == '^') {
         parser.pattern->anchored = true;
         parser.at = 1;
     }
     while (parser.at < len) {
-        parse_pattern_item(&parser);
+        parse_item(&parser);
     }
     if (parser.pattern->wrong[0] == '\0') {
-        add_pattern_item(&parser, ITEM_DONE);
+        add_item(&parser, ITEM_DONE);
     }
     return parser.pattern;
 }

@@ -83,7 +83,7 @@ struct pattern {
 struct pattern *pattern_compile(lua_State *L, const char *text, size_t len, bool anchors);
 /* Returns true if `byte` is in the class `%letter`, regardless of the locale. `%z` (the zero byte)
  * is no longer in the Lua manual, but stock Lua still supports it. */
-bool pattern_is_byte_in_class(uint8_t letter, uint8_t byte);
+bool pattern_class_contains(uint8_t letter, uint8_t byte);
 
 /* ---- pattern_search.c -------------------------------------------------------------------- */
 

@@ -14,22 +14,22 @@ struct run {
     size_t steps; /* matching steps not yet charged to the budget */
 };
 
-static void charge_search_steps(struct run *run)
+static void charge_steps(struct run *run)
 {
-    limits_charge_instructions(run->L, (lua_Integer)run->steps);
+    limits_charge(run->L, (lua_Integer)run->steps);
     run->steps = 0;
 }
 
-static void count_search_steps(struct run *run, size_t steps)
+static void count_steps(struct run *run, size_t steps)
 {
     run->steps += steps;
     if (run->steps >= CHARGE_STEPS) {
-        charge_search_steps(run);
+        charge_steps(run);
     }
 }
 
 /* Returns the subject's byte at `at`, or 0 outside the subject. */
-static uint8_t get_byte_at(const struct run *run, size_t at)
+static uint8_t byte_at(const struct run *run, size_t at)
 {
     return at < run->len ? (uint8_t)run->subject[at] : 0;
 }
@@ -51,7 +51,7 @@ static bool item_matches_byte(const struct run *run, const struct pattern_item *
     case ITEM_BYTE:
         return byte == item->byte;
     case ITEM_CLASS:
-        return pattern_is_byte_in_class(item->byte, byte);
+        return pattern_class_contains(item->byte, byte);
     case ITEM_SET:
         return is_byte_in_set(&run->pattern->set[item->index], byte);
     default:
@@ -70,7 +70,7 @@ static void push_backtrack_point(
 }
 
 /* Matches a repeated pattern item (greedily, or lazily for '-'), and saves a backtrack point. */
-static bool match_repeated_item(struct run *run, const struct pattern_item *item, size_t *at)
+static bool match_repeat(struct run *run, const struct pattern_item *item, size_t *at)
 {
     size_t least = *at, most = *at;
 
@@ -84,7 +84,7 @@ static bool match_repeated_item(struct run *run, const struct pattern_item *item
     }
     while (item_matches_byte(run, item, most) && !(item->repeat == REPEAT_MAYBE && most > least)) {
         most++;
-        count_search_steps(run, 1);
+        count_steps(run, 1);
     }
     if (item->repeat == REPEAT_SOME && most == least++) {
         return false;
@@ -100,14 +100,14 @@ static bool match_balanced(struct run *run, const struct pattern_item *item, siz
 {
     size_t depth = 1;
 
-    if (*at >= run->len || get_byte_at(run, *at) != item->byte) {
+    if (*at >= run->len || byte_at(run, *at) != item->byte) {
         return false;
     }
     for (size_t i = *at + 1; i < run->len; i++) {
-        count_search_steps(run, 1);
-        if (get_byte_at(run, i) == item->closer) {
+        count_steps(run, 1);
+        if (byte_at(run, i) == item->closer) {
             depth--;
-        } else if (get_byte_at(run, i) == item->byte) {
+        } else if (byte_at(run, i) == item->byte) {
             depth++;
         }
         if (depth == 0) {
@@ -123,7 +123,7 @@ static bool match_back_reference(struct run *run, const struct pattern_item *ite
     const struct pattern_capture *capture = &run->pattern->capture[item->index];
     size_t len = capture->to - capture->from;
 
-    count_search_steps(run, len / 16);
+    count_steps(run, len / 16);
     if (len > run->len - *at ||
         memcmp(run->subject + capture->from, run->subject + *at, len) != 0) {
         return false;
@@ -136,11 +136,11 @@ static bool is_at_frontier(const struct run *run, const struct pattern_item *ite
 {
     const struct pattern_set *set = &run->pattern->set[item->index];
 
-    return !is_byte_in_set(set, at > 0 ? get_byte_at(run, at - 1) : 0) &&
-           is_byte_in_set(set, get_byte_at(run, at));
+    return !is_byte_in_set(set, at > 0 ? byte_at(run, at - 1) : 0) &&
+           is_byte_in_set(set, byte_at(run, at));
 }
 
-static bool match_pattern_item(struct run *run, const struct pattern_item *item, size_t *at)
+static bool match_item(struct run *run, const struct pattern_item *item, size_t *at)
 {
     struct pattern_capture *capture = run->pattern->capture;
 
@@ -163,16 +163,16 @@ static bool match_pattern_item(struct run *run, const struct pattern_item *item,
     case ITEM_LAST:
         return *at == run->len;
     case ITEM_ERROR:
-        charge_search_steps(run);
+        charge_steps(run);
         luaL_error(run->L, "%s", run->pattern->wrong);
         return false;
     default:
-        return match_repeated_item(run, item, at);
+        return match_repeat(run, item, at);
     }
 }
 
 /* Backtracks: retries the last repetition with one byte less ('-': more). NULL if none is left. */
-static const struct pattern_item *backtrack_match(struct run *run, size_t *at)
+static const struct pattern_item *backtrack(struct run *run, size_t *at)
 {
     struct pattern *pattern = run->pattern;
 
@@ -180,7 +180,7 @@ static const struct pattern_item *backtrack_match(struct run *run, size_t *at)
         struct pattern_choice *choice = &pattern->choice[pattern->n_choices - 1];
         const struct pattern_item *item = &pattern->item[choice->item];
 
-        count_search_steps(run, 1);
+        count_steps(run, 1);
         if (item->repeat == REPEAT_FEW && item_matches_byte(run, item, choice->at)) {
             *at = ++choice->at;
             return item;
@@ -194,16 +194,16 @@ static const struct pattern_item *backtrack_match(struct run *run, size_t *at)
     return NULL;
 }
 
-static bool match_pattern_at(struct run *run, size_t from, size_t *to)
+static bool match_at(struct run *run, size_t from, size_t *to)
 {
     const struct pattern_item *item = run->pattern->item;
     size_t at = from;
 
     run->pattern->n_choices = 0;
     while (item->kind != ITEM_DONE) {
-        count_search_steps(run, 1);
-        if (!match_pattern_item(run, item, &at)) {
-            item = backtrack_match(run, &at);
+        count_steps(run, 1);
+        if (!match_item(run, item, &at)) {
+            item = backtrack(run, &at);
             if (item == NULL) {
                 return false;
             }
@@ -216,7 +216,7 @@ static bool match_pattern_at(struct run *run, size_t from, size_t *to)
 
 /* Returns the first position from `start` on at which a match can begin. Quoting a script searches
  * tens of kilobytes for one byte, which must not exhaust the budget on a slow machine. */
-static size_t skip_to_possible_match_start(struct run *run, size_t start)
+static size_t skip_to_candidate(struct run *run, size_t start)
 {
     const struct pattern_item *first = run->pattern->item;
     const char *found;
@@ -227,7 +227,7 @@ static size_t skip_to_possible_match_start(struct run *run, size_t start)
     }
     found = memchr(run->subject + start, first->byte, run->len - start);
     at = found != NULL ? (size_t)(found - run->subject) : run->len;
-    count_search_steps(run, (at - start) / 4);
+    count_steps(run, (at - start) / 4);
     return at;
 }
 
@@ -238,9 +238,9 @@ bool pattern_search_find(lua_State *L, struct search *search, size_t start, size
     bool found = false;
 
     for (; start <= search->len && !found; start++) {
-        start = skip_to_possible_match_start(&run, start);
-        count_search_steps(&run, 1);
-        if (match_pattern_at(&run, start, &search->to) && search->to != not_to) {
+        start = skip_to_candidate(&run, start);
+        count_steps(&run, 1);
+        if (match_at(&run, start, &search->to) && search->to != not_to) {
             search->from = start;
             found = true;
         }
@@ -248,7 +248,7 @@ bool pattern_search_find(lua_State *L, struct search *search, size_t start, size
             break;
         }
     }
-    charge_search_steps(&run);
+    charge_steps(&run);
     return found;
 }
 

@@ -10,7 +10,7 @@
 
 /* ---- Errors ------------------------------------------------------------------------ */
 
-static int raise_error_from_script(lua_State *L)
+static int base_error(lua_State *L)
 {
     int level = (int)luaL_optinteger(L, 2, 1);
 
@@ -23,7 +23,7 @@ static int raise_error_from_script(lua_State *L)
     return lua_error(L);
 }
 
-static int sandbox_assert(lua_State *L)
+static int base_assert(lua_State *L)
 {
     if (lua_toboolean(L, 1)) {
         return lua_gettop(L);
@@ -32,10 +32,10 @@ static int sandbox_assert(lua_State *L)
     lua_remove(L, 1);
     lua_pushliteral(L, "assertion failed!");
     lua_settop(L, 1);
-    return raise_error_from_script(L);
+    return base_error(L);
 }
 
-bool sandbox_is_from_error_or_assert(lua_State *L, int level)
+bool sandbox_is_deliberate(lua_State *L, int level)
 {
     lua_Debug ar;
     lua_CFunction function;
@@ -46,16 +46,16 @@ bool sandbox_is_from_error_or_assert(lua_State *L, int level)
     lua_getinfo(L, "f", &ar);
     function = lua_tocfunction(L, -1);
     lua_pop(L, 1);
-    return function == raise_error_from_script || function == sandbox_assert ||
-           (function != NULL && wait_is_rethrowing_child_error(L, function));
+    return function == base_error || function == base_assert ||
+           (function != NULL && wait_is_rethrowing(L, function));
 }
 
 /* Finishes pcall like Lua's own library, but does not catch the error for an exceeded limit. */
 static int finish_pcall(lua_State *L, int status, lua_KContext extra)
 {
-    limits_rethrow_if_exceeded(L, status);
+    limits_rethrow(L, status);
     if (status != LUA_OK && status != LUA_YIELD) {
-        limits_charge_instructions(L, CATCH_COST);
+        limits_charge(L, CATCH_COST);
         lua_pushboolean(L, 0);
         lua_pushvalue(L, -2);
         return 2;
@@ -63,7 +63,7 @@ static int finish_pcall(lua_State *L, int status, lua_KContext extra)
     return lua_gettop(L) - (int)extra;
 }
 
-static int sandbox_pcall(lua_State *L)
+static int base_pcall(lua_State *L)
 {
     luaL_checkany(L, 1);
     lua_pushboolean(L, 1);
@@ -73,7 +73,7 @@ static int sandbox_pcall(lua_State *L)
 
 /* Calls the policy's xpcall message handler (the upvalue), unless a limit was exceeded. Hooks are
  * disabled while the count hook throws, so a script that ran then could not be stopped. */
-static int call_xpcall_message_handler(lua_State *L)
+static int call_message_handler(lua_State *L)
 {
     if (!host_get_policy(L)->limits.broken) {
         lua_pushvalue(L, lua_upvalueindex(1));
@@ -83,13 +83,13 @@ static int call_xpcall_message_handler(lua_State *L)
     return 1;
 }
 
-static int sandbox_xpcall(lua_State *L)
+static int base_xpcall(lua_State *L)
 {
     int n = lua_gettop(L);
 
     luaL_checktype(L, 2, LUA_TFUNCTION);
     lua_pushvalue(L, 2);
-    lua_pushcclosure(L, call_xpcall_message_handler, 1);
+    lua_pushcclosure(L, call_message_handler, 1);
     lua_replace(L, 2);
     lua_pushboolean(L, 1);
     lua_pushvalue(L, 1);
@@ -98,10 +98,9 @@ static int sandbox_xpcall(lua_State *L)
 }
 
 /* Implements core.deliberate() for message handlers: true if error() or assert() was the cause. */
-static int push_is_from_error_or_assert(lua_State *L)
+static int core_deliberate(lua_State *L)
 {
-    lua_pushboolean(
-        L, sandbox_is_from_error_or_assert(L, 3)); /* level 3: above this call and two handlers */
+    lua_pushboolean(L, sandbox_is_deliberate(L, 3)); /* level 3: above this call and two handlers */
     return 1;
 }
 
@@ -122,7 +121,7 @@ struct key {
 };
 
 /* Converts the table key at `index` for sorting. MAY_THROW if keys of its type can't be sorted. */
-static struct key make_sortable_table_key(lua_State *L, int index)
+static struct key make_key(lua_State *L, int index)
 {
     struct key key = {.kind = KEY_NUMBER};
 
@@ -142,16 +141,16 @@ static struct key make_sortable_table_key(lua_State *L, int index)
         break;
     default:
         key.kind = KEY_NODE;
-        key.integer = view_get_node_index(L, index);
+        key.integer = view_to_node(L, index);
         if (key.integer == GROUP_NOBODY) {
-            policy_raise_lua_error(
+            host_raise_error(
                 L, "pairs and next can't sort table keys of type %s", luaL_typename(L, index));
         }
     }
     return key;
 }
 
-static int compare_table_keys(const void *left, const void *right)
+static int compare_keys(const void *left, const void *right)
 {
     const struct key *a = left, *b = right;
     int order;
@@ -171,7 +170,7 @@ static int compare_table_keys(const void *left, const void *right)
     return (a->number > b->number) - (a->number < b->number);
 }
 
-static void push_table_key(lua_State *L, const struct key *key)
+static void push_key(lua_State *L, const struct key *key)
 {
     switch (key->kind) {
     case KEY_NUMBER:
@@ -194,7 +193,7 @@ static void push_table_key(lua_State *L, const struct key *key)
 }
 
 /* Implements the iterator of pairs. Upvalues: the table, its sorted keys, the last index. */
-static int iterate_sorted_pairs(lua_State *L)
+static int iterate_pairs(lua_State *L)
 {
     lua_Integer i = lua_tointeger(L, lua_upvalueindex(3));
 
@@ -215,12 +214,12 @@ static int iterate_sorted_pairs(lua_State *L)
 
 /* Estimates the cost of scanning a table's empty slots, which remain after keys are removed. Lua
  * does not expose their number, so the estimate uses the policy's total memory. */
-static lua_Integer estimate_sparse_table_scan_cost(lua_State *L)
+static lua_Integer estimate_scan_cost(lua_State *L)
 {
     return (lua_Integer)(host_get_policy(L)->limits.memory / 16384);
 }
 
-static int sandbox_pairs(lua_State *L)
+static int base_pairs(lua_State *L)
 {
     lua_Integer count = 0, i = 0;
     struct key *keys;
@@ -234,44 +233,43 @@ static int sandbox_pairs(lua_State *L)
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
         count++;
     }
-    limits_charge_instructions(L, count + estimate_sparse_table_scan_cost(L));
+    limits_charge(L, count + estimate_scan_cost(L));
     keys = lua_newuserdatauv(L, (size_t)(count + 1) * sizeof *keys, 0);
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        keys[i++] = make_sortable_table_key(L, -2);
+        keys[i++] = make_key(L, -2);
     }
-    qsort(keys, (size_t)count, sizeof *keys, compare_table_keys);
+    qsort(keys, (size_t)count, sizeof *keys, compare_keys);
     lua_pushvalue(L, 1);
     lua_createtable(L, (int)count, 0);
     for (i = 0; i < count; i++) {
-        push_table_key(L, &keys[i]);
+        push_key(L, &keys[i]);
         lua_rawseti(L, -2, i + 1);
     }
     lua_pushinteger(L, 0);
-    lua_pushcclosure(L, iterate_sorted_pairs, 3);
+    lua_pushcclosure(L, iterate_pairs, 3);
     return 1;
 }
 
 /* Implements next: returns the smallest key above the given one, in the order of pairs. */
-static int sandbox_next(lua_State *L)
+static int base_next(lua_State *L)
 {
     struct key last, best;
     bool found = false, first;
 
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    limits_charge_instructions(L, estimate_sparse_table_scan_cost(L));
+    limits_charge(L, estimate_scan_cost(L));
     first = lua_isnil(L, 2);
     memset(&last, 0, sizeof last);
     memset(&best, 0, sizeof best);
     if (!first) {
-        last = make_sortable_table_key(L, 2);
+        last = make_key(L, 2);
     }
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        struct key key = make_sortable_table_key(L, -2);
+        struct key key = make_key(L, -2);
 
-        limits_charge_instructions(L, 1);
-        if ((first || compare_table_keys(&key, &last) > 0) &&
-            (!found || compare_table_keys(&key, &best) < 0)) {
+        limits_charge(L, 1);
+        if ((first || compare_keys(&key, &last) > 0) && (!found || compare_keys(&key, &best) < 0)) {
             best = key;
             found = true;
         }
@@ -280,7 +278,7 @@ static int sandbox_next(lua_State *L)
         lua_pushnil(L);
         return 1;
     }
-    push_table_key(L, &best);
+    push_key(L, &best);
     lua_pushvalue(L, -1);
     lua_rawget(L, 1);
     return 2;
@@ -313,7 +311,7 @@ const char *sandbox_tostring(lua_State *L, int index)
     return luaL_tolstring(L, index, NULL);
 }
 
-static int push_value_as_string(lua_State *L)
+static int base_tostring(lua_State *L)
 {
     luaL_checkany(L, 1);
     sandbox_tostring(L, 1);
@@ -325,7 +323,7 @@ static int push_value_as_string(lua_State *L)
  * address of this variable. */
 static const char original_key;
 
-static int sandbox_getmetatable(lua_State *L)
+static int base_getmetatable(lua_State *L)
 {
     if (lua_type(L, 1) != LUA_TTABLE || !lua_getmetatable(L, 1)) {
         return 0;
@@ -361,7 +359,7 @@ static void copy_metatable(lua_State *L, int index)
     lua_rawsetp(L, -2, &original_key);
 }
 
-static int sandbox_setmetatable(lua_State *L)
+static int base_setmetatable(lua_State *L)
 {
     static const char *const refused[] = {"__gc", "__mode", "__close", NULL};
 
@@ -374,7 +372,7 @@ static int sandbox_setmetatable(lua_State *L)
     for (int i = 0; refused[i] != NULL && lua_istable(L, 2); i++) {
         lua_pushstring(L, refused[i]);
         if (lua_rawget(L, 2) != LUA_TNIL) {
-            return policy_raise_lua_error(L, "%s is not available in policies", refused[i]);
+            return host_raise_error(L, "%s is not available in policies", refused[i]);
         }
         lua_pop(L, 1);
     }
@@ -388,7 +386,7 @@ static int sandbox_setmetatable(lua_State *L)
 
 /* ---- Wrappers for Lua's standard libraries ----------------------------------------------- */
 
-int sandbox_call_wrapped_builtin(lua_State *L)
+int sandbox_call_builtin(lua_State *L)
 {
     int n = lua_gettop(L);
 
@@ -400,22 +398,22 @@ int sandbox_call_wrapped_builtin(lua_State *L)
 
 /* Charges for the string arguments, then calls the library function in the upvalue. Even math.floor
  * may read a string of any length, because it converts strings to numbers. */
-static int charge_budget_and_call_builtin(lua_State *L)
+static int call_metered(lua_State *L)
 {
-    limits_charge_string_args(L);
-    return sandbox_call_wrapped_builtin(L);
+    limits_charge_strings(L);
+    return sandbox_call_builtin(L);
 }
 
-void sandbox_wrap_with_cpu_accounting(lua_State *L, const char *const *names)
+void sandbox_meter_functions(lua_State *L, const char *const *names)
 {
     for (int i = 0; names[i] != NULL; i++) {
         lua_getfield(L, -1, names[i]);
-        lua_pushcclosure(L, charge_budget_and_call_builtin, 1);
+        lua_pushcclosure(L, call_metered, 1);
         lua_setfield(L, -2, names[i]);
     }
 }
 
-static void remove_table_fields(lua_State *L, int index, const char *const *names)
+static void remove_fields(lua_State *L, int index, const char *const *names)
 {
     index = lua_absindex(L, index);
     for (int i = 0; names[i] != NULL; i++) {
@@ -424,18 +422,18 @@ static void remove_table_fields(lua_State *L, int index, const char *const *name
     }
 }
 
-void sandbox_create_lua_globals(lua_State *L)
+void sandbox_create_globals(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"error", raise_error_from_script},
-        {"assert", sandbox_assert},
-        {"pcall", sandbox_pcall},
-        {"xpcall", sandbox_xpcall},
-        {"pairs", sandbox_pairs},
-        {"next", sandbox_next},
-        {"tostring", push_value_as_string},
-        {"getmetatable", sandbox_getmetatable},
-        {"setmetatable", sandbox_setmetatable},
+        {"error", base_error},
+        {"assert", base_assert},
+        {"pcall", base_pcall},
+        {"xpcall", base_xpcall},
+        {"pairs", base_pairs},
+        {"next", base_next},
+        {"tostring", base_tostring},
+        {"getmetatable", base_getmetatable},
+        {"setmetatable", base_setmetatable},
         {NULL, NULL},
     };
     static const char *const base[] = {
@@ -451,59 +449,59 @@ void sandbox_create_lua_globals(lua_State *L)
     static const char *const charged_utf8[] = {"char", "codepoint", "codes", "len", "offset", NULL};
 
     luaL_requiref(L, LUA_GNAME, luaopen_base, 1);
-    remove_table_fields(L, -1, base);
+    remove_fields(L, -1, base);
     luaL_setfuncs(L, functions, 0);
-    sandbox_wrap_with_cpu_accounting(L, charged_base);
+    sandbox_meter_functions(L, charged_base);
     lua_pop(L, 1);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 1);
-    remove_table_fields(L, -1, math);
-    sandbox_wrap_with_cpu_accounting(L, charged_math);
+    remove_fields(L, -1, math);
+    sandbox_meter_functions(L, charged_math);
     lua_pop(L, 1);
     luaL_requiref(L, LUA_UTF8LIBNAME, luaopen_utf8, 1);
-    sandbox_wrap_with_cpu_accounting(L, charged_utf8);
+    sandbox_meter_functions(L, charged_utf8);
     lua_pop(L, 1);
-    table_library_install_sandboxed(L);
-    string_library_install_sandboxed(L);
+    table_library_install(L);
+    string_library_install(L);
     lua_pushnil(L);
     lua_setfield(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
 }
 
 /* Implements core.raise(value): raises an error that, unlike error(), counts as a script bug. */
-static int raise_error_as_script_bug(lua_State *L)
+static int core_raise(lua_State *L)
 {
     lua_settop(L, 1);
     return lua_error(L);
 }
 
-static int count_results_after_yield(lua_State *L, int status, lua_KContext context)
+static int finish_call(lua_State *L, int status, lua_KContext context)
 {
     (void)status;
     (void)context;
     return lua_gettop(L);
 }
 
-static int call_function_in_upvalue(lua_State *L)
+static int call_upvalue(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
-    lua_callk(L, lua_gettop(L) - 1, LUA_MULTRET, 0, count_results_after_yield);
+    lua_callk(L, lua_gettop(L) - 1, LUA_MULTRET, 0, finish_call);
     return lua_gettop(L);
 }
 
 /* Implements core.keep_caller(f): wraps f in a C function. `return f(…)` then keeps the caller's
  * stack frame, so that an error in f can name the caller's line. */
-static int wrap_to_prevent_tail_call(lua_State *L)
+static int core_keep_caller(lua_State *L)
 {
-    lua_pushcclosure(L, call_function_in_upvalue, 1);
+    lua_pushcclosure(L, call_upvalue, 1);
     return 1;
 }
 
-void sandbox_register_lua_error_helpers(lua_State *L)
+void sandbox_register_functions(lua_State *L)
 {
-    lua_pushcfunction(L, wrap_to_prevent_tail_call);
+    lua_pushcfunction(L, core_keep_caller);
     lua_setfield(L, -2, "keep_caller");
-    lua_pushcfunction(L, push_is_from_error_or_assert);
+    lua_pushcfunction(L, core_deliberate);
     lua_setfield(L, -2, "deliberate");
-    lua_pushcfunction(L, raise_error_as_script_bug);
+    lua_pushcfunction(L, core_raise);
     lua_setfield(L, -2, "raise");
 }

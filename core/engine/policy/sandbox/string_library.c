@@ -7,23 +7,22 @@
 #include <string.h>
 
 /* Wraps string.byte (the upvalue), charging the CPU budget per result, not per input byte. */
-static int wrap_string_byte(lua_State *L)
+static int string_byte(lua_State *L)
 {
-    int count = sandbox_call_wrapped_builtin(L);
+    int count = sandbox_call_builtin(L);
 
-    limits_charge_instructions(L, count / LIMITS_BYTES);
+    limits_charge(L, count / LIMITS_BYTES);
     return count;
 }
 
 /* Wraps string.pack, packsize or unpack (the upvalue), charging the CPU budget per format byte. */
-static int wrap_string_pack(lua_State *L)
+static int string_pack(lua_State *L)
 {
-    limits_charge_instructions(
-        L, lua_type(L, 1) == LUA_TSTRING ? (lua_Integer)lua_rawlen(L, 1) : 0);
-    return sandbox_call_wrapped_builtin(L);
+    limits_charge(L, lua_type(L, 1) == LUA_TSTRING ? (lua_Integer)lua_rawlen(L, 1) : 0);
+    return sandbox_call_builtin(L);
 }
 
-static int repeat_string(lua_State *L)
+static int string_rep(lua_State *L)
 {
     size_t len, separator_len;
     const char *text = luaL_checklstring(L, 1, &len);
@@ -36,10 +35,10 @@ static int repeat_string(lua_State *L)
         return 1;
     }
     if (len + separator_len > 0 && (size_t)n > HOST_STRING_MAX / (len + separator_len)) {
-        return policy_raise_lua_error(
+        return host_raise_error(
             L, "string.rep: the result would be longer than %zu bytes", HOST_STRING_MAX);
     }
-    limits_charge_instructions(L, n / 16);
+    limits_charge(L, n / 16);
     luaL_buffinit(L, &buffer);
     for (; len + separator_len > 0 && n > 0; n--) {
         luaL_addlstring(&buffer, text, len);
@@ -52,17 +51,17 @@ static int repeat_string(lua_State *L)
 }
 
 /* Wraps string.format (the upvalue), so that tables and functions print without addresses. */
-static int wrap_string_format(lua_State *L)
+static int string_format(lua_State *L)
 {
     size_t len;
     const char *p = luaL_checklstring(L, 1, &len), *end = p + len;
     int n = lua_gettop(L);
 
-    limits_charge_string_args(L);
+    limits_charge_strings(L);
     while ((p = memchr(p, '%', (size_t)(end - p))) != NULL) {
         p += 1 + strspn(p + 1, "-+ #0123456789.");
         if (*p == 'p') {
-            return policy_raise_lua_error(L, "string.format: %%p is not available in policies");
+            return host_raise_error(L, "string.format: %%p is not available in policies");
         }
         if (*p != '\0') {
             p++;
@@ -78,15 +77,15 @@ static int wrap_string_format(lua_State *L)
             lua_replace(L, i);
         }
     }
-    return sandbox_call_wrapped_builtin(L);
+    return sandbox_call_builtin(L);
 }
 
-void string_library_install_sandboxed(lua_State *L)
+void string_library_install(lua_State *L)
 {
     static const char *const names[] = {"char", "upper", "lower", "reverse", NULL};
     static const luaL_Reg wrapped[] = {
-        {"byte", wrap_string_byte},     {"format", wrap_string_format}, {"pack", wrap_string_pack},
-        {"packsize", wrap_string_pack}, {"unpack", wrap_string_pack},
+        {"byte", string_byte},     {"format", string_format}, {"pack", string_pack},
+        {"packsize", string_pack}, {"unpack", string_pack},
     };
     /* The string metamethods that make "2" + 1 evaluate to 3. */
     static const char *const arithmetic[] = {
@@ -96,13 +95,13 @@ void string_library_install_sandboxed(lua_State *L)
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     lua_pushnil(L);
     lua_setfield(L, -2, "dump");
-    sandbox_wrap_with_cpu_accounting(L, names);
+    sandbox_meter_functions(L, names);
     lua_pushliteral(L, "");
     lua_getmetatable(L, -1);
-    sandbox_wrap_with_cpu_accounting(L, arithmetic);
+    sandbox_meter_functions(L, arithmetic);
     lua_pop(L, 2);
-    string_match_register_functions(L);
-    lua_pushcfunction(L, repeat_string);
+    string_match_install(L);
+    lua_pushcfunction(L, string_rep);
     lua_setfield(L, -2, "rep");
     for (size_t i = 0; i < sizeof wrapped / sizeof wrapped[0]; i++) {
         lua_getfield(L, -1, wrapped[i].name);
@@ -118,7 +117,7 @@ int string_library_to_base64(lua_State *L)
     const char *bytes = luaL_checklstring(L, 1, &len);
     luaL_Buffer buffer;
 
-    limits_charge_instructions(L, (lua_Integer)(len / LIMITS_BYTES));
+    limits_charge(L, (lua_Integer)(len / LIMITS_BYTES));
     luaL_checkstack(L, 4, NULL);
     base64_encode_into(luaL_buffinitsize(L, &buffer, BASE64_SIZE(len)), bytes, len);
     luaL_pushresultsize(&buffer, BASE64_SIZE(len));
@@ -131,7 +130,7 @@ int string_library_from_base64(lua_State *L)
     const char *text = luaL_checklstring(L, 1, &len);
     luaL_Buffer buffer;
 
-    limits_charge_instructions(L, (lua_Integer)(len / LIMITS_BYTES));
+    limits_charge(L, (lua_Integer)(len / LIMITS_BYTES));
     luaL_checkstack(L, 4, NULL);
     n = base64_decode_into(luaL_buffinitsize(L, &buffer, len / 4 * 3), text, len);
     if (n == SIZE_MAX) {

@@ -27,14 +27,14 @@ static bool is_literal_pattern(const char *text, size_t len)
 }
 
 /* Searches argument 1 for the literal argument 2, and pushes the start and end, or nil. */
-static int find_literal_string(lua_State *L, size_t start)
+static int find_literal(lua_State *L, size_t start)
 {
     size_t len, wanted_len;
     const char *subject = lua_tolstring(L, 1, &len), *wanted = lua_tolstring(L, 2, &wanted_len);
     const char *found;
 
     /* Adversarial input slows memmem down to tens of nanoseconds for each byte. */
-    limits_charge_instructions(L, (lua_Integer)(len - start + wanted_len) / 4);
+    limits_charge(L, (lua_Integer)(len - start + wanted_len) / 4);
     found = memmem(subject + start, len - start, wanted, wanted_len);
     if (found == NULL) {
         luaL_pushfail(L);
@@ -59,7 +59,7 @@ static int find_first_match(lua_State *L, bool with_place)
         return 1;
     }
     if (with_place && (lua_toboolean(L, 4) || is_literal_pattern(pattern, pattern_len))) {
-        return find_literal_string(L, start);
+        return find_literal(L, start);
     }
     search.pattern = pattern_compile(L, pattern, pattern_len, true);
     if (!pattern_search_find(L, &search, start, SEARCH_NOWHERE)) {
@@ -74,12 +74,12 @@ static int find_first_match(lua_State *L, bool with_place)
     return search.pattern->n_captures > 0 ? 2 + pattern_search_push_captures(L, &search) : 2;
 }
 
-static int sandbox_string_find(lua_State *L)
+static int string_find(lua_State *L)
 {
     return find_first_match(L, true);
 }
 
-static int sandbox_string_match(lua_State *L)
+static int string_match(lua_State *L)
 {
     return find_first_match(L, false);
 }
@@ -102,7 +102,7 @@ static int iterate_gmatch(lua_State *L)
     return pattern_search_push_captures(L, &search);
 }
 
-static int sandbox_string_gmatch(lua_State *L)
+static int string_gmatch(lua_State *L)
 {
     size_t len, pattern_len, start;
     const char *pattern;
@@ -122,10 +122,9 @@ static int sandbox_string_gmatch(lua_State *L)
 
 #define REPLACEMENT 3 /* stack index of gsub's replacement argument */
 
-static void charge_budget_and_append_text(
-    lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
+static void append_text(lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
 {
-    limits_charge_instructions(L, (lua_Integer)len / 16);
+    limits_charge(L, (lua_Integer)len / 16);
     luaL_addlstring(buffer, text, len);
 }
 
@@ -140,26 +139,25 @@ static void append_replacement_string(
         size_t at = (size_t)(mark - text);
         char what = mark[1]; /* the character after '%'; may be the terminating zero */
 
-        limits_charge_instructions(L, 1);
-        charge_budget_and_append_text(L, buffer, text + done, at - done);
+        limits_charge(L, 1);
+        append_text(L, buffer, text + done, at - done);
         if (what == '%') {
             luaL_addchar(buffer, '%');
         } else if (what == '0') {
-            charge_budget_and_append_text(
-                L, buffer, search->subject + search->from, search->to - search->from);
+            append_text(L, buffer, search->subject + search->from, search->to - search->from);
         } else if (what >= '1' && what <= '9') {
             if (what - '1' >= search->pattern->n_captures && what != '1') {
                 luaL_error(L, "invalid capture index %%%c in replacement string", what);
             }
             pattern_search_push_capture(L, search, what - '1');
-            limits_charge_instructions(L, (lua_Integer)lua_rawlen(L, -1) / 16);
+            limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
             luaL_addvalue(buffer);
         } else {
             luaL_error(L, "invalid use of '%%' in replacement string");
         }
         done = at + 2;
     }
-    charge_budget_and_append_text(L, buffer, text + done, len - done);
+    append_text(L, buffer, text + done, len - done);
 }
 
 /* Appends the value that gsub's replacement table or function gives for the match. False or nil
@@ -175,17 +173,16 @@ static void append_replacement_value(lua_State *L, luaL_Buffer *buffer, const st
     }
     if (!lua_toboolean(L, -1)) {
         lua_pop(L, 1);
-        charge_budget_and_append_text(
-            L, buffer, search->subject + search->from, search->to - search->from);
+        append_text(L, buffer, search->subject + search->from, search->to - search->from);
     } else if (lua_isstring(L, -1)) {
-        limits_charge_instructions(L, (lua_Integer)lua_rawlen(L, -1) / 16);
+        limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
         luaL_addvalue(buffer);
     } else {
         luaL_error(L, "invalid replacement value (a %s)", luaL_typename(L, -1));
     }
 }
 
-static int sandbox_string_gsub(lua_State *L)
+static int string_gsub(lua_State *L)
 {
     struct search search = {0};
     size_t pattern_len, done = 0;
@@ -204,7 +201,7 @@ static int sandbox_string_gsub(lua_State *L)
     search.pattern = pattern_compile(L, pattern, pattern_len, true);
     luaL_buffinit(L, &buffer);
     while (n < max && pattern_search_find(L, &search, done, n > 0 ? search.to : SEARCH_NOWHERE)) {
-        charge_budget_and_append_text(L, &buffer, search.subject + done, search.from - done);
+        append_text(L, &buffer, search.subject + done, search.from - done);
         if (type == LUA_TTABLE || type == LUA_TFUNCTION) {
             append_replacement_value(L, &buffer, &search);
         } else {
@@ -216,19 +213,19 @@ static int sandbox_string_gsub(lua_State *L)
             break;
         }
     }
-    charge_budget_and_append_text(L, &buffer, search.subject + done, search.len - done);
+    append_text(L, &buffer, search.subject + done, search.len - done);
     luaL_pushresult(&buffer);
     lua_pushinteger(L, n);
     return 2;
 }
 
-void string_match_register_functions(lua_State *L)
+void string_match_install(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"find", sandbox_string_find},
-        {"match", sandbox_string_match},
-        {"gmatch", sandbox_string_gmatch},
-        {"gsub", sandbox_string_gsub},
+        {"find", string_find},
+        {"match", string_match},
+        {"gmatch", string_gmatch},
+        {"gsub", string_gsub},
         {NULL, NULL},
     };
 

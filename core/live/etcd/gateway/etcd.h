@@ -32,13 +32,13 @@ enum etcd_meaning etcd_classify_response(int status, const char *body, char *tex
 
 /* Returns etcd's API path, "/v3" or "/v3beta", from the response to GET /version. Returns NULL with
  * an error in `text` if the server is older than 3.3 or is not etcd. */
-const char *etcd_api_prefix_for_version(const char *body, char *text, size_t size);
+const char *etcd_choose_api(const char *body, char *text, size_t size);
 
 /* Extracts the auth token from etcd's response to /auth/authenticate. */
-bool etcd_parse_auth_token(const char *body, char token[ETCD_TOKEN_MAX]);
+bool etcd_parse_token(const char *body, char token[ETCD_TOKEN_MAX]);
 
 /* Returns the request body for etcd's /auth/authenticate. The caller wipes and frees it. */
-char *etcd_build_login_body(const char *user, const char *password);
+char *etcd_build_login(const char *user, const char *password);
 
 enum etcd_stream {
     ETCD_STREAM_QUIET = 0,
@@ -47,7 +47,7 @@ enum etcd_stream {
 };
 
 /* Parses one line of etcd's endless response to /watch. */
-enum etcd_stream etcd_classify_watch_line(const char *line, size_t len);
+enum etcd_stream etcd_classify_watch(const char *line, size_t len);
 
 /* ---- A call -------------------------------------------------------------------------------- */
 

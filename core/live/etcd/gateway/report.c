@@ -8,21 +8,19 @@
 
 #define RETENTION_FLAG "auto-compaction-retention"
 
-static const char *get_json_string_or_empty(const json_t *value)
+static const char *get_string(const json_t *value)
 {
     return json_is_string(value) ? json_string_value(value) : "";
 }
 
-static void add_etcd_member_urls(struct etcd_member *member, const json_t *urls)
+static void add_member_urls(struct etcd_member *member, const json_t *urls)
 {
     for (size_t i = 0; i < json_array_size(urls) && i < ETCD_MEMBER_URLS_MAX / 2; i++) {
-        text_copy(
-            member->url[member->n_urls++], ETCD_URL_MAX,
-            get_json_string_or_empty(json_array_get(urls, i)));
+        text_copy(member->url[member->n_urls++], ETCD_URL_MAX, get_string(json_array_get(urls, i)));
     }
 }
 
-void etcd_parse_member_list(const char *body, struct etcd_report *report)
+void etcd_parse_members(const char *body, struct etcd_report *report)
 {
     json_t *answer = json_loads(body, 0, NULL), *one;
     size_t i;
@@ -33,32 +31,29 @@ void etcd_parse_member_list(const char *body, struct etcd_report *report)
             !json_is_true(json_object_get(one, "isLearner"))) {
             struct etcd_member *member = &report->member[report->n_members++];
 
-            text_copy(
-                member->name, sizeof member->name,
-                get_json_string_or_empty(json_object_get(one, "name")));
-            add_etcd_member_urls(member, json_object_get(one, "clientURLs"));
-            add_etcd_member_urls(member, json_object_get(one, "peerURLs"));
+            text_copy(member->name, sizeof member->name, get_string(json_object_get(one, "name")));
+            add_member_urls(member, json_object_get(one, "clientURLs"));
+            add_member_urls(member, json_object_get(one, "peerURLs"));
         }
     }
     json_decref(answer);
 }
 
-void etcd_parse_status_alarms(const char *body, struct etcd_report *report)
+void etcd_parse_alarms(const char *body, struct etcd_report *report)
 {
     json_t *answer = json_loads(body, 0, NULL), *error;
     size_t i;
 
     json_array_foreach(json_object_get(answer, "errors"), i, error)
     {
-        report->no_space =
-            report->no_space || strstr(get_json_string_or_empty(error), "NOSPACE") != NULL;
+        report->no_space = report->no_space || strstr(get_string(error), "NOSPACE") != NULL;
     }
     json_decref(answer);
 }
 
 /* Returns the value of a Prometheus metric, where `line` is "\nNAME "; 0 if missing or not
  * positive. */
-static int64_t parse_prometheus_metric(const char *body, const char *line)
+static int64_t parse_metric(const char *body, const char *line)
 {
     const char *found = strstr(body, line);
     double value = found != NULL ? strtod(found + strlen(line), NULL) : 0;
@@ -66,28 +61,26 @@ static int64_t parse_prometheus_metric(const char *body, const char *line)
     return value > 0 && value < 1e18 ? (int64_t)value : 0;
 }
 
-void etcd_parse_db_size_metrics(const char *body, struct etcd_server *server)
+void etcd_parse_metrics(const char *body, struct etcd_server *server)
 {
-    server->size_bytes = parse_prometheus_metric(body, "\netcd_mvcc_db_total_size_in_bytes ");
-    server->quota_bytes = parse_prometheus_metric(body, "\netcd_server_quota_backend_bytes ");
-    server->revision = parse_prometheus_metric(body, "\netcd_debugging_mvcc_current_revision ");
-    server->compacted = parse_prometheus_metric(body, "\netcd_debugging_mvcc_compact_revision ");
+    server->size_bytes = parse_metric(body, "\netcd_mvcc_db_total_size_in_bytes ");
+    server->quota_bytes = parse_metric(body, "\netcd_server_quota_backend_bytes ");
+    server->revision = parse_metric(body, "\netcd_debugging_mvcc_current_revision ");
+    server->compacted = parse_metric(body, "\netcd_debugging_mvcc_compact_revision ");
 }
 
-void etcd_parse_auto_compaction_flag(const char *body, struct etcd_server *server)
+void etcd_parse_compaction(const char *body, struct etcd_server *server)
 {
     json_t *vars = json_loads(body, 0, NULL), *words = json_object_get(vars, "cmdline"), *word;
     size_t i;
 
     json_array_foreach(words, i, word)
     {
-        const char *flag =
-            get_json_string_or_empty(word) + strspn(get_json_string_or_empty(word), "-");
+        const char *flag = get_string(word) + strspn(get_string(word), "-");
 
         if (strncmp(flag, RETENTION_FLAG, strlen(RETENTION_FLAG)) == 0) {
             const char *rest = flag + strlen(RETENTION_FLAG);
-            const char *value =
-                *rest == '=' ? rest : get_json_string_or_empty(json_array_get(words, i + 1));
+            const char *value = *rest == '=' ? rest : get_string(json_array_get(words, i + 1));
 
             /* A retention of 0 disables etcd's automatic compaction. */
             server->auto_compaction = strpbrk(value, "123456789") != NULL;

@@ -36,13 +36,13 @@ struct etcd_report {
 };
 
 /* Parses etcd's response to POST /v3/cluster/member/list. */
-void etcd_parse_member_list(const char *body, struct etcd_report *report);
+void etcd_parse_members(const char *body, struct etcd_report *report);
 /* Parses the alarms in etcd's response to POST /v3/maintenance/status. */
-void etcd_parse_status_alarms(const char *body, struct etcd_report *report);
+void etcd_parse_alarms(const char *body, struct etcd_report *report);
 /* Parses etcd's response to GET /metrics, the only source of the quota before etcd 3.6. */
-void etcd_parse_db_size_metrics(const char *body, struct etcd_server *server);
+void etcd_parse_metrics(const char *body, struct etcd_server *server);
 /* Parses the command line in etcd's response to GET /debug/vars. etcd exposes neither its
  * environment nor its configuration file. */
-void etcd_parse_auto_compaction_flag(const char *body, struct etcd_server *server);
+void etcd_parse_compaction(const char *body, struct etcd_server *server);
 
 #endif

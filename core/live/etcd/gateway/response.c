@@ -49,7 +49,7 @@ static const struct known known[] = {
 
 /* Returns an integer field of an etcd response. etcd sends 64-bit numbers as strings and omits
  * zeros, so a missing field is 0. */
-static int64_t get_json_int64_field(const json_t *object, const char *key)
+static int64_t get_int64(const json_t *object, const char *key)
 {
     const json_t *value = json_object_get(object, key);
 
@@ -84,15 +84,15 @@ static enum etcd_meaning classify_grpc_code(int status, int64_t code)
 
 /* Returns the message and gRPC code of an etcd error: {"error":"…","code":9}, in a stream
  * {"error":{"message":"…","grpc_code":9}}, and since etcd 3.6 {"message":"…","code":9}. */
-static const char *extract_etcd_error(const json_t *answer, int64_t *code)
+static const char *extract_error(const json_t *answer, int64_t *code)
 {
     const json_t *error = json_object_get(answer, "error");
     const json_t *from = json_is_object(error) ? error : answer;
     const json_t *message = json_object_get(from, "message");
 
-    *code = get_json_int64_field(from, json_is_object(error) ? "grpc_code" : "code");
+    *code = get_int64(from, json_is_object(error) ? "grpc_code" : "code");
     if (*code == 0) {
-        *code = get_json_int64_field(from, "code");
+        *code = get_int64(from, "code");
     }
     if (json_is_string(message)) {
         return json_string_value(message);
@@ -101,7 +101,7 @@ static const char *extract_etcd_error(const json_t *answer, int64_t *code)
 }
 
 /* Returns the length of an error message's first line, at most 250. */
-static int get_first_line_length(const char *said)
+static int first_line_length(const char *said)
 {
     size_t len = strcspn(said, "\n");
 
@@ -110,15 +110,15 @@ static int get_first_line_length(const char *said)
 
 /* Classifies an etcd error response. `plain` is the body if it is not JSON, as in errors of the
  * HTTP gateway itself. */
-static enum etcd_meaning classify_etcd_error(
+static enum etcd_meaning classify_error(
     int status, const json_t *answer, const char *plain, char *text, size_t size)
 {
     int64_t code = 0;
-    const char *error = extract_etcd_error(answer, &code), *said = error != NULL ? error : plain;
+    const char *error = extract_error(answer, &code), *said = error != NULL ? error : plain;
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (strstr(said, known[i].part) != NULL) {
-            snprintf(text, size, "%.*s%s", get_first_line_length(said), said, known[i].hint);
+            snprintf(text, size, "%.*s%s", first_line_length(said), said, known[i].hint);
             return known[i].meaning;
         }
     }
@@ -128,7 +128,7 @@ static enum etcd_meaning classify_etcd_error(
             "HTTP status %d, and not an answer of etcd: is this the client URL of etcd?", status);
         return status >= 500 ? ETCD_LATER : ETCD_ODD;
     }
-    snprintf(text, size, "%.*s", get_first_line_length(error), error);
+    snprintf(text, size, "%.*s", first_line_length(error), error);
     return classify_grpc_code(status, code);
 }
 
@@ -138,13 +138,13 @@ enum etcd_meaning etcd_classify_response(int status, const char *body, char *tex
     enum etcd_meaning meaning = ETCD_GOOD;
 
     if (status != 200 || answer == NULL || json_object_get(answer, "error") != NULL) {
-        meaning = classify_etcd_error(status, answer, answer == NULL ? body : "", text, size);
+        meaning = classify_error(status, answer, answer == NULL ? body : "", text, size);
     }
     json_decref(answer);
     return meaning;
 }
 
-const char *etcd_api_prefix_for_version(const char *body, char *text, size_t size)
+const char *etcd_choose_api(const char *body, char *text, size_t size)
 {
     json_t *answer = json_loads(body, 0, NULL);
     const char *version = json_string_value(json_object_get(answer, "etcdserver"));
@@ -164,7 +164,7 @@ const char *etcd_api_prefix_for_version(const char *body, char *text, size_t siz
     return path;
 }
 
-bool etcd_parse_auth_token(const char *body, char token[ETCD_TOKEN_MAX])
+bool etcd_parse_token(const char *body, char token[ETCD_TOKEN_MAX])
 {
     json_t *answer = json_loads(body, 0, NULL);
     const char *text = json_string_value(json_object_get(answer, "token"));
@@ -178,13 +178,13 @@ bool etcd_parse_auth_token(const char *body, char token[ETCD_TOKEN_MAX])
     return good;
 }
 
-enum etcd_stream etcd_classify_watch_line(const char *line, size_t len)
+enum etcd_stream etcd_classify_watch(const char *line, size_t len)
 {
     json_t *answer = json_loadb(line, len, 0, NULL);
     const json_t *result = json_object_get(answer, "result");
     enum etcd_stream kind = ETCD_STREAM_QUIET;
 
-    if (get_json_int64_field(result, "compact_revision") != 0 ||
+    if (get_int64(result, "compact_revision") != 0 ||
         json_array_size(json_object_get(result, "events")) > 0) {
         kind = ETCD_STREAM_NEWS;
     } else if (result == NULL || json_is_true(json_object_get(result, "canceled"))) {
@@ -205,7 +205,7 @@ static char *decode_base64_field(const json_t *kv, const char *field, size_t *le
     return text != NULL ? text : calloc(1, 1);
 }
 
-static void parse_etcd_key_values(
+static void parse_range(
     const char *prefix, const struct kv_call *call, const json_t *range, struct kv_answer *answer)
 {
     const json_t *kv;
@@ -221,31 +221,29 @@ static void parse_etcd_key_values(
                                  : of_group != NULL ? etcd_parse_value(of_group, text, len)
                                                     : kv_value_from_text(text);
 
-        kv_answer_append_pair(
-            answer, kv_pair_new(
-                        key, value, get_json_int64_field(kv, "mod_revision"),
-                        get_json_int64_field(kv, "lease")));
+        kv_answer_add_pair(
+            answer, kv_pair_new(key, value, get_int64(kv, "mod_revision"), get_int64(kv, "lease")));
         free(whole);
         free(text);
     }
 }
 
 /* Fills `answer` from etcd's JSON response. A lease renewal's response is nested in "result". */
-static bool parse_etcd_response_json(
+static bool parse_result(
     const char *prefix, const struct kv_call *call, const json_t *json, struct kv_answer *answer)
 {
     const json_t *said = call->kind == KV_KEEP_ALIVE ? json_object_get(json, "result") : json;
     const json_t *header = json_object_get(said, "header"), *response;
     size_t i;
 
-    answer->revision = get_json_int64_field(header, "revision");
-    answer->term = get_json_int64_field(header, "raft_term");
-    answer->ttl_s = get_json_int64_field(said, "TTL");
+    answer->revision = get_int64(header, "revision");
+    answer->term = get_int64(header, "raft_term");
+    answer->ttl_s = get_int64(said, "TTL");
     answer->done = json_is_true(json_object_get(said, "succeeded"));
-    parse_etcd_key_values(prefix, call, said, answer);
+    parse_range(prefix, call, said, answer);
     json_array_foreach(json_object_get(said, "responses"), i, response)
     {
-        parse_etcd_key_values(prefix, call, json_object_get(response, "response_range"), answer);
+        parse_range(prefix, call, json_object_get(response, "response_range"), answer);
     }
     return call->kind == KV_KEEP_ALIVE
                ? json_is_object(header) && answer->ttl_s <= INT32_MAX
@@ -269,7 +267,7 @@ bool etcd_parse_response(
         return answer->no_lease && call->kind != KV_READ;
     }
     json = json_loads(body, JSON_DISABLE_EOF_CHECK, &error);
-    good = parse_etcd_response_json(prefix, call, json, answer);
+    good = parse_result(prefix, call, json, answer);
     snprintf(
         why, size, "etcd's response can't be read: %.100s",
         json == NULL ? error.text : "etcd's response has no header with a revision");

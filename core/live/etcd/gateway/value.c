@@ -11,38 +11,38 @@
 
 typedef const char *name_fn(int value);
 
-static const char *move_kind_to_string(int value)
+static const char *format_move_kind(int value)
 {
     return group_move_kind_name((enum group_move_kind)value);
 }
 
-static const char *yes_no_unsure_to_string(int value)
+static const char *format_tristate(int value)
 {
-    return group_yes_no_unsure_name((enum group_answer)value);
+    return group_answer_name((enum group_answer)value);
 }
 
-static const char *probe_outcome_to_string(int value)
+static const char *format_outcome(int value)
 {
     return group_outcome_name((enum group_outcome)value);
 }
 
-static const char *resource_state_to_string(int value)
+static const char *format_resource_state(int value)
 {
     return group_resource_state_name((enum group_resource_state)value);
 }
 
-static const char *block_reason_to_string(int value)
+static const char *format_block_reason(int value)
 {
-    return group_blocked_reason_name((enum group_blocked)value);
+    return group_blocked_name((enum group_blocked)value);
 }
 
-static const char *operator_command_to_string(int value)
+static const char *format_command(int value)
 {
     return group_command_name((enum group_command)value);
 }
 
 /* Returns the enum value called `name`, or -1. `names` returns "?" after the last value. */
-static int find_enum_value_by_name(name_fn *names, const char *name)
+static int parse_enum(name_fn *names, const char *name)
 {
     for (int i = 0; strcmp(names(i), "?") != 0; i++) {
         if (strcmp(names(i), name) == 0) {
@@ -80,16 +80,16 @@ static json_t *parse_versioned_json(const char *text, size_t len, char *why, siz
 
 /* ---- The owner key --------------------------------------------------------------------------- */
 
-static json_t *group_owner_to_json(const struct kv_owner *grant)
+static json_t *owner_to_json(const struct kv_owner *grant)
 {
     return json_pack(
         "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "owner",
-        text_to_json_string(grant->owner), "epoch", (json_int_t)grant->epoch, "how",
+        text_to_json(grant->owner), "epoch", (json_int_t)grant->epoch, "how",
         group_move_kind_name(grant->how), "passed", (int)grant->passed, "why",
-        text_to_json_string(grant->why));
+        text_to_json(grant->why));
 }
 
-static bool parse_group_owner_json(json_t *value, struct kv_owner *grant, char *why, size_t size)
+static bool parse_owner(json_t *value, struct kv_owner *grant, char *why, size_t size)
 {
     const char *owner, *how, *reason;
     json_error_t error;
@@ -100,7 +100,7 @@ static bool parse_group_owner_json(json_t *value, struct kv_owner *grant, char *
             value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "owner", &owner, "epoch", &epoch, "how",
             &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
-    } else if ((kind = find_enum_value_by_name(move_kind_to_string, how)) < 0) {
+    } else if ((kind = parse_enum(format_move_kind, how)) < 0) {
         snprintf(why, size, "\"%.32s\" is not a valid kind of move (such as failover)", how);
     } else if (epoch < 0 || epoch > GROUP_NUMBER_MAX) {
         snprintf(why, size, "%lld is not a valid epoch number", (long long)epoch);
@@ -116,19 +116,19 @@ static bool parse_group_owner_json(json_t *value, struct kv_owner *grant, char *
 
 /* ---- A member -------------------------------------------------------------------------------- */
 
-static json_t *peer_probe_status_to_json(const struct group_member_probe *probe)
+static json_t *probe_to_json(const struct group_member_probe *probe)
 {
     return json_pack(
-        "{s:o, s:s, s:s, s:b, s:i, s:I, s:f, s:o}", "name", text_to_json_string(probe->name),
-        "status", group_outcome_name(probe->status), "last", group_outcome_name(probe->last),
-        "resting", (int)probe->resting, "run", probe->run, "latency_us",
-        (json_int_t)probe->latency_us, "value", isfinite(probe->value) ? probe->value : 0.0,
-        "detail", text_to_json_string(probe->detail));
+        "{s:o, s:s, s:s, s:b, s:i, s:I, s:f, s:o}", "name", text_to_json(probe->name), "status",
+        group_outcome_name(probe->status), "last", group_outcome_name(probe->last), "resting",
+        (int)probe->resting, "run", probe->run, "latency_us", (json_int_t)probe->latency_us,
+        "value", isfinite(probe->value) ? probe->value : 0.0, "detail",
+        text_to_json(probe->detail));
 }
 
 /* Adds a peer's resource states and last start failure to `value`. Omits trailing unknown
  * states. */
-static void add_resource_states_to_json(json_t *value, const struct group_member *member)
+static void add_resources(json_t *value, const struct group_member *member)
 {
     const struct group_start_failure *failure = &member->start_failure;
     json_t *states = json_array();
@@ -138,47 +138,46 @@ static void add_resource_states_to_json(json_t *value, const struct group_member
         count--;
     }
     for (int i = 0; i < count; i++) {
-        json_array_append_new(states, json_string(resource_state_to_string(member->resource[i])));
+        json_array_append_new(states, json_string(format_resource_state(member->resource[i])));
     }
     json_object_set_new(value, "resources", states);
-    json_object_set_new(value, "resource_detail", text_to_json_string(member->resource_detail));
+    json_object_set_new(value, "resource_detail", text_to_json(member->resource_detail));
     if (failure->step[0] != '\0') {
         json_object_set_new(
             value, "start_failure",
             json_pack(
-                "{s:o, s:o, s:I}", "step", text_to_json_string(failure->step), "error",
-                text_to_json_string(failure->error), "time", (json_int_t)failure->wall_ms));
+                "{s:o, s:o, s:I}", "step", text_to_json(failure->step), "error",
+                text_to_json(failure->error), "time", (json_int_t)failure->wall_ms));
     }
 }
 
-static json_t *peer_status_to_json(const struct group_member *member)
+static json_t *peer_to_json(const struct group_member *member)
 {
     json_t *probes = json_array(), *value;
     char policy[24];
 
     for (int i = 0; i < member->n_probes; i++) {
-        json_array_append_new(probes, peer_probe_status_to_json(&member->probe[i]));
+        json_array_append_new(probes, probe_to_json(&member->probe[i]));
     }
     snprintf(policy, sizeof policy, "%016" PRIx64, member->policy);
     value = json_pack(
         "{s:i, s:s, s:o, s:s, s:o, s:s, s:o, s:b, s:s, s:s, s:o}", "version", ETCD_VERSION, "state",
-        fsm_state_name(member->state), "state_why", text_to_json_string(member->state_why),
-        "running", group_yes_no_unsure_name(member->running), "status_why",
-        text_to_json_string(member->status_why), "healthy",
-        group_yes_no_unsure_name(member->healthy), "health_why",
-        text_to_json_string(member->health_why), "unavailable", (int)member->unavailable, "blocked",
-        group_blocked_reason_name((enum group_blocked)member->blocked), "policy", policy, "probes",
+        fsm_state_name(member->state), "state_why", text_to_json(member->state_why), "running",
+        group_answer_name(member->running), "status_why", text_to_json(member->status_why),
+        "healthy", group_answer_name(member->healthy), "health_why",
+        text_to_json(member->health_why), "unavailable", (int)member->unavailable, "blocked",
+        group_blocked_name((enum group_blocked)member->blocked), "policy", policy, "probes",
         probes);
     json_object_set_new(value, "may_run", json_boolean(member->may_run));
     json_object_set_new(value, "scope", json_integer(member->belief_scope));
     json_object_set_new(value, "listener", json_boolean(member->has_listener));
     json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
-    add_resource_states_to_json(value, member);
+    add_resources(value, member);
     if (member->maintenance[0] != '\0') {
         json_object_set_new(
             value, "maintenance",
             json_pack(
-                "{s:o, s:I, s:I}", "why", text_to_json_string(member->maintenance), "since",
+                "{s:o, s:I, s:I}", "why", text_to_json(member->maintenance), "since",
                 (json_int_t)member->maintenance_since_ms, "until",
                 (json_int_t)member->maintenance_until_ms));
     }
@@ -187,20 +186,19 @@ static json_t *peer_status_to_json(const struct group_member *member)
             value, "request",
             json_pack(
                 "{s:I, s:o}", "id", (json_int_t)member->request.id, "target",
-                text_to_json_string(member->request.target)));
+                text_to_json(member->request.target)));
     }
     if (member->reply.id != 0) {
         json_object_set_new(
             value, "reply",
             json_pack(
                 "{s:I, s:o}", "id", (json_int_t)member->reply.id, "refusal",
-                text_to_json_string(member->reply.refusal)));
+                text_to_json(member->reply.refusal)));
     }
     return value;
 }
 
-static bool parse_peer_probe_status(
-    json_t *value, struct group_member_probe *probe, char *why, size_t size)
+static bool parse_probe(json_t *value, struct group_member_probe *probe, char *why, size_t size)
 {
     const char *name, *status, *last, *detail;
     json_int_t latency_us;
@@ -214,8 +212,8 @@ static bool parse_peer_probe_status(
         snprintf(why, size, "%.100s", error.text);
         return false;
     }
-    status_is = find_enum_value_by_name(probe_outcome_to_string, status);
-    last_is = find_enum_value_by_name(probe_outcome_to_string, last);
+    status_is = parse_enum(format_outcome, status);
+    last_is = parse_enum(format_outcome, last);
     if (status_is < 0 || last_is < 0) {
         snprintf(why, size, "\"%.32s\" is not an outcome", status_is < 0 ? status : last);
         return false;
@@ -229,8 +227,7 @@ static bool parse_peer_probe_status(
     return true;
 }
 
-static bool parse_peer_probe_list(
-    json_t *probes, struct group_member *member, char *why, size_t size)
+static bool parse_probes(json_t *probes, struct group_member *member, char *why, size_t size)
 {
     json_t *probe;
     size_t i;
@@ -241,7 +238,7 @@ static bool parse_peer_probe_list(
     }
     json_array_foreach(probes, i, probe)
     {
-        if (!parse_peer_probe_status(probe, &member->probe[i], why, size)) {
+        if (!parse_probe(probe, &member->probe[i], why, size)) {
             return false;
         }
     }
@@ -249,8 +246,7 @@ static bool parse_peer_probe_list(
     return true;
 }
 
-static bool parse_peer_resource_states(
-    json_t *value, struct group_member *member, char *why, size_t size)
+static bool parse_resources(json_t *value, struct group_member *member, char *why, size_t size)
 {
     const char *detail = json_string_value(json_object_get(value, "resource_detail")), *step,
                *error;
@@ -265,7 +261,7 @@ static bool parse_peer_resource_states(
     json_array_foreach(states, i, name)
     {
         const char *word = json_is_string(name) ? json_string_value(name) : "";
-        int state = find_enum_value_by_name(resource_state_to_string, word);
+        int state = parse_enum(format_resource_state, word);
 
         if (state < 0) {
             snprintf(why, size, "\"%.32s\" is not a state of a resource", word);
@@ -289,12 +285,12 @@ struct member_words {
     const char *state, *state_why, *running, *status_why, *healthy, *health_why, *blocked, *policy;
 };
 
-static bool parse_peer_state_and_health(
+static bool parse_peer_state(
     const struct member_words *words, struct group_member *member, char *why, size_t size)
 {
     struct baton_error error;
-    int running = find_enum_value_by_name(yes_no_unsure_to_string, words->running);
-    int healthy = find_enum_value_by_name(yes_no_unsure_to_string, words->healthy);
+    int running = parse_enum(format_tristate, words->running);
+    int healthy = parse_enum(format_tristate, words->healthy);
 
     if (running < 0 || healthy < 0) {
         snprintf(
@@ -308,7 +304,7 @@ static bool parse_peer_state_and_health(
         snprintf(why, size, "%.150s", error.text);
         return false;
     }
-    member->blocked = find_enum_value_by_name(block_reason_to_string, words->blocked);
+    member->blocked = parse_enum(format_block_reason, words->blocked);
     if (member->blocked < 0) {
         snprintf(why, size, "\"%.32s\" is not a reason for blocking a group", words->blocked);
         return false;
@@ -323,7 +319,7 @@ static bool parse_peer_state_and_health(
 }
 
 /* Parses the "maintenance" field of a peer's status, which exists only during maintenance. */
-static void parse_peer_maintenance(json_t *value, struct group_member *member)
+static void parse_maintenance(json_t *value, struct group_member *member)
 {
     json_int_t since_ms, until_ms;
     const char *why;
@@ -337,7 +333,7 @@ static void parse_peer_maintenance(json_t *value, struct group_member *member)
     }
 }
 
-static void parse_move_request_and_reply(json_t *value, struct group_member *member)
+static void parse_move_messages(json_t *value, struct group_member *member)
 {
     json_int_t id;
     const char *text;
@@ -352,8 +348,7 @@ static void parse_move_request_and_reply(json_t *value, struct group_member *mem
     }
 }
 
-static bool parse_peer_status_json(
-    json_t *value, struct group_member *member, char *why, size_t size)
+static bool parse_peer(json_t *value, struct group_member *member, char *why, size_t size)
 {
     json_t *probes;
     struct member_words words;
@@ -374,23 +369,22 @@ static bool parse_peer_status_json(
     member->unavailable = unavailable != 0;
     member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
     member->belief_scope = (uint32_t)json_integer_value(json_object_get(value, "scope"));
-    parse_peer_maintenance(value, member);
-    parse_move_request_and_reply(value, member);
-    return parse_peer_state_and_health(&words, member, why, size) &&
-           parse_peer_probe_list(probes, member, why, size) &&
-           parse_peer_resource_states(value, member, why, size);
+    parse_maintenance(value, member);
+    parse_move_messages(value, member);
+    return parse_peer_state(&words, member, why, size) && parse_probes(probes, member, why, size) &&
+           parse_resources(value, member, why, size);
 }
 
 /* ---- Pause, forwarded command, answer -------------------------------------------------------- */
 
-static json_t *pause_state_to_json(const struct kv_pause *pause)
+static json_t *pause_to_json(const struct kv_pause *pause)
 {
     return json_pack(
         "{s:i, s:b, s:o}", "version", ETCD_VERSION, "paused", (int)pause->paused, "why",
-        text_to_json_string(pause->why));
+        text_to_json(pause->why));
 }
 
-static bool parse_pause_state_json(json_t *value, struct kv_pause *pause, char *why, size_t size)
+static bool parse_pause(json_t *value, struct kv_pause *pause, char *why, size_t size)
 {
     json_error_t error;
     const char *reason;
@@ -405,7 +399,7 @@ static bool parse_pause_state_json(json_t *value, struct kv_pause *pause, char *
     return true;
 }
 
-static json_t *forwarded_command_to_json(const struct kv_command *wanted)
+static json_t *command_to_json(const struct kv_command *wanted)
 {
     const struct forwarded_command *forwarded = &wanted->command;
     char text[24];
@@ -414,14 +408,13 @@ static json_t *forwarded_command_to_json(const struct kv_command *wanted)
     return json_pack(
         "{s:i, s:s, s:o, s:b, s:o, s:o, s:s, s:I}", "version", ETCD_VERSION, "command",
         group_command_name(forwarded->command), "node",
-        wanted->node[0] != '\0' ? text_to_json_string(wanted->node) : json_null(), "force",
-        (int)forwarded->force, "by", text_to_json_string(forwarded->by), "reason",
-        text_to_json_string(forwarded->reason), "nonce", text, "until",
+        wanted->node[0] != '\0' ? text_to_json(wanted->node) : json_null(), "force",
+        (int)forwarded->force, "by", text_to_json(forwarded->by), "reason",
+        text_to_json(forwarded->reason), "nonce", text, "until",
         (json_int_t)forwarded->until_wall_ms);
 }
 
-static bool parse_forwarded_command_json(
-    json_t *value, struct kv_command *wanted, char *why, size_t size)
+static bool parse_command(json_t *value, struct kv_command *wanted, char *why, size_t size)
 {
     struct forwarded_command *forwarded = &wanted->command;
     json_t *node;
@@ -434,8 +427,7 @@ static bool parse_forwarded_command_json(
             "force", &force, "by", &by, "reason", &reason, "nonce", &once) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if (
-        (command_is = find_enum_value_by_name(operator_command_to_string, command)) !=
-            GROUP_CMD_FAILOVER &&
+        (command_is = parse_enum(format_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK && command_is != GROUP_CMD_MAINTENANCE &&
         command_is != GROUP_CMD_MAINTAINED) {
         snprintf(why, size, "\"%.32s\" is not a command that can be forwarded", command);
@@ -454,15 +446,14 @@ static bool parse_forwarded_command_json(
     return false;
 }
 
-static json_t *command_reply_to_json(const struct lease_answer *answer)
+static json_t *reply_to_json(const struct lease_answer *answer)
 {
     return json_pack(
         "{s:i, s:I, s:b, s:o}", "version", ETCD_VERSION, "id", (json_int_t)answer->id, "refused",
-        (int)answer->refused, "text", text_to_json_string(answer->text));
+        (int)answer->refused, "text", text_to_json(answer->text));
 }
 
-static bool parse_command_reply_json(
-    json_t *value, struct lease_answer *answer, char *why, size_t size)
+static bool parse_reply(json_t *value, struct lease_answer *answer, char *why, size_t size)
 {
     json_error_t error;
     json_int_t id;
@@ -485,11 +476,11 @@ static bool parse_command_reply_json(
 char *etcd_serialize_value(const struct kv_value *value)
 {
     const void *what = value->bytes;
-    json_t *json = value->kind == KV_OWNER     ? group_owner_to_json(what)
-                   : value->kind == KV_MEMBER  ? peer_status_to_json(what)
-                   : value->kind == KV_PAUSE   ? pause_state_to_json(what)
-                   : value->kind == KV_COMMAND ? forwarded_command_to_json(what)
-                   : value->kind == KV_ANSWER  ? command_reply_to_json(what)
+    json_t *json = value->kind == KV_OWNER     ? owner_to_json(what)
+                   : value->kind == KV_MEMBER  ? peer_to_json(what)
+                   : value->kind == KV_PAUSE   ? pause_to_json(what)
+                   : value->kind == KV_COMMAND ? command_to_json(what)
+                   : value->kind == KV_ANSWER  ? reply_to_json(what)
                                                : NULL;
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : strdup(what);
 
@@ -517,14 +508,12 @@ struct kv_value *etcd_parse_value(const char *key, const char *text, size_t len)
     struct kv_value *value;
 
     memset(&as, 0, sizeof as);
-    value = strcmp(key, "owner") == 0 ? READ(KV_OWNER, parse_group_owner_json, as.grant)
-            : kv_strip_prefix(key, "member/") != NULL
-                ? READ(KV_MEMBER, parse_peer_status_json, as.member)
-            : strcmp(key, "pause") == 0 ? READ(KV_PAUSE, parse_pause_state_json, as.pause)
-            : strcmp(key, "command") == 0
-                ? READ(KV_COMMAND, parse_forwarded_command_json, as.command)
-            : strcmp(key, "answer") == 0 ? READ(KV_ANSWER, parse_command_reply_json, as.answer)
-                                         : kv_value_from_text(text);
+    value = strcmp(key, "owner") == 0                 ? READ(KV_OWNER, parse_owner, as.grant)
+            : kv_strip_prefix(key, "member/") != NULL ? READ(KV_MEMBER, parse_peer, as.member)
+            : strcmp(key, "pause") == 0               ? READ(KV_PAUSE, parse_pause, as.pause)
+            : strcmp(key, "command") == 0             ? READ(KV_COMMAND, parse_command, as.command)
+            : strcmp(key, "answer") == 0              ? READ(KV_ANSWER, parse_reply, as.answer)
+                                                      : kv_value_from_text(text);
     json_decref(json);
     return value;
 }

@@ -13,7 +13,7 @@
 
 /* Writes `text` with escapes such as "_x000D_" decoded (MS-PSRP 2.2.5.3.2), and without ANSI colour
  * sequences. */
-static void write_decoded_clixml_text(FILE *out, const char *text)
+static void write_decoded(FILE *out, const char *text)
 {
     bool colour = false;
 
@@ -37,14 +37,14 @@ static void write_decoded_clixml_text(FILE *out, const char *text)
 
 /* Returns true for the lines that show an error's position and category, which begin with "+". They
  * follow a localised line such as "At line:1 char:1". */
-static bool is_powershell_error_detail_line(const char *line)
+static bool is_detail_line(const char *line)
 {
     return line[strspn(line, " ")] == '+';
 }
 
 /* Writes each error message as one line. A console wraps a long message, and ends each error with a
  * blank line. */
-static void write_one_line_per_error(FILE *out, char *lines)
+static void write_unwrapped(FILE *out, char *lines)
 {
     bool in_message = true, begun = false;
 
@@ -56,7 +56,7 @@ static void write_one_line_per_error(FILE *out, char *lines)
             fputs(begun ? "\n" : "", out);
             in_message = true;
             begun = false;
-        } else if (is_powershell_error_detail_line(line) || (lines != NULL && lines[0] == '+')) {
+        } else if (is_detail_line(line) || (lines != NULL && lines[0] == '+')) {
             in_message = in_message && !begun;
         } else if (in_message) {
             fputs(line, out);
@@ -66,7 +66,7 @@ static void write_one_line_per_error(FILE *out, char *lines)
     fputs(begun ? "\n" : "", out);
 }
 
-static void write_clixml_errors(FILE *out, const char *xml, size_t len)
+static void write_errors(FILE *out, const char *xml, size_t len)
 {
     int flags = XML_PARSE_NONET | XML_PARSE_RECOVER | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
     char *copy = strndup(xml, len), *lines = NULL;
@@ -82,13 +82,13 @@ static void write_clixml_errors(FILE *out, const char *xml, size_t len)
         xmlChar *stream = xmlGetNoNsProp(node, BAD_CAST "S"), *text = xmlNodeGetContent(node);
 
         if (xmlStrcasecmp(stream, BAD_CAST "Error") == 0 && text != NULL) {
-            write_decoded_clixml_text(all, (const char *)text);
+            write_decoded(all, (const char *)text);
         }
         xmlFree(stream);
         xmlFree(text);
     }
     fclose(all);
-    write_one_line_per_error(out, lines);
+    write_unwrapped(out, lines);
     xmlFreeDoc(doc);
     free(lines);
     free(copy);
@@ -116,7 +116,7 @@ char *wsman_clixml_to_text(const char *text, size_t len)
             xml_end = memmem(xml, (size_t)(end - xml), "</Objs>", 7);
             next = xml_end != NULL ? xml_end + 7 : end;
             fwrite(text, 1, (size_t)(xml - text), out);
-            write_clixml_errors(out, xml, (size_t)(next - xml));
+            write_errors(out, xml, (size_t)(next - xml));
         } else if (memmem(text, (size_t)(next - text), MARK, strlen(MARK)) == NULL) {
             fwrite(text, 1, (size_t)(next - text), out);
         }
@@ -126,7 +126,7 @@ char *wsman_clixml_to_text(const char *text, size_t len)
     return plain;
 }
 
-void wsman_convert_clixml_in_place(char **text, size_t *len)
+void wsman_convert_clixml(char **text, size_t *len)
 {
     char *plain = *text != NULL ? wsman_clixml_to_text(*text, *len) : NULL;
 

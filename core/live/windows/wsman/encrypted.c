@@ -9,13 +9,13 @@
 #define BYTES_FOLLOW "Content-Type: application/octet-stream\r\n"
 #define LAST         WSMAN_BOUNDARY "--\r\n"
 
-const char *wsman_encrypted_protocol_name(bool kerberos)
+const char *wsman_encrypted_protocol(bool kerberos)
 {
     return kerberos ? "application/HTTP-Kerberos-session-encrypted"
                     : "application/HTTP-SPNEGO-session-encrypted";
 }
 
-char *wsman_write_encrypted_body(const struct wsman_sealed *sealed, bool kerberos, size_t *len)
+char *wsman_format_encrypted(const struct wsman_sealed *sealed, bool kerberos, size_t *len)
 {
     uint32_t signature_len = htole32((uint32_t)sealed->signature_len);
     char *body = NULL;
@@ -26,7 +26,7 @@ char *wsman_write_encrypted_body(const struct wsman_sealed *sealed, bool kerbero
         "--" WSMAN_BOUNDARY "\r\n\tContent-Type: %s\r\n"
         "\tOriginalContent: type=application/soap+xml;charset=UTF-8;Length=%zu\r\n"
         "--" WSMAN_BOUNDARY "\r\n\t" BYTES_FOLLOW,
-        wsman_encrypted_protocol_name(kerberos), sealed->data_len);
+        wsman_encrypted_protocol(kerberos), sealed->data_len);
     fwrite(&signature_len, sizeof signature_len, 1, out);
     fwrite(sealed->signature, 1, sealed->signature_len, out);
     fwrite(sealed->data, 1, sealed->data_len, out);
@@ -35,7 +35,7 @@ char *wsman_write_encrypted_body(const struct wsman_sealed *sealed, bool kerbero
     return body;
 }
 
-bool wsman_parse_encrypted_body(char *body, size_t len, struct wsman_sealed *sealed)
+bool wsman_parse_encrypted(char *body, size_t len, struct wsman_sealed *sealed)
 {
     char *at = memmem(body, len, BYTES_FOLLOW, strlen(BYTES_FOLLOW)), *end;
     uint32_t signature_len;

@@ -47,18 +47,18 @@ static const struct {
     {2150858778u, WSMAN_FAULT_OTHER, "the host rejects the request as invalid"},
 };
 
-static bool is_xml_element_named(const xmlNode *node, const char *ns, const char *name)
+static bool is_element(const xmlNode *node, const char *ns, const char *name)
 {
     return node->type == XML_ELEMENT_NODE && node->ns != NULL && node->ns->href != NULL &&
            strcmp((const char *)node->ns->href, ns) == 0 &&
            strcmp((const char *)node->name, name) == 0;
 }
 
-static xmlNode *find_child_element(const xmlNode *parent, const char *ns, const char *name)
+static xmlNode *find_child(const xmlNode *parent, const char *ns, const char *name)
 {
     for (xmlNode *node = parent != NULL ? parent->children : NULL; node != NULL;
          node = node->next) {
-        if (is_xml_element_named(node, ns, name)) {
+        if (is_element(node, ns, name)) {
             return node;
         }
     }
@@ -66,11 +66,10 @@ static xmlNode *find_child_element(const xmlNode *parent, const char *ns, const 
 }
 
 /* Returns the first descendant with the given name. libxml2's depth limit bounds the recursion. */
-static xmlNode *find_xml_descendant(xmlNode *node, const char *ns, const char *name)
+static xmlNode *find_descendant(xmlNode *node, const char *ns, const char *name)
 {
     for (xmlNode *at = node != NULL ? node->children : NULL; at != NULL; at = at->next) {
-        xmlNode *found =
-            is_xml_element_named(at, ns, name) ? at : find_xml_descendant(at, ns, name);
+        xmlNode *found = is_element(at, ns, name) ? at : find_descendant(at, ns, name);
 
         if (found != NULL) {
             return found;
@@ -96,7 +95,7 @@ static bool read_element_text(const xmlNode *node, char *out, size_t size)
     return len > 0 && len < size;
 }
 
-static bool copy_xml_attribute(xmlNode *node, const char *name, char *out, size_t size)
+static bool copy_attribute(xmlNode *node, const char *name, char *out, size_t size)
 {
     xmlChar *text = xmlGetNoNsProp(node, BAD_CAST name);
     bool fits = text != NULL && strlen((const char *)text) < size;
@@ -109,12 +108,12 @@ static bool copy_xml_attribute(xmlNode *node, const char *name, char *out, size_
 /* Reads a SOAP fault (SOAP 1.2 part 1, 5.4), whose Detail holds the WSManFault of MS-WSMV. */
 static void parse_soap_fault(xmlNode *fault, struct wsman_response *answer)
 {
-    xmlNode *detail = find_xml_descendant(fault, NS_FAULT, "WSManFault");
+    xmlNode *detail = find_descendant(fault, NS_FAULT, "WSManFault");
     char text[256], number[16];
     uint32_t code = 0;
 
     answer->faulty = true;
-    if (detail != NULL && copy_xml_attribute(detail, "Code", number, sizeof number)) {
+    if (detail != NULL && copy_attribute(detail, "Code", number, sizeof number)) {
         code = (uint32_t)strtoul(number, NULL, 10);
     }
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
@@ -124,8 +123,8 @@ static void parse_soap_fault(xmlNode *fault, struct wsman_response *answer)
             return;
         }
     }
-    if (!read_element_text(find_xml_descendant(fault, NS_FAULT, "Message"), text, sizeof text)) {
-        read_element_text(find_xml_descendant(fault, NS_SOAP, "Text"), text, sizeof text);
+    if (!read_element_text(find_descendant(fault, NS_FAULT, "Message"), text, sizeof text)) {
+        read_element_text(find_descendant(fault, NS_SOAP, "Text"), text, sizeof text);
     }
     for (char *at = text; *at != '\0'; at++) {
         if ((unsigned char)*at < 32) {
@@ -143,7 +142,7 @@ static void parse_soap_fault(xmlNode *fault, struct wsman_response *answer)
     }
 }
 
-static enum baton_err append_base64_decoded_output(
+static enum baton_err append_output(
     struct wsman_stream *stream, xmlNode *node, struct baton_error *error)
 {
     xmlChar *text = xmlNodeGetContent(node);
@@ -167,11 +166,11 @@ static enum baton_err append_base64_decoded_output(
 }
 
 /* Reads the Stream and CommandState elements of a ReceiveResponse (MS-WSMV). */
-static enum baton_err parse_shell_output_and_exit_code(
+static enum baton_err parse_receive(
     const struct wsman_message *message, xmlNode *body, struct wsman_response *answer,
     struct baton_error *error)
 {
-    xmlNode *response = find_child_element(body, NS_SHELL, "ReceiveResponse");
+    xmlNode *response = find_child(body, NS_SHELL, "ReceiveResponse");
     char text[128], *end;
 
     if (response == NULL) {
@@ -180,22 +179,21 @@ static enum baton_err parse_shell_output_and_exit_code(
     for (xmlNode *node = response->children; node != NULL; node = node->next) {
         enum baton_err err = BATON_OK;
 
-        if (!is_xml_element_named(node, NS_SHELL, "Stream") &&
-            !is_xml_element_named(node, NS_SHELL, "CommandState")) {
+        if (!is_element(node, NS_SHELL, "Stream") && !is_element(node, NS_SHELL, "CommandState")) {
             continue;
         }
-        if (copy_xml_attribute(node, "CommandId", text, sizeof text) &&
+        if (copy_attribute(node, "CommandId", text, sizeof text) &&
             strcasecmp(text, message->command) != 0) {
             return baton_fail(error, BATON_INVALID, "the response is for another command");
         }
-        if (is_xml_element_named(node, NS_SHELL, "Stream")) {
-            copy_xml_attribute(node, "Name", text, sizeof text);
-            err = append_base64_decoded_output(
+        if (is_element(node, NS_SHELL, "Stream")) {
+            copy_attribute(node, "Name", text, sizeof text);
+            err = append_output(
                 strcmp(text, "stderr") == 0 ? &answer->err : &answer->out, node, error);
-        } else if (copy_xml_attribute(node, "State", text, sizeof text)) {
+        } else if (copy_attribute(node, "State", text, sizeof text)) {
             answer->done = strcmp(text, STATE_DONE) == 0;
-            answer->has_exit = read_element_text(
-                find_child_element(node, NS_SHELL, "ExitCode"), text, sizeof text);
+            answer->has_exit =
+                read_element_text(find_child(node, NS_SHELL, "ExitCode"), text, sizeof text);
             errno = 0;
             answer->exit_code = answer->has_exit ? strtoll(text, &end, 10) : 0;
             if (answer->has_exit && (errno != 0 || *end != '\0')) {
@@ -210,16 +208,16 @@ static enum baton_err parse_shell_output_and_exit_code(
     return BATON_OK;
 }
 
-static enum baton_err parse_created_shell_id(
+static enum baton_err parse_shell_id(
     xmlNode *body, struct wsman_response *answer, struct baton_error *error)
 {
-    xmlNode *id = find_xml_descendant(body, NS_SHELL, "ShellId");
+    xmlNode *id = find_descendant(body, NS_SHELL, "ShellId");
     char name[32];
 
     if (id == NULL) { /* some hosts send the ID only as a selector of ResourceCreated */
-        id = find_xml_descendant(body, NS_WSMAN, "Selector");
+        id = find_descendant(body, NS_WSMAN, "Selector");
         if (id != NULL &&
-            (!copy_xml_attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
+            (!copy_attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
             id = NULL;
         }
     }
@@ -228,7 +226,7 @@ static enum baton_err parse_created_shell_id(
                : baton_fail(error, BATON_INVALID, "the response to Create has no shell ID");
 }
 
-static enum baton_err read_soap_body(
+static enum baton_err parse_soap_body(
     const struct wsman_message *message, xmlNode *body, struct wsman_response *answer,
     struct baton_error *error)
 {
@@ -236,17 +234,17 @@ static enum baton_err read_soap_body(
 
     switch (message->action) {
     case WSMAN_CREATE:
-        return parse_created_shell_id(body, answer, error);
+        return parse_shell_id(body, answer, error);
     case WSMAN_COMMAND:
-        response = find_child_element(body, NS_SHELL, "CommandResponse");
+        response = find_child(body, NS_SHELL, "CommandResponse");
         if (!read_element_text(
-                find_child_element(response, NS_SHELL, "CommandId"), answer->command,
+                find_child(response, NS_SHELL, "CommandId"), answer->command,
                 sizeof answer->command)) {
             return baton_fail(error, BATON_INVALID, "the response to Command has no command ID");
         }
         break;
     case WSMAN_RECEIVE:
-        return parse_shell_output_and_exit_code(message, body, answer, error);
+        return parse_receive(message, body, answer, error);
     case WSMAN_SEND:
     case WSMAN_SIGNAL:
     case WSMAN_DELETE:
@@ -267,16 +265,16 @@ static enum baton_err parse_soap_envelope(
             error, BATON_INVALID,
             "the response has a document type declaration, which is not allowed");
     }
-    if (root == NULL || !is_xml_element_named(root, NS_SOAP, "Envelope")) {
+    if (root == NULL || !is_element(root, NS_SOAP, "Envelope")) {
         return baton_fail(error, BATON_INVALID, "the response is not a SOAP envelope");
     }
-    header = find_child_element(root, NS_SOAP, "Header");
-    body = find_child_element(root, NS_SOAP, "Body");
+    header = find_child(root, NS_SOAP, "Header");
+    body = find_child(root, NS_SOAP, "Body");
     if (body == NULL) {
         return baton_fail(error, BATON_INVALID, "the response has no SOAP body");
     }
-    fault = find_child_element(body, NS_SOAP, "Fault");
-    read_element_text(find_child_element(header, NS_ADDR, "RelatesTo"), relates, sizeof relates);
+    fault = find_child(body, NS_SOAP, "Fault");
+    read_element_text(find_child(header, NS_ADDR, "RelatesTo"), relates, sizeof relates);
     /* If the host could not parse the request, its fault has no RelatesTo. */
     if (strcasecmp(relates, message->message_id) != 0 && (fault == NULL || relates[0] != '\0')) {
         return baton_fail(error, BATON_INVALID, "the response relates to another message");
@@ -285,7 +283,7 @@ static enum baton_err parse_soap_envelope(
         parse_soap_fault(fault, answer);
         return BATON_OK;
     }
-    return read_soap_body(message, body, answer, error);
+    return parse_soap_body(message, body, answer, error);
 }
 
 enum baton_err wsman_parse_response(

@@ -37,8 +37,7 @@ static size_t write_quoted_argument(char *to, const char *argument)
     return at;
 }
 
-enum baton_err wsman_format_command_line(
-    const char *const *argv, char **out, struct baton_error *error)
+enum baton_err wsman_format_command(const char *const *argv, char **out, struct baton_error *error)
 {
     size_t size = 1, at = 0;
     char *line;

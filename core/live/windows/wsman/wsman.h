@@ -81,15 +81,14 @@ void wsman_response_fini(struct wsman_response *answer);
 /* Joins arguments into a malloc'd command line that both cmd.exe and the started program
  * (CommandLineToArgvW) split into exactly these arguments. Returns BATON_INVALID if cmd.exe would
  * change an argument (", %, line breaks), and BATON_LIMIT if the line exceeds WSMAN_LINE_MAX. */
-enum baton_err wsman_format_command_line(
-    const char *const *argv, char **out, struct baton_error *error);
+enum baton_err wsman_format_command(const char *const *argv, char **out, struct baton_error *error);
 
 /* Converts errors in CLIXML (MS-PSRP 2.2.5), which PowerShell writes if started with
  * -EncodedCommand, into lines with only the messages, without script positions. Other text is kept.
  * Returns a malloc'd string, or NULL if the text contains no CLIXML. */
 char *wsman_clixml_to_text(const char *text, size_t len);
 /* Applies wsman_clixml_to_text to `*text`, which is malloc'd or NULL, and replaces it. */
-void wsman_convert_clixml_in_place(char **text, size_t *len);
+void wsman_convert_clixml(char **text, size_t *len);
 
 /* An encrypted message (MS-WSMV 2.2.9.1), split into the parts that GSSAPI uses. */
 struct wsman_sealed {
@@ -98,10 +97,10 @@ struct wsman_sealed {
 };
 
 /* Returns the Content-Type protocol for the scheme "Kerberos", or else for "Negotiate". */
-const char *wsman_encrypted_protocol_name(bool kerberos);
+const char *wsman_encrypted_protocol(bool kerberos);
 /* Returns a malloc'd multipart/encrypted body with the boundary WSMAN_BOUNDARY. */
-char *wsman_write_encrypted_body(const struct wsman_sealed *sealed, bool kerberos, size_t *len);
+char *wsman_format_encrypted(const struct wsman_sealed *sealed, bool kerberos, size_t *len);
 /* Points `sealed` into a multipart/encrypted body. Returns false if it is malformed or cut off. */
-bool wsman_parse_encrypted_body(char *body, size_t len, struct wsman_sealed *sealed);
+bool wsman_parse_encrypted(char *body, size_t len, struct wsman_sealed *sealed);
 
 #endif

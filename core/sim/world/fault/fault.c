@@ -83,7 +83,7 @@ const struct sim_fault_definition *sim_fault_definition(enum sim_fault_kind kind
     return &rows[kind];
 }
 
-bool sim_fault_requires_peer_mode(enum sim_fault_kind kind)
+bool sim_fault_needs_peers(enum sim_fault_kind kind)
 {
     return kind >= SIM_HANG_DAEMON;
 }
@@ -95,12 +95,12 @@ bool sim_fault_affects_etcd(enum sim_fault_kind kind)
 
 /* ---- Validation ---- */
 
-static bool is_host_a_node(const struct sim *sim, int place)
+static bool is_node(const struct sim *sim, int place)
 {
     return place >= SIM_NODE && place < SIM_NODE + sim->n_nodes;
 }
 
-static enum baton_err check_fault_node(
+static enum baton_err check_node(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const char *name = sim_fault_definition(fault->kind)->name;
@@ -108,17 +108,17 @@ static enum baton_err check_fault_node(
                       fault->kind == SIM_JUMP_CLOCK || fault->kind == SIM_DRIFT_CLOCK;
     char nodes[512];
 
-    if (is_host_a_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
+    if (is_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
         (controller && sim->shared && fault->place == SIM_CONTROLLER2)) {
         return BATON_OK;
     }
-    names_join_with_commas(NODES_OF(sim), nodes, sizeof nodes);
+    names_join(NODES_OF(sim), nodes, sizeof nodes);
     return baton_fail(
         error, BATON_INVALID, "%s needs a node, not %s; there are: %s%s", name,
         sim_host_name(sim, fault->place), nodes, controller ? ", controller" : "");
 }
 
-static enum baton_err check_fault_link(
+static enum baton_err check_link(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const char *name = sim_fault_definition(fault->kind)->name;
@@ -126,8 +126,8 @@ static enum baton_err check_fault_link(
     int place[2] = {fault->place, fault->other}, i;
 
     for (i = 0; i < 2; i++) {
-        if ((place[i] < 0 || place[i] >= SIM_NODE) && !is_host_a_node(sim, place[i])) {
-            names_join_with_commas(NODES_OF(sim), nodes, sizeof nodes);
+        if ((place[i] < 0 || place[i] >= SIM_NODE) && !is_node(sim, place[i])) {
+            names_join(NODES_OF(sim), nodes, sizeof nodes);
             return baton_fail(
                 error, BATON_INVALID,
                 "%s needs the two ends of a link; there are: controller, client, gateway, share, "
@@ -140,8 +140,7 @@ static enum baton_err check_fault_link(
             error, BATON_INVALID, "%s: there is no link from %s to itself", name,
             sim_host_name(sim, place[0]));
     }
-    if (model_resolve_controller_host(sim, place[0]) ==
-        model_resolve_controller_host(sim, place[1])) {
+    if (model_resolve_host(sim, place[0]) == model_resolve_host(sim, place[1])) {
         return baton_fail(
             error, BATON_INVALID, "%s: the controller runs on %s, there is no link between them",
             name, sim->node[sim->home].name);
@@ -149,7 +148,7 @@ static enum baton_err check_fault_link(
     return BATON_OK;
 }
 
-static enum baton_err check_fault_argument_range(
+static enum baton_err check_range(
     const struct sim *sim, const struct sim_fault_definition *row, const struct sim_fault *fault,
     struct baton_error *error)
 {
@@ -170,20 +169,20 @@ static enum baton_err check_fault_argument_range(
     return BATON_OK;
 }
 
-static enum baton_err validate_command_fault(
+static enum baton_err check_command(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const char *name = sim_fault_definition(fault->kind)->name;
     char resource[SIM_NAME_MAX];
-    const char *verb = exec_split_resource_and_verb(fault->what, resource);
+    const char *verb = exec_split_action(fault->what, resource);
 
     if (verb == NULL || resource[0] == '\0' || verb[0] == '\0') {
         return baton_fail(
             error, BATON_INVALID, "%s needs an action name like \"service.start\", not \"%s\"",
             name, fault->what);
     }
-    if (fault->place != SIM_NOWHERE && !is_host_a_node(sim, fault->place)) {
-        return check_fault_node(sim, fault, error);
+    if (fault->place != SIM_NOWHERE && !is_node(sim, fault->place)) {
+        return check_node(sim, fault, error);
     }
     if (fault->kind != SIM_ACTION_WORKS && sim->n_injected == SIM_INJECTED_FAULTS_MAX) {
         return baton_fail(
@@ -191,12 +190,12 @@ static enum baton_err validate_command_fault(
             "%s: %d faults are already injected into actions; remove some with action_works", name,
             SIM_INJECTED_FAULTS_MAX);
     }
-    return fault_targets_is_declared_command(sim, fault->what)
+    return fault_targets_has_command(sim, fault->what)
                ? BATON_OK
-               : validate_fault_resource_name(sim, "the policy has", resource, error);
+               : fault_targets_check_resource(sim, "the policy has", resource, error);
 }
 
-void fault_resolve_resource_name(
+void fault_resolve_resource(
     const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX])
 {
     const struct sim_node *node = &sim->node[fault->place - SIM_NODE];
@@ -220,14 +219,14 @@ void fault_resolve_resource_name(
     }
 }
 
-static enum baton_err check_fault_resource(
+static enum baton_err check_resource(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const struct sim_node *node = &sim->node[fault->place - SIM_NODE];
     char name[SIM_NAME_MAX], where[SIM_NAME_MAX + 8];
     enum baton_err err;
 
-    fault_resolve_resource_name(sim, fault, name);
+    fault_resolve_resource(sim, fault, name);
     if ((fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT) &&
         (!node->on || node->hung)) {
         return baton_fail(
@@ -235,9 +234,9 @@ static enum baton_err check_fault_resource(
             node->on ? "hangs" : "is off");
     }
     snprintf(where, sizeof where, "%s has", node->name);
-    err = validate_fault_resource_name(sim, where, name, error);
+    err = fault_targets_check_resource(sim, where, name, error);
     if (err == BATON_OK && node->n_resources == SIM_RESOURCES_MAX &&
-        !node_has_matching_resource(node, name)) {
+        !fault_targets_has_resource(node, name)) {
         return baton_fail(
             error, BATON_INVALID,
             "%s already has the maximum of %d resources, so %s can't be added", node->name,
@@ -246,46 +245,44 @@ static enum baton_err check_fault_resource(
     return err;
 }
 
-static enum baton_err validate_fault(
+static enum baton_err check_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
 
-    if (sim_fault_requires_peer_mode(row->kind) && !sim->peers &&
+    if (sim_fault_needs_peers(row->kind) && !sim->peers &&
         !(sim->shared && sim_fault_affects_etcd(row->kind))) {
         return baton_fail(
             error, BATON_INVALID, "%s: this fault needs peer mode (a batond on each node)",
             row->name);
     }
-    if (row->kind == SIM_REPLACE &&
-        fault->place == model_resolve_controller_host(sim, SIM_CONTROLLER)) {
+    if (row->kind == SIM_REPLACE && fault->place == model_resolve_host(sim, SIM_CONTROLLER)) {
         return baton_fail(
             error, BATON_INVALID,
             "the simulated fault \"replace\" can't be applied to the controller's own node");
     }
-    if (check_fault_argument_range(sim, row, fault, error) != BATON_OK) {
+    if (check_range(sim, row, fault, error) != BATON_OK) {
         return BATON_INVALID;
     }
     switch (row->shape) {
     case SIM_SHAPE_NODE:
     case SIM_SHAPE_CLOCK:
-        return check_fault_node(sim, fault, error);
+        return check_node(sim, fault, error);
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
     case SIM_SHAPE_RESOURCE:
-        return check_fault_node(sim, fault, error) != BATON_OK
-                   ? BATON_INVALID
-                   : check_fault_resource(sim, fault, error);
+        return check_node(sim, fault, error) != BATON_OK ? BATON_INVALID
+                                                         : check_resource(sim, fault, error);
     case SIM_SHAPE_SHARE:
-        return fault->place == SIM_NOWHERE ? BATON_OK : check_fault_node(sim, fault, error);
+        return fault->place == SIM_NOWHERE ? BATON_OK : check_node(sim, fault, error);
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        return check_fault_link(sim, fault, error);
+        return check_link(sim, fault, error);
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        return validate_command_fault(sim, fault, error);
+        return check_command(sim, fault, error);
     case SIM_SHAPE_TIME:
-        if (sim_find_next_due_request(sim) == NULL) {
+        if (sim_next_request(sim) == NULL) {
             return baton_fail(
                 error, BATON_INVALID, "can't postpone a response: no request is pending");
         }
@@ -297,9 +294,9 @@ static enum baton_err validate_fault(
                 "%s: without peer mode only the controller has a journal; don't name a node",
                 row->name);
         }
-        return fault->place < SIM_NODE ? BATON_OK : check_fault_node(sim, fault, error);
+        return fault->place < SIM_NODE ? BATON_OK : check_node(sim, fault, error);
     case SIM_SHAPE_ADDRESS:
-        return fault->what[0] != '\0' ? validate_fault_floating_ip(sim, fault->what, error)
+        return fault->what[0] != '\0' ? fault_targets_check_address(sim, fault->what, error)
                                       : BATON_OK;
     case SIM_SHAPE_NONE:
         if (fault->kind == SIM_ROLL_BACK_STORE && sim->store->backup.revision == 0) {
@@ -328,16 +325,15 @@ enum baton_err sim_inject_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     struct sim_trace trace = {.kind = SIM_TRACE_FAULT, .fault = fault};
-    enum baton_err err = validate_fault(sim, fault, error);
+    enum baton_err err = check_fault(sim, fault, error);
 
     if (err != BATON_OK) {
         return err;
     }
-    trace.node = is_host_a_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
+    trace.node = is_node(sim, fault->place) ? fault->place - SIM_NODE : GROUP_NOBODY;
     sim_emit_trace(sim, &trace);
     fault_apply(sim, fault);
     sim_store_update_quorum(sim);
-    update_serving_nodes_and_outage(
-        sim, is_manual_start(sim, fault) ? SERVE_BY_MANUAL_START : SERVE_BY_FAULT);
+    availability_refresh(sim, is_manual_start(sim, fault) ? SERVE_BY_MANUAL_START : SERVE_BY_FAULT);
     return BATON_OK;
 }

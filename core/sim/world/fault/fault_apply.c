@@ -13,7 +13,7 @@ static void set_daemons_hung(struct sim *sim, int place, bool hung)
     for (int i = 0; i < SIM_INSTANCES; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (sim_daemon_get_host(instance) == place && (instance->place >= SIM_NODE) == sim->peers &&
+        if (sim_daemon_host(instance) == place && (instance->place >= SIM_NODE) == sim->peers &&
             instance->hung != hung) {
             sim_daemon_set_suspended(instance, hung, instance->stopped);
         }
@@ -42,9 +42,9 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     } else if (fault->kind == SIM_DELAY_WRITES) {
         sim->node[node].delays_writes = true;
     } else if (fault->kind == SIM_SHUT_DOWN) {
-        lifecycle_begin_node_shutdown(sim, node);
+        lifecycle_begin_shutdown(sim, node);
     } else if (fault->kind == SIM_HANG_WATCHER) {
-        inject_self_fencing_watcher_hang(sim, node);
+        watcher_hang(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -53,26 +53,25 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].locked = true;
     } else if (fault->kind == SIM_HANG) {
         if (sim->node[node].on && !sim->node[node].hung) {
-            sim_guardian_schedule_watchdog_reset(sim, node);
+            sim_guardian_schedule_reset(sim, node);
             sim->node[node].hung_at_ms = sim->now_ms;
         }
         sim->node[node].hung = sim->node[node].on;
         set_daemons_hung(sim, SIM_NODE + node, sim->node[node].on);
     } else if (sim->node[node].old.exists) {
-        model_undo_machine_replacement(sim, node);
+        model_restore_machine(sim, node);
     } else if (!sim->node[node].on) {
         model_boot_node(sim, node);
-    } else if (
-        self_fencing_expired_while_hung(sim, node) && sim->node[node].system != SIM_WINDOWS) {
-        self_fencing_on_lease_expiry(sim, node);
+    } else if (watcher_is_overdue(sim, node) && sim->node[node].system != SIM_WINDOWS) {
+        watcher_handle_expiry(sim, node);
     } else if (sim->node[node].hung) {
-        if (self_fencing_expired_while_hung(sim, node)) {
-            self_fencing_on_lease_expiry(sim, node);
+        if (watcher_is_overdue(sim, node)) {
+            watcher_handle_expiry(sim, node);
         }
-        sim_guardian_on_node_resume(sim, node);
+        sim_guardian_on_resume(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
-        sim_resume_requests_after_hang(sim, NULL, node);
+        sim_resume_requests(sim, NULL, node);
         set_daemons_hung(sim, SIM_NODE + node, false);
     }
 }
@@ -104,12 +103,12 @@ static void apply_resource_fault(
         break;
     case SIM_RECOVER_SERVICE:
         resource->hung = resource->slow = resource->broken = resource->jammed = false;
-        close_connections_to_dead_services(sim, node);
+        sim_request_close_connections(sim, node);
         if (crashed && sim->node[node].on) {
             model_set_resource_state(sim, node, resource, true);
             resource->manual = SIM_MANUAL_UNSEEN;
         }
-        apply_systemd_unit_fault(sim, node, resource, fault);
+        lifecycle_apply_fault(sim, node, resource, fault);
         break;
     case SIM_REFUSE_STOP:
         resource->keeps_up = true;
@@ -119,7 +118,7 @@ static void apply_resource_fault(
         break;
     case SIM_ALLOW_START_STOP:
         resource->keeps_up = resource->keeps_down = false;
-        apply_systemd_unit_fault(sim, node, resource, fault);
+        lifecycle_apply_fault(sim, node, resource, fault);
         break;
     case SIM_BRING_UP:
         model_set_resource_state(sim, node, resource, true);
@@ -131,35 +130,35 @@ static void apply_resource_fault(
         model_set_resource_state(sim, node, resource, false);
         break;
     default:
-        apply_systemd_unit_fault(sim, node, resource, fault);
+        lifecycle_apply_fault(sim, node, resource, fault);
     }
 }
 
-static void apply_fault_to_resources(struct sim *sim, const struct sim_fault *fault)
+static void apply_to_resources(struct sim *sim, const struct sim_fault *fault)
 {
     int at = fault->place - SIM_NODE, i;
     struct sim_node *node = &sim->node[at];
     char name[SIM_NAME_MAX];
     bool found = false;
 
-    fault_resolve_resource_name(sim, fault, name);
+    fault_resolve_resource(sim, fault, name);
     if (strcmp(name, "service") == 0) { /* all services, including those not created yet */
-        create_policy_services_on_node(sim, at);
+        fault_targets_create_services(sim, at);
     }
     for (i = 0; i < node->n_resources; i++) {
-        if (model_resource_name_matches(name, node->resource[i].name)) {
+        if (model_resource_matches(name, node->resource[i].name)) {
             found = true;
             apply_resource_fault(sim, at, &node->resource[i], fault);
         }
     }
     if (!found) {
-        apply_resource_fault(sim, at, model_get_or_create_resource(sim, at, name), fault);
+        apply_resource_fault(sim, at, model_ensure_resource(sim, at, name), fault);
     }
 }
 
 /* ---- Links, share, clocks -------------------------------------------------------------------- */
 
-static void set_link_cut_loss_or_delay(struct sim_link *link, const struct sim_fault *fault)
+static void update_link(struct sim_link *link, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_CUT) {
         link->cut = true;
@@ -174,16 +173,15 @@ static void set_link_cut_loss_or_delay(struct sim_link *link, const struct sim_f
 
 static void apply_link_fault(struct sim *sim, const struct sim_fault *fault)
 {
-    int from = model_resolve_controller_host(sim, fault->place),
-        to = model_resolve_controller_host(sim, fault->other);
+    int from = model_resolve_host(sim, fault->place), to = model_resolve_host(sim, fault->other);
 
-    set_link_cut_loss_or_delay(&sim->link[from][to], fault);
+    update_link(&sim->link[from][to], fault);
     if (!fault->one_way) {
-        set_link_cut_loss_or_delay(&sim->link[to][from], fault);
+        update_link(&sim->link[to][from], fault);
     }
 }
 
-static void apply_file_share_fault(struct sim *sim, const struct sim_fault *fault)
+static void apply_share_fault(struct sim *sim, const struct sim_fault *fault)
 {
     enum sim_share share = fault->kind == SIM_LOSE_SHARE        ? SIM_SHARE_GONE
                            : fault->kind == SIM_READ_ONLY_SHARE ? SIM_SHARE_READ_ONLY
@@ -199,7 +197,7 @@ static void apply_file_share_fault(struct sim *sim, const struct sim_fault *faul
 
 static void apply_clock_fault(struct sim *sim, const struct sim_fault *fault)
 {
-    int place = model_resolve_controller_host(sim, fault->place);
+    int place = model_resolve_host(sim, fault->place);
     int node = place < SIM_NODE ? GROUP_NOBODY : place - SIM_NODE;
     int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
     double ppm = node == GROUP_NOBODY ? sim->drift_ppm : sim->node[node].drift_ppm;
@@ -220,13 +218,13 @@ static void apply_clock_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].clock_at_ms = sim->now_ms;
         sim->node[node].drift_ppm = ppm;
         sim->node[node].jumped_ms += fault->kind == SIM_JUMP_CLOCK ? fault->ms : 0;
-        sim_reschedule_timers_after_clock_change(sim, node, &before);
+        sim_reschedule_timers(sim, node, &before);
     }
 }
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static void remove_matching_command_faults(struct sim *sim, const struct sim_fault *fault)
+static void remove_command_faults(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place == SIM_NOWHERE ? GROUP_NOBODY : fault->place - SIM_NODE;
     int i, kept = 0;
@@ -242,12 +240,12 @@ static void remove_matching_command_faults(struct sim *sim, const struct sim_fau
     sim->n_injected = kept;
 }
 
-static void add_or_remove_command_fault(struct sim *sim, const struct sim_fault *fault)
+static void apply_command_fault(struct sim *sim, const struct sim_fault *fault)
 {
     struct sim_injected_fault *injected;
 
     if (fault->kind == SIM_ACTION_WORKS) {
-        remove_matching_command_faults(sim, fault);
+        remove_command_faults(sim, fault);
         return;
     }
     sim->injected_faults =
@@ -263,7 +261,7 @@ static void add_or_remove_command_fault(struct sim *sim, const struct sim_fault 
 
 /* ---- Other faults, and dispatch ---- */
 
-static void set_journal_disk_full(struct sim *sim, const struct sim_fault *fault)
+static void apply_journal_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int i;
 
@@ -274,7 +272,7 @@ static void set_journal_disk_full(struct sim *sim, const struct sim_fault *fault
     }
 }
 
-static void hang_daemon_kill_guardian_or_erase_token(struct sim *sim, const struct sim_fault *fault)
+static void apply_baton_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
     struct sim_instance *instance = &sim->instance[1 + node];
@@ -306,7 +304,7 @@ static void apply_address_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-static void apply_fence_hook_or_etcd_fault(struct sim *sim, enum sim_fault_kind kind)
+static void apply_global_fault(struct sim *sim, enum sim_fault_kind kind)
 {
     switch (kind) {
     case SIM_FENCE_FAILS:
@@ -327,7 +325,7 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
 {
     if (fault->kind == SIM_HANG_DAEMON || fault->kind == SIM_RECOVER_DAEMON ||
         fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_LOSE_FENCING_TOKEN) {
-        hang_daemon_kill_guardian_or_erase_token(sim, fault);
+        apply_baton_fault(sim, fault);
         return;
     }
     switch (sim_fault_definition(fault->kind)->shape) {
@@ -337,34 +335,34 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
     case SIM_SHAPE_RESOURCE:
-        apply_fault_to_resources(sim, fault);
+        apply_to_resources(sim, fault);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
         apply_link_fault(sim, fault);
-        sim_store_retry_etcd_requests(sim);
+        sim_store_retry_requests(sim);
         break;
     case SIM_SHAPE_SHARE:
-        apply_file_share_fault(sim, fault);
+        apply_share_fault(sim, fault);
         break;
     case SIM_SHAPE_CLOCK:
         apply_clock_fault(sim, fault);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        add_or_remove_command_fault(sim, fault);
+        apply_command_fault(sim, fault);
         break;
     case SIM_SHAPE_ADDRESS:
         apply_address_fault(sim, fault);
         break;
     case SIM_SHAPE_NONE:
-        apply_fence_hook_or_etcd_fault(sim, fault->kind);
+        apply_global_fault(sim, fault->kind);
         break;
     case SIM_SHAPE_JOURNAL:
-        set_journal_disk_full(sim, fault);
+        apply_journal_fault(sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        sim_response_postpone(sim, sim_find_next_due_request(sim), fault->ms);
+        sim_response_postpone(sim, sim_next_request(sim), fault->ms);
         break;
     }
 }

@@ -10,7 +10,7 @@
 #define ADDRESS "address:"
 #define LINK    "link:"
 
-bool fault_targets_is_declared_command(const struct sim *sim, const char *effect)
+bool fault_targets_has_command(const struct sim *sim, const char *effect)
 {
     for (int i = 0; i < sim->inside->n_known; i++) {
         if (strcmp(sim->inside->known[i], effect) == 0) {
@@ -20,16 +20,16 @@ bool fault_targets_is_declared_command(const struct sim *sim, const char *effect
     return false;
 }
 
-void sim_declare_command_name(struct sim *sim, const char *effect)
+void sim_declare_command(struct sim *sim, const char *effect)
 {
     struct sim_inside *inside = sim->inside;
 
-    if (!fault_targets_is_declared_command(sim, effect) && inside->n_known < SIM_KNOWN_MAX) {
+    if (!fault_targets_has_command(sim, effect) && inside->n_known < SIM_KNOWN_MAX) {
         snprintf(inside->known[inside->n_known++], SIM_NAME_MAX, "%s", effect);
     }
 }
 
-const char *get_nth_declared_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX])
+const char *fault_targets_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX])
 {
     const struct sim_inside *inside = sim->inside;
 
@@ -40,25 +40,25 @@ const char *get_nth_declared_resource_name(const struct sim *sim, int i, char na
     if (i >= inside->n_known) {
         return NULL;
     }
-    return exec_split_resource_and_verb(inside->known[i], name) != NULL ? name : inside->known[i];
+    return exec_split_action(inside->known[i], name) != NULL ? name : inside->known[i];
 }
 
-void create_policy_services_on_node(struct sim *sim, int node)
+void fault_targets_create_services(struct sim *sim, int node)
 {
     char name[SIM_NAME_MAX];
     const char *resource;
     int i;
 
     /* The resources that fail over already exist on each node, so skip them. */
-    for (i = sim->inside->n_moves;
-         (resource = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
+    for (i = sim->inside->n_moves; (resource = fault_targets_resource_name(sim, i, name)) != NULL;
+         i++) {
         if (strncmp(resource, SERVICE, strlen(SERVICE)) == 0) {
-            model_get_or_create_resource(sim, node, resource);
+            model_ensure_resource(sim, node, resource);
         }
     }
 }
 
-bool sim_is_required_resource_down(const struct sim *sim, int node)
+bool sim_is_requirement_down(const struct sim *sim, int node)
 {
     for (int i = 0; i < sim->node[node].n_resources; i++) {
         const struct sim_resource *resource = &sim->node[node].resource[i];
@@ -68,7 +68,7 @@ bool sim_is_required_resource_down(const struct sim *sim, int node)
         char start[2 * SIM_NAME_MAX];
 
         snprintf(start, sizeof start, "%s.start", resource->name);
-        if (lacks && !fault_targets_is_declared_command(sim, start) &&
+        if (lacks && !fault_targets_has_command(sim, start) &&
             strcmp(resource->name, "service") != 0) {
             return true;
         }
@@ -76,12 +76,12 @@ bool sim_is_required_resource_down(const struct sim *sim, int node)
     return false;
 }
 
-bool node_has_matching_resource(const struct sim_node *node, const char *resource)
+bool fault_targets_has_resource(const struct sim_node *node, const char *resource)
 {
     int i;
 
     for (i = 0; i < node->n_resources; i++) {
-        if (model_resource_name_matches(resource, node->resource[i].name)) {
+        if (model_resource_matches(resource, node->resource[i].name)) {
             return true;
         }
     }
@@ -96,13 +96,13 @@ static bool is_known_resource(const struct sim *sim, const char *resource)
     const char *known;
     int i;
 
-    for (i = 0; (known = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
-        if (model_resource_name_matches(resource, known)) {
+    for (i = 0; (known = fault_targets_resource_name(sim, i, name)) != NULL; i++) {
+        if (model_resource_matches(resource, known)) {
             return true;
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        if (node_has_matching_resource(&sim->node[i], resource)) {
+        if (fault_targets_has_resource(&sim->node[i], resource)) {
             return true;
         }
     }
@@ -115,7 +115,7 @@ static bool is_duplicate_name(const struct sim *sim, int n, const char *resource
     int i;
 
     for (i = 0; i < n; i++) {
-        if (strcmp(get_nth_declared_resource_name(sim, i, name), resource) == 0) {
+        if (strcmp(fault_targets_resource_name(sim, i, name), resource) == 0) {
             return true;
         }
     }
@@ -123,16 +123,16 @@ static bool is_duplicate_name(const struct sim *sim, int n, const char *resource
 }
 
 /* Formats the service names as "postfix, dovecot"; empty if the services have no names. */
-static void format_service_name_list(const struct sim *sim, char *text, size_t size)
+static void format_service_names(const struct sim *sim, char *text, size_t size)
 {
     char name[SIM_NAME_MAX];
     const char *known;
     int i;
 
     text[0] = '\0';
-    for (i = 0; (known = get_nth_declared_resource_name(sim, i, name)) != NULL; i++) {
+    for (i = 0; (known = fault_targets_resource_name(sim, i, name)) != NULL; i++) {
         if (strncmp(known, SERVICE, strlen(SERVICE)) == 0 && !is_duplicate_name(sim, i, known)) {
-            names_append_with_comma(text, size, known + strlen(SERVICE));
+            names_append(text, size, known + strlen(SERVICE));
         }
     }
 }
@@ -145,7 +145,7 @@ static const char *find_similar_name(
     const char *known;
 
     name[0] = '\0';
-    for (i = 0; (known = get_nth_declared_resource_name(sim, i, other)) != NULL; i++) {
+    for (i = 0; (known = fault_targets_resource_name(sim, i, other)) != NULL; i++) {
         off = names_edit_distance(resource, known);
         if (off < least) {
             least = off;
@@ -157,7 +157,7 @@ static const char *find_similar_name(
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
-enum baton_err validate_fault_floating_ip(
+enum baton_err fault_targets_check_address(
     const struct sim *sim, const char *ip, struct baton_error *error)
 {
     char list[SITE_ADDRESSES_TEXT_MAX] = "";
@@ -166,7 +166,7 @@ enum baton_err validate_fault_floating_ip(
         return BATON_OK;
     }
     for (int i = 0; i < sim->n_addresses; i++) {
-        names_append_with_comma(list, sizeof list, sim->address[i].ip);
+        names_append(list, sizeof list, sim->address[i].ip);
     }
     return baton_fail(
         error, BATON_INVALID, "the group has no floating address %s; there are: %s", ip,
@@ -176,7 +176,7 @@ enum baton_err validate_fault_floating_ip(
 /* Checks the resource name in a fault. A service name must be one that the policy declares, if it
  * declares any. Other resources are unknown until the policy queries them, so only a likely typo is
  * rejected. */
-enum baton_err validate_fault_resource_name(
+enum baton_err fault_targets_check_resource(
     const struct sim *sim, const char *where, const char *resource, struct baton_error *error)
 {
     char text[512], name[SIM_NAME_MAX];
@@ -186,12 +186,12 @@ enum baton_err validate_fault_resource_name(
         return BATON_OK;
     }
     if (sim->n_addresses > 0 && strncmp(resource, ADDRESS, strlen(ADDRESS)) == 0) {
-        return validate_fault_floating_ip(sim, resource + strlen(ADDRESS), error) != BATON_OK
+        return fault_targets_check_address(sim, resource + strlen(ADDRESS), error) != BATON_OK
                    ? BATON_INVALID
                    : baton_fail(
                          error, BATON_INVALID, "%s no \"%s\"; write \"address\"", where, resource);
     }
-    format_service_name_list(sim, text, sizeof text);
+    format_service_names(sim, text, sizeof text);
     if (strncmp(resource, SERVICE, strlen(SERVICE)) == 0 && text[0] != '\0') {
         return baton_fail(
             error, BATON_INVALID, "%s no service %s; there are: %s", where,

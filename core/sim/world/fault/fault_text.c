@@ -6,24 +6,24 @@
 #include <string.h>
 
 /* Appends `before`, and then `text` as a Lua string. */
-static void append_quoted_string(struct text_buffer *out, const char *before, const char *text)
+static void append_quoted(struct text_buffer *out, const char *before, const char *text)
 {
-    text_appendf_truncating(out, "%s\"", before);
+    text_append(out, "%s\"", before);
     for (; *text != '\0'; text++) {
         if (*text == '"' || *text == '\\') {
-            text_appendf_truncating(out, "\\%c", *text);
+            text_append(out, "\\%c", *text);
         } else if ((unsigned char)*text < ' ' || *text == 127) {
-            text_appendf_truncating(out, "\\%03d", *text);
+            text_append(out, "\\%03d", *text);
         } else {
-            text_appendf_truncating(out, "%c", *text);
+            text_append(out, "%c", *text);
         }
     }
-    text_appendf_truncating(out, "\"");
+    text_append(out, "\"");
 }
 
 /* Appends `before`, and then the fault's numeric argument times `factor`, without trailing zeros
  * and regardless of the locale. Appends nothing if the fault has no such argument. */
-static void append_fault_magnitude(
+static void append_magnitude(
     struct text_buffer *out, const char *before, const struct sim_fault *fault, int factor)
 {
     const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
@@ -34,13 +34,13 @@ static void append_fault_magnitude(
     if (row->least == row->most) {
         return;
     }
-    text_appendf_truncating(out, "%s%s%lld", before, micro < 0 ? "-" : "", magnitude / 1000000);
+    text_append(out, "%s%s%lld", before, micro < 0 ? "-" : "", magnitude / 1000000);
     while (part != 0 && part % 10 == 0) {
         part /= 10;
         digits--;
     }
     if (part != 0) {
-        text_appendf_truncating(out, ".%0*lld", digits, part);
+        text_append(out, ".%0*lld", digits, part);
     }
 }
 
@@ -53,21 +53,21 @@ static const char *get_service_name(const struct sim_fault *fault)
 
 /* ---- Scenario syntax ---- */
 
-static void append_command_fault_options(
+static void append_command_options(
     struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
     bool on = fault->place != SIM_NOWHERE, times = fault->times > 0;
 
     if (on) {
-        append_quoted_string(out, ", { on = ", sim_host_name(sim, fault->place));
+        append_quoted(out, ", { on = ", sim_host_name(sim, fault->place));
     }
     if (times) {
-        text_appendf_truncating(out, "%stimes = %d", on ? ", " : ", { ", fault->times);
+        text_append(out, "%stimes = %d", on ? ", " : ", { ", fault->times);
     }
-    text_appendf_truncating(out, "%s", on || times ? " }" : "");
+    text_append(out, "%s", on || times ? " }" : "");
 }
 
-static void append_fault_arguments_as_lua(
+static void append_arguments(
     struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
     const char *place = sim_host_name(sim, fault->place);
@@ -80,46 +80,45 @@ static void append_fault_arguments_as_lua(
         break;
     case SIM_SHAPE_ADDRESS:
         if (fault->what[0] != '\0') {
-            append_quoted_string(out, "", fault->what);
+            append_quoted(out, "", fault->what);
         }
         break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
-        append_quoted_string(out, "", place);
-        append_fault_magnitude(out, ", ", fault, 1);
+        append_quoted(out, "", place);
+        append_magnitude(out, ", ", fault, 1);
         if (get_service_name(fault)[0] != '\0') {
-            append_quoted_string(out, ", ", get_service_name(fault));
+            append_quoted(out, ", ", get_service_name(fault));
         }
         break;
     case SIM_SHAPE_RESOURCE:
-        append_quoted_string(out, "", place);
-        append_quoted_string(out, ", ", fault->what);
+        append_quoted(out, "", place);
+        append_quoted(out, ", ", fault->what);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        append_quoted_string(out, "", place);
-        append_quoted_string(out, ", ", sim_host_name(sim, fault->other));
-        append_fault_magnitude(out, ", ", fault, 1);
-        text_appendf_truncating(out, "%s", fault->one_way ? ", { one_way = true }" : "");
+        append_quoted(out, "", place);
+        append_quoted(out, ", ", sim_host_name(sim, fault->other));
+        append_magnitude(out, ", ", fault, 1);
+        text_append(out, "%s", fault->one_way ? ", { one_way = true }" : "");
         break;
     case SIM_SHAPE_CLOCK:
-        append_quoted_string(out, "", place);
-        append_fault_magnitude(out, ", ", fault, 1);
+        append_quoted(out, "", place);
+        append_magnitude(out, ", ", fault, 1);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        append_quoted_string(out, "", fault->what);
-        append_fault_magnitude(out, ", ", fault, 1);
-        append_command_fault_options(out, sim, fault);
+        append_quoted(out, "", fault->what);
+        append_magnitude(out, ", ", fault, 1);
+        append_command_options(out, sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        append_fault_magnitude(out, "", fault, 1);
+        append_magnitude(out, "", fault, 1);
         break;
     }
 }
 
-void sim_fault_format_as_lua(
-    const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
+void sim_fault_format(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
 {
     const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
     struct text_buffer out = {text, size, 0};
@@ -128,13 +127,13 @@ void sim_fault_format_as_lua(
         (row->shape == SIM_SHAPE_SHARE && fault->place != SIM_NOWHERE) ||
         (row->shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
         (row->shape == SIM_SHAPE_SERVICE && get_service_name(fault)[0] == '\0')) {
-        text_appendf_truncating(&out, "%s", row->name);
-        append_quoted_string(&out, " ", sim_host_name(sim, fault->place));
+        text_append(&out, "%s", row->name);
+        append_quoted(&out, " ", sim_host_name(sim, fault->place));
         return;
     }
-    text_appendf_truncating(&out, "%s(", row->name);
-    append_fault_arguments_as_lua(&out, sim, fault);
-    text_appendf_truncating(&out, ")");
+    text_append(&out, "%s(", row->name);
+    append_arguments(&out, sim, fault);
+    text_append(&out, ")");
 }
 
 /* ---- Sentences ---- */
@@ -226,8 +225,7 @@ static const struct {
     [SIM_LOSE_FENCING_TOKEN] = {"", " loses its fencing token", NULL},
 };
 
-static const char *get_fault_description_suffix(
-    const struct sim *sim, const struct sim_fault *fault)
+static const char *description_suffix(const struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
 
@@ -252,35 +250,34 @@ void sim_fault_describe(
     struct text_buffer out = {text, size, 0};
 
     if (shape == SIM_SHAPE_NODE) {
-        text_appendf_truncating(&out, "%s", fault->place == SIM_CONTROLLER ? "the " : "");
+        text_append(&out, "%s", fault->place == SIM_CONTROLLER ? "the " : "");
         argument = place;
     } else if (shape == SIM_SHAPE_SERVICE || shape == SIM_SHAPE_SERVICE_TIME) {
-        text_appendf_truncating(
-            &out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
+        text_append(&out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
         before = service[0] != '\0' ? before : phrases[fault->kind].plural;
     } else if (shape == SIM_SHAPE_RESOURCE) {
         argument = fault->what;
     } else if (shape == SIM_SHAPE_ADDRESS) {
         argument = fault->what[0] != '\0' ? fault->what : "the floating address";
     } else if (shape == SIM_SHAPE_LINK || shape == SIM_SHAPE_LINK_VALUE) {
-        text_appendf_truncating(
+        text_append(
             &out, "the link %s %s %s %s ", fault->one_way ? "from" : "between", place,
             fault->one_way ? "to" : "and", sim_host_name(sim, fault->other));
     } else if (shape == SIM_SHAPE_CLOCK) {
-        text_appendf_truncating(&out, "the clock of %s ", place);
+        text_append(&out, "the clock of %s ", place);
     } else if (of_action) {
-        text_appendf_truncating(&out, "%s ", fault->what);
+        text_append(&out, "%s ", fault->what);
     }
-    text_appendf_truncating(&out, "%s%s", before, argument);
-    append_fault_magnitude(&out, "", fault, fault->kind == SIM_LOSSY ? 100 : 1);
-    text_appendf_truncating(&out, "%s", get_fault_description_suffix(sim, fault));
+    text_append(&out, "%s%s", before, argument);
+    append_magnitude(&out, "", fault, fault->kind == SIM_LOSSY ? 100 : 1);
+    text_append(&out, "%s", description_suffix(sim, fault));
     if (shape == SIM_SHAPE_RESOURCE || (shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
         ((shape == SIM_SHAPE_SHARE || of_action) && fault->place != SIM_NOWHERE)) {
-        text_appendf_truncating(&out, " on %s", place);
+        text_append(&out, " on %s", place);
     } else if (shape == SIM_SHAPE_SHARE) {
-        text_appendf_truncating(&out, " everywhere");
+        text_append(&out, " everywhere");
     }
     if (of_action && fault->times > 0) {
-        text_appendf_truncating(&out, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
+        text_append(&out, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
     }
 }

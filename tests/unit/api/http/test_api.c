@@ -136,8 +136,7 @@ static const char *make_token(const char *name)
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_generate_and_save(batond->control->tokens, name, false, 1, 0, token, &error),
-        BATON_OK);
+        tokens_add(batond->control->tokens, name, false, 1, 0, token, &error), BATON_OK);
     return token;
 }
 
@@ -256,7 +255,7 @@ TEST(event_stream_includes_observations_on_request)
 
     ck_assert_int_eq(send_get(all, "/v1/events?observations=true", token), 200);
     ck_assert_int_eq(send_get(one, "/v1/events?observations=true&group=mail", token), 200);
-    control_dispatch_group_event(
+    control_dispatch(
         batond->control, batond->controller,
         &(struct group_record){.kind = GROUP_REC_WRITTEN}); /* not an observation */
     sim_daemon_emit_probe(batond, "smtp ok");
@@ -440,8 +439,7 @@ TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_generate_and_save(batond->control->tokens, "otto", true, 1, 0, token, &error),
-        BATON_OK);
+        tokens_add(batond->control->tokens, "otto", true, 1, 0, token, &error), BATON_OK);
     world_proxy_init(&api_world, batond->control->setup.world);
     api_world.ops.now_ms = api_now_ms;
     batond->control->setup.world = &api_world.world;
@@ -478,7 +476,7 @@ TEST_EACH(a_reload_warns_if_the_api_cannot_use_its_settings, 2)
     } else {
         config.address = (char *)(uintptr_t)"192.0.2.1"; /* not a local address */
     }
-    control_reload_tokens_and_api(batond->control, &config);
+    control_reload(batond->control, &config);
     evbuffer_add_printf(
         bufferevent_get_output(stream),
         "POST /v1/reload HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
@@ -510,8 +508,7 @@ TEST(alarm_with_invalid_utf8_is_parsed_completely)
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_generate_and_save(batond->control->tokens, "prtg", true, 1, 0, token, &error),
-        BATON_OK);
+        tokens_add(batond->control->tokens, "prtg", true, 1, 0, token, &error), BATON_OK);
     memset(message, 0xe4, sizeof message - 1);
     message[sizeof message - 1] = '\0';
     snprintf(
@@ -532,10 +529,9 @@ TEST(token_is_rejected_after_its_expiry_time)
     struct baton_error error;
     bool expired;
 
-    ck_assert_int_eq(
-        tokens_generate_and_save(tokens, "guest", true, 1000, 5000, token, &error), BATON_OK);
-    ck_assert_ptr_nonnull(tokens_find_unexpired_by_secret(tokens, token, 4999, &expired));
-    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 5000, &expired));
+    ck_assert_int_eq(tokens_add(tokens, "guest", true, 1000, 5000, token, &error), BATON_OK);
+    ck_assert_ptr_nonnull(tokens_find(tokens, token, 4999, &expired));
+    ck_assert_ptr_null(tokens_find(tokens, token, 5000, &expired));
     ck_assert(expired);
 }
 
@@ -561,7 +557,7 @@ TEST(encrypted_key_is_refused_without_a_passphrase_prompt)
     EVP_PKEY_free(key);
     fclose(from);
     fclose(to);
-    ck_assert_ptr_null(tls_create_server_context(&files, why, sizeof why));
+    ck_assert_ptr_null(tls_create_server(&files, why, sizeof why));
     ck_assert_msg(strstr(why, "locked.key has a passphrase") != NULL, "%s", why);
     unlink(locked);
 }
@@ -575,14 +571,14 @@ TEST(tokens_survive_a_restart_unless_the_file_is_world_writable)
 
     snprintf(token, sizeof token, "%s", make_token("otto"));
     ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_OK);
-    ck_assert_str_eq(tokens_find_unexpired_by_secret(tokens, token, 1, &expired)->name, "otto");
+    ck_assert_str_eq(tokens_find(tokens, token, 1, &expired)->name, "otto");
     tokens_free(tokens);
 
     snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
     ck_assert_int_eq(chmod(file, 0666), 0);
     ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(error.text, "chmod 600"));
-    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 1, &expired));
+    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
 
@@ -596,17 +592,15 @@ TEST(unsafe_token_file_is_preserved_and_works_after_chmod_and_reload)
     snprintf(token, sizeof token, "%s", make_token("otto"));
     snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
     ck_assert_int_eq(chmod(file, 0666), 0);
-    control_reload_tokens_and_api(control, &config);
-    ck_assert_ptr_null(tokens_find_unexpired_by_secret(control->tokens, token, 1, &expired));
+    control_reload(control, &config);
+    ck_assert_ptr_null(tokens_find(control->tokens, token, 1, &expired));
     ck_assert_int_eq(
-        tokens_generate_and_save(control->tokens, "anna", false, 1, 0, other, &error),
-        BATON_INVALID);
+        tokens_add(control->tokens, "anna", false, 1, 0, other, &error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(error.text, "chmod 600 it, and reload"));
     ck_assert_int_eq(tokens_remove(control->tokens, "otto", &error), BATON_INVALID);
     ck_assert_int_eq(chmod(file, 0600), 0);
-    control_reload_tokens_and_api(control, &config);
-    ck_assert_str_eq(
-        tokens_find_unexpired_by_secret(control->tokens, token, 1, &expired)->name, "otto");
+    control_reload(control, &config);
+    ck_assert_str_eq(tokens_find(control->tokens, token, 1, &expired)->name, "otto");
 }
 
 static const char *const malformed_token_files[] = {
@@ -633,7 +627,7 @@ TEST_EACH(malformed_token_file_is_reported_and_grants_no_access, COUNT(malformed
     fclose(to);
     ck_assert_int_ne(tokens_open(folder, &tokens, &error), BATON_OK);
     ck_assert_ptr_nonnull(strstr(error.text, TOKENS_FILE));
-    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 1, &expired));
+    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
 
@@ -644,12 +638,9 @@ TEST(token_name_must_be_unique_and_valid)
     struct baton_error error;
 
     make_token("otto");
-    ck_assert_int_eq(
-        tokens_generate_and_save(tokens, "otto", true, 1, 0, token, &error), BATON_REFUSED);
-    ck_assert_int_eq(
-        tokens_generate_and_save(tokens, "", true, 1, 0, token, &error), BATON_INVALID);
-    ck_assert_int_eq(
-        tokens_generate_and_save(tokens, "a b", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(tokens_add(tokens, "otto", true, 1, 0, token, &error), BATON_REFUSED);
+    ck_assert_int_eq(tokens_add(tokens, "", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(tokens_add(tokens, "a b", true, 1, 0, token, &error), BATON_INVALID);
     ck_assert_int_eq(tokens_remove(tokens, "anna", &error), BATON_NOT_FOUND);
     ck_assert_int_eq(tokens_remove(tokens, "otto", &error), BATON_OK);
     ck_assert_int_eq(tokens_count(tokens), 0);

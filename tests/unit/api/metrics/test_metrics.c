@@ -37,15 +37,14 @@ const struct policy *controller_policy(const struct controller *controller)
     return NULL;
 }
 
-struct policy_usage policy_get_lua_memory_and_cpu_usage(const struct policy *policy)
+struct policy_usage policy_get_usage(const struct policy *policy)
 {
     (void)policy;
     return (struct policy_usage){
         .memory = 4096, .memory_max = 1 << 20, .entries = 7, .ran_ns = 1500000};
 }
 
-void controller_get_etcd_lease_status(
-    const struct controller *controller, struct controller_lease *out)
+void controller_get_lease_status(const struct controller *controller, struct controller_lease *out)
 {
     (void)controller;
     memset(out, 0, sizeof *out);
@@ -56,21 +55,19 @@ void controller_get_etcd_lease_status(
 
 static struct controller_peer_visibility visibility;
 
-void controller_get_peer_data_staleness(
+void controller_get_staleness(
     const struct controller *controller, struct controller_peer_visibility *out)
 {
     (void)controller;
     *out = visibility;
 }
 
-void controller_assess_service_health(
-    const struct controller *controller, struct controller_service *out)
+void controller_assess_service(const struct controller *controller, struct controller_service *out)
 {
     out->level = controller->serves == GROUP_NO ? SERVICE_DOWN : SERVICE_UP;
 }
 
-const char *controller_resource_status_text(
-    const struct controller *controller, int node, int resource)
+const char *controller_resource_detail(const struct controller *controller, int node, int resource)
 {
     return controller->resource[node][resource].status.detail;
 }
@@ -81,7 +78,7 @@ const struct group_start_failure *controller_last_failed_start(
     return node == 1 && controller->failure.step[0] != '\0' ? &controller->failure : NULL;
 }
 
-const struct readiness *controller_get_readiness_checks(const struct controller *controller)
+const struct readiness *controller_readiness(const struct controller *controller)
 {
     (void)controller;
     return NULL;
@@ -166,14 +163,14 @@ static void record_observation(int node, int probe, enum group_outcome outcome, 
 
     health->last = outcome;
     health->latency_us = latency_us;
-    metrics_count_group_event(
+    metrics_count_event(
         metrics, &mail,
         &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
 }
 
 static void record_notice(enum group_notice what)
 {
-    metrics_count_group_event(
+    metrics_count_event(
         metrics, &mail, &(struct group_record){.kind = GROUP_REC_NOTICE, .notice = what});
 }
 

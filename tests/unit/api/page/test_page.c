@@ -94,10 +94,10 @@ TEST(only_inline_style_has_a_hash_in_the_csp)
     ck_assert_ptr_nonnull(style);
     ck_assert_ptr_null(strstr(style + 1, "<style"));
     ck_assert_ptr_nonnull(strstr(style, ".verdict")); /* all of app.css */
-    hash = strstr(page_get_csp_header(), "style-src 'self' 'sha256-");
+    hash = strstr(page_csp_header(), "style-src 'self' 'sha256-");
     ck_assert_ptr_nonnull(hash);
     ck_assert_uint_eq(strcspn(hash + strlen("style-src 'self' 'sha256-"), "'"), 44);
-    ck_assert_ptr_null(strstr(page_get_csp_header(), "unsafe"));
+    ck_assert_ptr_null(strstr(page_csp_header(), "unsafe"));
     free(text);
 }
 

@@ -24,7 +24,7 @@ static void open_configuration(const char *name)
     char file[512];
 
     snprintf(file, sizeof file, SCENARIOS "config/%s.xml", name);
-    ck_ok(simulation_load_from_config(file, NULL, NULL, &simulation, &error));
+    ck_ok(simulation_load_config(file, NULL, NULL, &simulation, &error));
 }
 
 static void start_scenario(const char *text)
@@ -32,7 +32,7 @@ static void start_scenario(const char *text)
     struct run_setup setup = {.seed = 1, .quiet = true};
 
     ck_ok(scenario_read("test.lua", text, strlen(text), &simulation->site, &scenario, &error));
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_ok(run_new(&setup, &run, &error));
 }
@@ -46,7 +46,7 @@ static void end_scenario(void)
 static void run_until(int64_t second)
 {
     for (bool more = true; more;) {
-        if (run_simulate_next_event(run, second * 1000, &more, &error) != BATON_OK) {
+        if (run_next_event(run, second * 1000, &more, &error) != BATON_OK) {
             ck_abort_msg("%s", error.text);
         }
     }
@@ -56,9 +56,9 @@ static void run_until(int64_t second)
 static const char *read_status(void)
 {
     static char text[1 << 15];
-    struct world *world = sim_daemon_io_interface(run_get_simulator(run), SIM_CONTROLLER);
-    json_t *group = control_group_status_to_json(run_find_first_live_controller(run), world);
-    char *headline = control_format_headline(run_find_first_live_controller(run), world);
+    struct world *world = sim_daemon_world(run_get_sim(run), SIM_CONTROLLER);
+    json_t *group = control_json_status(run_first_controller(run), world);
+    char *headline = control_format_headline(run_first_controller(run), world);
     char *json = json_dumps(group, JSON_COMPACT);
 
     snprintf(text, sizeof text, "%s\n%s", headline, json);
@@ -149,8 +149,8 @@ static void compare_with_client(const char *file)
         run_until(second);
         served = run_get_statistics(run).outage_ms == outage_ms;
         outage_ms = run_get_statistics(run).outage_ms;
-        if (run_find_first_live_controller(run) != NULL) {
-            controller_assess_service_health(run_find_first_live_controller(run), &service);
+        if (run_first_controller(run) != NULL) {
+            controller_assess_service(run_first_controller(run), &service);
         }
         wrong_s = service.level == (served ? SERVICE_DOWN : SERVICE_UP) ? wrong_s + 1 : 0;
         ck_assert_msg(wrong_s <= GRACE_S, "%s at %d s: %.300s", file, second, read_status());

@@ -61,8 +61,8 @@ static struct policy *load_policy(const char *text, struct baton_error *error)
     struct policy *policy = NULL;
 
     policy_new(
-        &source, &site, NULL,
-        shadow != NULL ? shadow : sim_daemon_io_interface(sim, SIM_CONTROLLER), &policy, error);
+        &source, &site, NULL, shadow != NULL ? shadow : sim_daemon_world(sim, SIM_CONTROLLER),
+        &policy, error);
     return policy;
 }
 
@@ -125,7 +125,7 @@ static void on_sim_trace(void *arg, const struct sim_trace *traced)
     if (traced->kind == SIM_TRACE_REQUEST && traced->asked->kind == WORLD_HOOK) {
         capture_hook(traced->asked);
     }
-    if (traced->kind == SIM_TRACE_REQUEST && shadow_mode_blocks_request(traced->asked)) {
+    if (traced->kind == SIM_TRACE_REQUEST && shadow_blocks_request(traced->asked)) {
         captured.acting++;
     } else if (
         traced->kind == SIM_TRACE_OBSERVED && strcmp(traced->probe, CONTROLLER_STATUS_NAME) == 0) {
@@ -150,7 +150,7 @@ static void start_with_memory(struct group_memory memory)
 {
     struct controller_setup setup = {
 
-        .world = sim_daemon_io_interface(sim, SIM_CONTROLLER), .on_record = on_record};
+        .world = sim_daemon_world(sim, SIM_CONTROLLER), .on_record = on_record};
     struct baton_error error = {BATON_OK, ""};
 
     setup.memory = memory;
@@ -188,8 +188,8 @@ static void set_serving_at_start(int node)
 
 static void kill_service(int node)
 {
-    sim_node_find_or_add_resource(&sim->node[node], "service")->up = false;
-    sim_recompute_availability(sim);
+    sim_node_ensure_resource(&sim->node[node], "service")->up = false;
+    sim_refresh_availability(sim);
 }
 
 static void inject_fault(enum sim_fault_kind kind, int place, int other)
@@ -330,7 +330,7 @@ TEST(tripwire_is_closed_before_a_stop)
     event.u.operator.command = GROUP_CMD_FAILOVER;
     event.u.operator.node = 1;
     event.u.operator.by = "root";
-    ck_assert_int_eq(controller_pass_event_to_group(controller, &event, NULL), BATON_OK);
+    ck_assert_int_eq(controller_dispatch(controller, &event, NULL), BATON_OK);
     while (group_is_busy(controller_group(controller))) {
         const struct group_step_state *step = &controller_group(controller)->operation.step;
 
@@ -395,7 +395,7 @@ TEST(a_remediation_is_tried_before_the_owner_is_given_up)
     assert_traced("service on server01 begins: smtp failed, ssh works");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
     tear_down();
 }
 
@@ -406,7 +406,7 @@ TEST(a_full_disk_touches_nothing_and_loses_no_record)
     kill_service(0);
     sim_run_until(sim, 40000);
     assert_traced("the journal can't be written, so nothing is moved");
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "address")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "address")->up);
     sim->instance[0].disk_full = false;
     sim_run_until(sim, 60000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
@@ -468,7 +468,7 @@ static void check_runaway_policy(const char *how, const char *what)
     ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_POLICY);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_msg(
-        sim_node_find_or_add_resource(&sim->node[0], "address")->up, "the node was touched\n%s",
+        sim_node_ensure_resource(&sim->node[0], "address")->up, "the node was touched\n%s",
         sim->trace);
     site.n_params = 0;
     good = load_policy(mail_lua, &error);
@@ -498,7 +498,7 @@ TEST(a_hook_vetoes_a_planned_move)
     start_with_server01_active();
     sim->veto = true;
     ck_assert_int_eq(
-        controller_run_operator_command(
+        controller_run_command(
             controller, GROUP_CMD_FAILOVER, 1, false, "root", "patch day", &error),
         BATON_OK);
     sim_run_until(sim, 12000);
@@ -516,15 +516,15 @@ TEST(resource_that_is_unknown_or_starting_puts_the_service_in_doubt)
     node = &controller->group->node[0];
     controller->group->rules.probe[0].own = true;
     node->resource[0].shown = GROUP_RESOURCE_UNKNOWN;
-    controller_assess_service_health(controller, &service);
+    controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
     ck_assert_ptr_nonnull(strstr(service.why, "On server01, the state of service is unknown"));
     node->running = GROUP_UNSURE;
     node->resource[0].shown = GROUP_RESOURCE_STARTING;
-    controller_assess_service_health(controller, &service);
+    controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
     node->resource[0].shown = GROUP_RESOURCE_RUNNING;
-    controller_assess_service_health(controller, &service);
+    controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_UP);
     tear_down();
 }
@@ -554,7 +554,7 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
     captured.hooks[0] = '\0';
     sim->veto = true;
     ck_assert_int_eq(
-        controller_run_operator_command(
+        controller_run_command(
             controller, GROUP_CMD_FAILBACK, 0, true, "root", "patch day", &error),
         BATON_OK);
     sim_run_until(sim, sim->now_ms + 1000);
@@ -570,7 +570,7 @@ TEST(a_failover_by_command_fires_failover_and_is_no_outage)
     memset(&captured, 0, sizeof captured);
     sim->on_trace = on_sim_trace;
     ck_assert_int_eq(
-        controller_run_operator_command(
+        controller_run_command(
             controller, GROUP_CMD_FAILOVER, 1, false, "root", "patch day", &error),
         BATON_OK);
     sim_run_until(sim, sim->now_ms + 5000);
@@ -587,7 +587,7 @@ TEST(verdicts_explain_why_no_move_happens)
     bool found = false;
 
     start_with_server01_active();
-    n = controller_get_failover_verdicts(controller, why, 16);
+    n = controller_get_verdicts(controller, why, 16);
     ck_assert_int_eq(n, 2); /* failover and failback to server02 */
     for (i = 0; i < n; i++) {
         found = found || (why[i].node == 1 && why[i].to == FSM_FAILING_OVER &&
@@ -623,7 +623,7 @@ static void send_alert(bool down, int node)
     struct controller_alert alert = {
         .down = down, .node = node, .by = "prometheus", .name = "MailDown#7", .text = "silent"};
 
-    controller_handle_external_alarm(controller, &alert, &answer);
+    controller_handle_alert(controller, &alert, &answer);
 }
 
 static void set_up_with_alerts(const char *how)
@@ -710,7 +710,7 @@ TEST(an_alarm_from_before_the_restart_is_known_after_it)
     struct world *world;
 
     set_up_with_alerts("observe");
-    world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
+    world = sim_daemon_world(sim, SIM_CONTROLLER);
     memory.alert_wall_ms[1] = world->ops->wall_ms(world) - 5000;
     start_with_memory(memory);
     sim_run_until(sim, 10000);
@@ -746,7 +746,7 @@ TEST(reply_to_a_commanding_alarm_states_its_effect)
 TEST(in_shadow_an_alarm_moves_nothing)
 {
     set_up_with_alerts("command");
-    shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
+    shadow = shadow_new(sim_daemon_world(sim, SIM_CONTROLLER));
     start_controller();
     sim_run_until(sim, 10000);
     send_alert(true, 0);
@@ -764,7 +764,7 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
     memset(&captured, 0, sizeof captured);
     set_up();
     sim->on_trace = on_sim_trace;
-    shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
+    shadow = shadow_new(sim_daemon_world(sim, SIM_CONTROLLER));
     set_serving_at_start(0);
     start_controller();
     sim_run_until(sim, 10000);
@@ -775,13 +775,13 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
         "would have failed over from server01 to server02, epoch 2: server01 unhealthy for 2 s");
     assert_traced("would run on server01 (address.down): ip del");
     ck_assert_int_eq(captured.acting, 0);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "address")->up);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[1], "address")->up);
-    sim_node_find_or_add_resource(&sim->node[0], "address")->up =
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "address")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[1], "address")->up);
+    sim_node_ensure_resource(&sim->node[0], "address")->up =
         false; /* another tool moves the service */
-    sim_node_find_or_add_resource(&sim->node[1], "address")->up =
-        sim_node_find_or_add_resource(&sim->node[1], "service")->up = true;
-    sim_recompute_availability(sim);
+    sim_node_ensure_resource(&sim->node[1], "address")->up =
+        sim_node_ensure_resource(&sim->node[1], "service")->up = true;
+    sim_refresh_availability(sim);
     sim_run_until(sim, 70000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_ACTIVE);

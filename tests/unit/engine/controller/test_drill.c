@@ -49,12 +49,12 @@ static void on_record(void *arg, const struct controller *from, const struct gro
 /* Acts as the journal: applies each record to `memory`. */
 static void on_sim_trace(void *arg, const struct sim_trace *traced)
 {
-    struct world *world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
+    struct world *world = sim_daemon_world(sim, SIM_CONTROLLER);
     int i;
 
     (void)arg;
     for (i = 0; traced->kind == SIM_TRACE_RECORD && i < traced->n_records; i++) {
-        group_memory_replay_journal_record(&memory, &traced->record[i], world->ops->wall_ms(world));
+        group_memory_replay(&memory, &traced->record[i], world->ops->wall_ms(world));
     }
 }
 
@@ -74,7 +74,7 @@ static void set_up(void)
     site.n_nodes = 2;
     site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
-    group_memory_init_empty(&memory);
+    group_memory_init(&memory);
     notices[0] = '\0';
     lua = with_client_probe;
     shadow = NULL;
@@ -83,7 +83,7 @@ static void set_up(void)
 
 static int64_t wall_ms(void)
 {
-    struct world *world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
+    struct world *world = sim_daemon_world(sim, SIM_CONTROLLER);
 
     return world->ops->wall_ms(world);
 }
@@ -92,7 +92,7 @@ static void start_controller(void)
 {
     struct controller_setup setup = {
 
-        .world = shadow != NULL ? shadow : sim_daemon_io_interface(sim, SIM_CONTROLLER),
+        .world = shadow != NULL ? shadow : sim_daemon_world(sim, SIM_CONTROLLER),
         .shadow = shadow != NULL,
         .ready_every_ms = 10000,
         .on_record = on_record,
@@ -129,7 +129,7 @@ static void tear_down(void)
 
 static enum baton_err request_drill(void)
 {
-    return controller_run_operator_command(
+    return controller_run_command(
         controller, GROUP_CMD_DRILL, GROUP_NOBODY, false, "test", "monthly", &error);
 }
 
@@ -152,7 +152,7 @@ static int get_owner(void)
 
 static const struct group_drills *get_drill_history(void)
 {
-    return &controller_get_drill_state(controller)->kept;
+    return &controller_drill_state(controller)->kept;
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
@@ -169,12 +169,12 @@ TEST(drill_moves_there_and_back_and_reports_the_outage)
     ck_assert_msg(request_drill() == BATON_OK, "%s", error.text);
     advance_time(2000);
     ck_assert_int_eq(get_owner(), 1);
-    state = controller_get_drill_state(controller);
+    state = controller_drill_state(controller);
     advance_time(20000);
     ck_assert_int_eq(get_owner(), 0);
     ck_assert_int_eq(state->phase, CONTROLLER_DRILL_NONE);
     assert_notice("[drilled] moved to server02 and back: clients had no answer for ");
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
     truth_ms = sim->count.outage_longest_ms;
     ck_assert_int_gt(truth_ms, 0);
     for (i = 0; i < 2; i++) { /* the outage probe connects every 25 ms */
@@ -204,21 +204,20 @@ TEST(drill_is_refused_whenever_a_move_would_be)
     advance_time(10);
     assert_drill_refused("Baton is still starting");
     advance_time(30000);
-    controller_run_operator_command(
+    controller_run_command(
         controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", "disks", &error);
     assert_drill_refused("disks");
-    controller_run_operator_command(
-        controller, GROUP_CMD_RESUME, GROUP_NOBODY, false, "test", NULL, &error);
+    controller_run_command(controller, GROUP_CMD_RESUME, GROUP_NOBODY, false, "test", NULL, &error);
     advance_time(10000);
-    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    sim_node_ensure_resource(&sim->node[1], "disk")->up = false;
     advance_time(2000);
     assert_drill_refused("no standby is healthy for a drill: server02 is not healthy");
-    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = true;
+    sim_node_ensure_resource(&sim->node[1], "disk")->up = true;
     advance_time(2000);
-    sim_node_find_or_add_resource(&sim->node[1], "fan")->up = false;
+    sim_node_ensure_resource(&sim->node[1], "fan")->up = false;
     advance_time(30000);
     assert_drill_refused("not ready for a move: server02: the fan turns");
-    sim_node_find_or_add_resource(&sim->node[1], "fan")->up = true;
+    sim_node_ensure_resource(&sim->node[1], "fan")->up = true;
     advance_time(30000);
     ck_assert_msg(request_drill() == BATON_OK, "%s", error.text);
     assert_drill_refused("under way");
@@ -243,7 +242,7 @@ static void start_with_fence(const char *kind)
 
 static enum baton_err request_fence_drill(int node)
 {
-    return controller_run_operator_command(
+    return controller_run_command(
         controller, GROUP_CMD_FENCE_DRILL, node, false, "test", NULL, &error);
 }
 
@@ -257,7 +256,7 @@ TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
     ck_assert_ptr_nonnull(strstr(warning, "the active node server01 will be SWITCHED OFF"));
     ck_assert_int_eq(request_fence_drill(1), BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "that is server01 now"));
-    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    sim_node_ensure_resource(&sim->node[1], "disk")->up = false;
     advance_time(2000);
     ck_assert_int_eq(controller_preview_fence_drill(controller, warning, &error), BATON_REFUSED);
     ck_assert_int_eq(request_fence_drill(0), BATON_REFUSED);
@@ -276,7 +275,7 @@ TEST(a_fence_drill_fails_if_the_node_never_boots)
 
 TEST(shadow_mode_refuses_drills)
 {
-    shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
+    shadow = shadow_new(sim_daemon_world(sim, SIM_CONTROLLER));
     start_controller();
     advance_time(30000);
     assert_drill_refused("shadow");
@@ -291,7 +290,7 @@ TEST(service_stays_on_the_standby_if_the_move_back_is_impossible)
     advance_time(30000);
     ck_assert_int_eq(request_drill(), BATON_OK);
     advance_time(1500);
-    sim_node_find_or_add_resource(&sim->node[0], "disk")->up = false;
+    sim_node_ensure_resource(&sim->node[0], "disk")->up = false;
     advance_time(300000);
     assert_notice("[drill-failed] the service is on server02, and was not moved back to server01: "
                   "that node is "
@@ -306,8 +305,7 @@ TEST(pause_between_the_moves_leaves_the_service_on_the_standby)
     advance_time(30000);
     ck_assert_int_eq(request_drill(), BATON_OK);
     advance_time(1500);
-    controller_run_operator_command(
-        controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", NULL, &error);
+    controller_run_command(controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", NULL, &error);
     advance_time(1000);
     assert_notice(
         "[drill-failed] the service is on server02, and was not moved back to server01: the "
@@ -393,7 +391,7 @@ TEST(refused_scheduled_drill_reports_the_reason)
     start_controller();
     advance_time(30000);
     schedule_drill(60000);
-    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    sim_node_ensure_resource(&sim->node[1], "disk")->up = false;
     advance_time(90000);
     assert_notice("[drill-failed] drill not started: no standby is healthy");
 }
@@ -402,10 +400,9 @@ TEST(cancelled_drill_is_not_run)
 {
     start_controller();
     advance_time(30000);
-    ck_assert_int_eq(
-        controller_cancel_scheduled_drill(controller, "test", NULL, &error), BATON_REFUSED);
+    ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_REFUSED);
     schedule_drill(60000);
-    ck_assert_int_eq(controller_cancel_scheduled_drill(controller, "test", NULL, &error), BATON_OK);
+    ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_OK);
     advance_time(120000);
     ck_assert_str_eq(notices, "");
     ck_assert_int_eq(get_owner(), 0);

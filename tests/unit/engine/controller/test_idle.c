@@ -35,7 +35,7 @@ static void run_until(struct run *run, int64_t until_ms)
     enum baton_err err = BATON_OK;
 
     for (bool more = true; more && err == BATON_OK;) {
-        err = run_simulate_next_event(run, until_ms, &more, &error);
+        err = run_next_event(run, until_ms, &more, &error);
     }
     ck_assert_msg(err == BATON_OK, "%s", error.text);
 }
@@ -63,8 +63,7 @@ static void start_run(const char *config, const char *policy, const char *state)
 
     snprintf(text, sizeof text, SOURCE_DIR "/tests/scenario/config/%s.xml", config);
     ck_assert_msg(
-        simulation_load_from_config(text, NULL, NULL, &stage, &error) == BATON_OK, "%s",
-        error.text);
+        simulation_load_config(text, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
     if (policy != NULL) {
         free(stage->policy_text);
         stage->policy_text = strdup(policy);
@@ -75,7 +74,7 @@ static void start_run(const char *config, const char *policy, const char *state)
     ck_assert_msg(
         scenario_read("idle.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
         "%s", error.text);
-    simulation_fill_run_setup(stage, &setup);
+    simulation_fill_setup(stage, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
 }
@@ -89,7 +88,7 @@ static void tear_down(void)
 
 static void assert_idle_from(int64_t from_ms)
 {
-    struct sim *sim = run_get_simulator(run);
+    struct sim *sim = run_get_sim(run);
     int64_t revision, records;
 
     run_until(run, from_ms);
@@ -130,8 +129,8 @@ TEST(a_new_reason_is_published_and_a_new_number_is_not)
         "peers-two", FAILS_WITH("(n < 100 and 'refused after ' or 'timed out after ') .. n / 4"),
         "");
     assert_idle_from(110000);
-    ck_assert_ptr_nonnull(strstr(
-        controller_group(run_get_daemon_controller(run, 0))->node[1].health_why, "timed out"));
+    ck_assert_ptr_nonnull(
+        strstr(controller_group(run_get_controller(run, 0))->node[1].health_why, "timed out"));
 }
 
 TEST(a_reason_that_never_stops_changing_is_published_a_few_times)

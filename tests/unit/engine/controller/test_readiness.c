@@ -60,8 +60,8 @@ static const struct readiness_item *find_item(const char *name, int node)
 {
     int i;
 
-    for (i = 0; i < readiness_get_total_check_count(readiness); i++) {
-        const struct readiness_item *item = readiness_get_check_result(readiness, i);
+    for (i = 0; i < readiness_count(readiness); i++) {
+        const struct readiness_item *item = readiness_get_item(readiness, i);
 
         if (strcmp(item->name, name) == 0 && item->node == node) {
             return item;
@@ -86,10 +86,10 @@ TEST(checks_run_for_each_node_and_for_the_group)
     const struct readiness_item *item;
 
     create_readiness(CHECKS, GROUP_NOBODY, false);
-    ck_assert_int_eq(readiness_get_total_check_count(readiness), 3);
+    ck_assert_int_eq(readiness_count(readiness), 3);
     sum = readiness_summary(readiness);
     ck_assert(sum.count == 3 && sum.asked == 0 && sum.ok == 0 && sum.first == -1);
-    readiness_run_all_checks(readiness, 4);
+    readiness_run_all(readiness, 4);
     ck_assert_str_eq(results, ""); /* the callback is never synchronous */
     fake_run_until_idle();
     ck_assert_str_eq(results, "a@1 ok, a@2 fail, b@0 unknown");
@@ -110,7 +110,7 @@ TEST(concurrent_checks_are_limited)
         " check { name = 'b', run = function() sleep(1) return true end },\n"
         " check { name = 'c', run = function() sleep(1) return true end } }",
         GROUP_NOBODY, false);
-    readiness_run_all_checks(readiness, 2);
+    readiness_run_all(readiness, 2);
     fake_run_until(fake.now_ms + 1500);
     ck_assert_str_eq(results, "a@1 ok, a@2 ok, b@1 ok, b@2 ok");
     fake_run_until_idle();
@@ -138,8 +138,8 @@ TEST(since_changes_only_with_the_outcome)
 TEST(peer_checks_only_its_own_node)
 {
     create_readiness(CHECKS, 1, false);
-    ck_assert_int_eq(readiness_get_total_check_count(readiness), 2);
-    readiness_run_all_checks(readiness, 4);
+    ck_assert_int_eq(readiness_count(readiness), 2);
+    readiness_run_all(readiness, 4);
     fake_run_until_idle();
     ck_assert_str_eq(results, "a@2 fail, b@0 unknown");
 }
@@ -148,7 +148,7 @@ TEST(facts_come_from_the_callback)
 {
     create_readiness("checks = {}", GROUP_NOBODY, true);
     fact_outcome = GROUP_FAIL;
-    readiness_run_all_checks(readiness, 1);
+    readiness_run_all(readiness, 1);
     fake_run_until_idle();
     ck_assert_str_eq(results, "fence@0 fail, explored@0 fail, drill@0 fail");
     ck_assert_str_eq(find_item("drill", GROUP_NOBODY)->advice, "do it");
@@ -188,7 +188,7 @@ TEST(check_with_a_script_error_is_unknown)
 TEST(freeing_cancels_running_checks)
 {
     create_readiness(CHECKS, GROUP_NOBODY, true);
-    readiness_run_all_checks(readiness, 4);
+    readiness_run_all(readiness, 4);
     readiness_free(readiness);
     readiness = NULL;
     fake_run_until_idle();
@@ -200,19 +200,19 @@ TEST(drill_check_fails_after_90_days)
     const int64_t now_ms = INT64_C(1800000000000), day_ms = 86400000;
     struct readiness_fact_result result = {0};
 
-    readiness_check_last_drill_age("mail", false, 0, now_ms, &result);
+    readiness_check_drill("mail", false, 0, now_ms, &result);
     ck_assert_int_eq(result.outcome, GROUP_UNKNOWN);
-    readiness_check_last_drill_age("mail", false, now_ms - 90 * day_ms, now_ms, &result);
+    readiness_check_drill("mail", false, now_ms - 90 * day_ms, now_ms, &result);
     ck_assert_int_eq(result.outcome, GROUP_OK);
     ck_assert_str_eq(result.detail, "90 days ago");
-    readiness_check_last_drill_age("mail", false, now_ms - 90 * day_ms - 1, now_ms, &result);
+    readiness_check_drill("mail", false, now_ms - 90 * day_ms - 1, now_ms, &result);
     ck_assert_int_eq(result.outcome, GROUP_FAIL);
-    readiness_check_last_drill_age(
+    readiness_check_drill(
         "mail", false, now_ms + day_ms, now_ms, &result); /* the clock was set back */
     ck_assert_int_eq(result.outcome, GROUP_OK);
     ck_assert_str_eq(result.detail, "0 h ago");
     ck_assert_str_eq(result.advice, "test a move at a quiet hour: baton drill mail --wait");
-    readiness_check_last_drill_age("mail", true, 0, now_ms, &result);
+    readiness_check_drill("mail", true, 0, now_ms, &result);
     ck_assert_str_eq(
         result.advice,
         "test a move at a quiet hour: baton failover mail --wait, then baton failback mail --wait");
@@ -254,7 +254,7 @@ TEST(builtin_checks_return_results)
 {
     fake_checks = true;
     create_readiness("settle = 1", GROUP_NOBODY, false);
-    readiness_run_all_checks(readiness, 8);
+    readiness_run_all(readiness, 8);
     fake_run_until_idle();
     ck_assert_str_eq(find_item("servers", GROUP_NOBODY)->detail, "2 servers: server01, server02");
     ck_assert_str_eq(

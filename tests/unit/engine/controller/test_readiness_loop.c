@@ -41,7 +41,7 @@ static struct policy *load_policy(void)
     struct policy *policy = NULL;
     struct baton_error error = {0};
 
-    policy_new(&source, &site, NULL, sim_daemon_io_interface(sim, SIM_CONTROLLER), &policy, &error);
+    policy_new(&source, &site, NULL, sim_daemon_world(sim, SIM_CONTROLLER), &policy, &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
     return policy;
 }
@@ -72,7 +72,7 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_fact_r
 
 static struct sim_resource *get_sim_resource(int node, const char *name)
 {
-    return sim_node_find_or_add_resource(&sim->node[node], name);
+    return sim_node_ensure_resource(&sim->node[node], name);
 }
 
 static void set_up(void)
@@ -96,11 +96,11 @@ static void start_controller(int64_t every_ms)
 {
     struct controller_setup setup = {
 
-        .world = sim_daemon_io_interface(sim, SIM_CONTROLLER),
+        .world = sim_daemon_world(sim, SIM_CONTROLLER),
         .memory = {.owner = GROUP_NOBODY},
         .ready_every_ms = every_ms,
-        .drilled_ms = sim_daemon_io_interface(sim, SIM_CONTROLLER)
-                          ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)),
+        .drilled_ms = sim_daemon_world(sim, SIM_CONTROLLER)
+                          ->ops->wall_ms(sim_daemon_world(sim, SIM_CONTROLLER)),
         .fact = on_fact,
         .on_record = on_record,
     };
@@ -131,7 +131,7 @@ static void assert_notices(const char *wanted)
 
 static struct readiness_summary get_summary(void)
 {
-    return readiness_summary(controller_get_readiness_checks(controller));
+    return readiness_summary(controller_readiness(controller));
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
@@ -140,7 +140,7 @@ TEST(period_of_zero_disables_the_checks)
 {
     start_controller(0);
     advance_time(120000);
-    ck_assert_ptr_null(controller_get_readiness_checks(controller));
+    ck_assert_ptr_null(controller_readiness(controller));
     ck_assert_int_eq(facts, 0);
 }
 
@@ -161,12 +161,10 @@ TEST(each_check_repeats_within_the_period)
 
     start_controller(EVERY_MS);
     advance_time(15000);
-    first_ms = readiness_get_check_result(controller_get_readiness_checks(controller), 3)->at_ms;
+    first_ms = readiness_get_item(controller_readiness(controller), 3)->at_ms;
     facts = 0;
     advance_time(EVERY_MS);
-    ck_assert_int_gt(
-        readiness_get_check_result(controller_get_readiness_checks(controller), 3)->at_ms,
-        first_ms);
+    ck_assert_int_gt(readiness_get_item(controller_readiness(controller), 3)->at_ms, first_ms);
     ck_assert_int_eq(facts, 2); /* one call per fact; the controller itself checks the drill */
 }
 
@@ -286,27 +284,20 @@ TEST(move_suspends_the_checks_and_counts_as_a_drill)
     start_controller(EVERY_MS);
     advance_time(15000);
     ck_assert_int_eq(
-        controller_run_operator_command(
-            controller, GROUP_CMD_FAILOVER, 1, false, "test", NULL, &error),
+        controller_run_command(controller, GROUP_CMD_FAILOVER, 1, false, "test", NULL, &error),
         BATON_OK);
     advance_time(200); /* lets running checks finish */
     at_ms = sim->now_ms;
     advance_time(25000);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     for (i = 0; i < 7; i++) {
-        ck_assert_int_le(
-            readiness_get_check_result(controller_get_readiness_checks(controller), i)->at_ms,
-            at_ms);
+        ck_assert_int_le(readiness_get_item(controller_readiness(controller), i)->at_ms, at_ms);
     }
     advance_time(20000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
-    ck_assert_int_ge(
-        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->at_ms, at_ms);
-    ck_assert_str_eq(
-        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->name, "drill");
-    ck_assert_str_eq(
-        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->detail,
-        "0 h ago");
+    ck_assert_int_ge(readiness_get_item(controller_readiness(controller), 6)->at_ms, at_ms);
+    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 6)->name, "drill");
+    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 6)->detail, "0 h ago");
 }
 
 TEST(reload_restarts_the_checks)
@@ -321,7 +312,7 @@ TEST(reload_restarts_the_checks)
     advance_time(15000);
     ck_assert_int_eq(get_summary().ok, 7);
     controller_set_readiness_period(controller, 0);
-    ck_assert_ptr_null(controller_get_readiness_checks(controller));
+    ck_assert_ptr_null(controller_readiness(controller));
     controller_set_readiness_period(controller, EVERY_MS);
     advance_time(15000);
     ck_assert_int_eq(get_summary().ok, 7);

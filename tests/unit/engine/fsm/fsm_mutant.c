@@ -71,7 +71,7 @@ __attribute__((constructor)) static void apply_selected_mutation(void)
     size_t count, i;
     long n = wanted != NULL ? strtol(wanted, NULL, 10) : -1;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; n >= 0 && i < count * MUTATIONS_PER_ROW; i++) {
         if (has_mutation(&rows[i / MUTATIONS_PER_ROW], i % MUTATIONS_PER_ROW) && n-- == 0) {
             mutate_row(&rows[i / MUTATIONS_PER_ROW], i % MUTATIONS_PER_ROW);

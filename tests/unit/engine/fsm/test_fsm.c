@@ -15,7 +15,7 @@ TEST(one_row_at_most_for_each_state_event_and_facts)
     int state, event;
     unsigned facts;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (state = 0; state < FSM_STATES; state++) {
         for (event = 0; event < FSM_EVENTS; event++) {
             for (facts = 0; facts < FACTS_ALL; facts++) {
@@ -39,7 +39,7 @@ TEST(rows_are_numbered_in_rising_order_and_say_why)
     const struct fsm_row *rows;
     size_t count, i;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         ck_assert(strlen(rows[i].why) > 10);
@@ -54,7 +54,7 @@ TEST(every_state_is_reached_from_unknown)
     unsigned reached = FSM_BIT(FSM_UNKNOWN), before = 0;
     size_t count, i;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     while (reached != before) {
         before = reached;
         for (i = 0; i < count; i++) {
@@ -69,7 +69,7 @@ TEST(node_is_never_active_without_ownership)
     const struct fsm_row *rows;
     size_t count, i;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         ck_assert_msg(
             rows[i].to != FSM_ACTIVE || (rows[i].needs & FSM_OWNS_GROUP) != 0,
@@ -136,7 +136,7 @@ TEST(table_matches_the_golden_list)
     size_t count, i, used = 0;
     int state;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         for (state = 0; state < FSM_STATES; state++) {
             if ((rows[i].from & FSM_BIT(state)) != 0) {
@@ -160,7 +160,7 @@ TEST(each_precondition_of_each_row_counts)
     size_t count, i;
     unsigned bit;
 
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         enum fsm_state from = FSM_UNKNOWN;
 
@@ -211,13 +211,13 @@ TEST(policy_may_request_only_two_transitions)
 
     for (from = 0; from < FSM_STATES; from++) {
         for (to = 0; to < FSM_STATES; to++) {
-            enum baton_err err = fsm_get_event_for_policy_transition(from, to, &event, &error);
+            enum baton_err err = fsm_find_event(from, to, &event, &error);
             int allowed = from == FSM_STANDBY && (to == FSM_FAILING_OVER || to == FSM_FAILING_BACK);
 
             ck_assert_int_eq(err, allowed ? BATON_OK : BATON_REFUSED);
         }
     }
-    fsm_get_event_for_policy_transition(FSM_ACTIVE, FSM_FAILING_BACK, &event, &error);
+    fsm_find_event(FSM_ACTIVE, FSM_FAILING_BACK, &event, &error);
     ck_assert_str_eq(
         error.text,
         "Active → FailingBack is not a transition of the state machine; a policy can ask for "
@@ -246,7 +246,7 @@ TEST(text_and_graph_name_every_row)
 
     ck_assert_uint_lt(fsm_print_text(text, sizeof text), sizeof text);
     ck_assert_uint_lt(fsm_print_dot(dot, sizeof dot), sizeof dot);
-    rows = fsm_transition_table(&count);
+    rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         ck_assert_msg(strstr(text, rows[i].why) != NULL, "row %d is not in the text", rows[i].id);
         ck_assert_msg(strstr(dot, rows[i].why) != NULL, "row %d is not in the graph", rows[i].id);

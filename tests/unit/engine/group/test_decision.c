@@ -38,12 +38,12 @@ TEST(one_row_for_each_set_of_facts)
     unsigned facts, possible = 0;
     size_t count, i;
 
-    rows = decision_table_rows(&count);
+    rows = decision_rows(&count);
     for (facts = 0; facts < ALL; facts++) {
         const struct decision_row *match = NULL;
         int matches = 0;
 
-        if (!decision_are_facts_possible(facts)) {
+        if (!decision_is_possible(facts)) {
             continue;
         }
         possible++;
@@ -73,7 +73,7 @@ TEST(no_row_causes_a_split_brain)
 
     for (facts = 0; facts < GENERAL; facts++) {
         const struct decision_row *row =
-            decision_are_facts_possible(facts) ? decision_find_row(facts) : NULL;
+            decision_is_possible(facts) ? decision_find_row(facts) : NULL;
 
         if (row == NULL) {
             continue;
@@ -105,7 +105,7 @@ TEST(no_row_waits_while_a_node_could_serve)
         bool unseen = (facts & (DECISION_HIDDEN | DECISION_UNSEEN)) != 0;
         const struct decision_row *row;
 
-        if (!decision_are_facts_possible(facts) || (facts & DECISION_READY) == 0 ||
+        if (!decision_is_possible(facts) || (facts & DECISION_READY) == 0 ||
             (facts & stands) != 0 || (unseen && (facts & DECISION_FENCEABLE) == 0)) {
             continue;
         }
@@ -119,7 +119,7 @@ TEST(no_row_waits_while_a_node_could_serve)
 TEST(no_failover_begins_without_approval)
 {
     for (unsigned facts = 0; facts < GENERAL; facts++) {
-        if (decision_are_facts_possible(facts) &&
+        if (decision_is_possible(facts) &&
             (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
             const struct decision_row *row = decision_find_row(facts);
 
@@ -138,7 +138,7 @@ TEST(serving_owner_is_touched_only_for_a_move_or_a_repair)
     for (facts = 0; facts < ALL; facts++) {
         const struct decision_row *row;
 
-        if (!decision_are_facts_possible(facts) || (facts & DECISION_SERVES) == 0) {
+        if (!decision_is_possible(facts) || (facts & DECISION_SERVES) == 0) {
             continue;
         }
         row = decision_find_row(facts);
@@ -160,16 +160,16 @@ TEST(each_row_is_reachable_and_is_printed)
 
     ck_assert_uint_lt(length = decision_print_text(text, sizeof text), sizeof text);
     ck_assert_uint_eq(length, decision_print_text(NULL, 0));
-    rows = decision_table_rows(&count);
+    rows = decision_rows(&count);
     for (i = 0; i < count; i++) {
-        for (facts = 0; !decision_are_facts_possible(facts) || decision_find_row(facts) != &rows[i];
+        for (facts = 0; !decision_is_possible(facts) || decision_find_row(facts) != &rows[i];
              facts++) {
             ck_assert_msg(facts < ALL, "row %d is never selected", rows[i].id);
         }
         ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         snprintf(
             line, sizeof line, "\n%3d  %-6s %s", rows[i].id,
-            decision_operation_name(rows[i].operation), decision_server_role_name(rows[i].server));
+            decision_operation_name(rows[i].operation), decision_server_name(rows[i].server));
         ck_assert_msg(strstr(text, line) != NULL, "not printed: %s", line + 1);
     }
     for (at = text; *at != '\0'; at += length + 1) {
@@ -188,7 +188,7 @@ TEST(table_headings_hold_for_all_rows_below_them)
     const struct decision_row *rows;
     size_t count, i;
 
-    rows = decision_table_rows(&count);
+    rows = decision_rows(&count);
     for (i = 0; i < count; i++) {
         ck_assert(rows[i].id < 20 || (rows[i].excludes & known) == known);
         ck_assert(rows[i].id < 40 || (rows[i].excludes & alone) == alone);

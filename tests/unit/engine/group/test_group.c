@@ -140,7 +140,7 @@ TEST(unchecked_node_is_not_fenced_despite_a_short_settling_time)
 }
 
 /* Simulates a suspend of batond's machine, during which somebody starts the service manually. */
-static void start_manually_during_suspend(int node)
+static void start_during_suspend(int node)
 {
     s.now_ms += 60000;
     fixture_set_running(&s, node, true);
@@ -152,7 +152,7 @@ TEST(status_from_before_a_suspend_causes_no_start)
     s.node[0].verdict = GROUP_UNSURE; /* prevents a start for now */
     fixture_boot(&s);
     fixture_advance(&s, 9000);
-    start_manually_during_suspend(1);
+    start_during_suspend(1);
     fixture_set_health(&s, 0, GROUP_YES, "all well");
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.split_brains, 0);
@@ -169,7 +169,7 @@ TEST(status_response_from_before_a_suspend_is_discarded)
     do {
         fixture_advance(&s, 50);
     } while (!s.check[1].busy);
-    start_manually_during_suspend(1);
+    start_during_suspend(1);
     fixture_advance(&s, 50);
     ck_assert(!s.check[1].busy || s.check[1].began_ms == s.now_ms); /* the response has arrived */
     ck_assert_int_eq(s.group->node[1].running, GROUP_UNSURE);
@@ -310,8 +310,8 @@ TEST(node_last_seen_serving_is_not_cleared_by_the_journal)
     s.node[0].up = true;
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
-    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[1]));
-    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
+    ck_assert(!group_node_is_clear(&s.group->node[1]));
+    ck_assert(group_node_is_clear(&s.group->node[2]));
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(fixture_propose(&s, 2, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");
@@ -519,7 +519,7 @@ TEST(a_server_in_maintenance_is_no_target)
         fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "new disks", &error), BATON_OK);
     ck_traced("server02 Standby → Degraded: maintenance by root: new disks");
     s.group->rules.remediation[0].on_any = true;
-    ck_assert_int_eq(group_check_remediation_allowed(s.group, 1, 0, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_remediation(s.group, 1, 0, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02: maintenance by root: new disks");
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_MAINTENANCE, GROUP_NOBODY, false, "x", &error),
@@ -1543,7 +1543,7 @@ TEST(a_paused_group_observes_and_makes_no_move)
     fixture_end(&s);
 }
 
-static void move_manually_during_pause(void)
+static void move_during_pause(void)
 {
     struct baton_error error;
 
@@ -1559,7 +1559,7 @@ TEST(resume_checks_all_nodes_again)
 {
     struct baton_error error;
 
-    move_manually_during_pause();
+    move_during_pause();
     ck_assert_msg(fixture_is_running(&s, 1), "what the operator started was stopped");
     s.trace[0] = '\0';
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
@@ -1574,7 +1574,7 @@ TEST(node_that_served_last_in_a_pause_becomes_owner_once_it_is_reachable)
 {
     struct baton_error error;
 
-    move_manually_during_pause();
+    move_during_pause();
     s.node[1].up = false; /* the link to server02 breaks */
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     fixture_advance(&s, 60000);
@@ -1618,7 +1618,7 @@ TEST(manual_move_is_kept_if_both_nodes_are_unreachable_at_resume)
 {
     struct baton_error error;
 
-    move_manually_during_pause();
+    move_during_pause();
     s.node[0].up = s.node[1].up = false;
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     fixture_advance(&s, 30000);

@@ -64,9 +64,8 @@ TEST(an_alarm_moves_nothing_by_itself)
     ck_answer(GROUP_ALERT_NOTED, "the policy does not let alarms move the service");
     ck_assert_str_eq(s.group->alerts.done, answer.text);
     ck_assert_int_eq(s.group->alerts.heard_ms, s.now_ms);
-    ck_assert(!group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE));
-    ck_assert_int_eq(
-        group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert(!group_alert_requests_move(s.group, 1, FSM_PROMOTE));
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     fixture_advance(&s, 60000);
     fixture_expect(
         &s, "[alert] server01 is down, says prometheus; the policy does not let alarms move the "
@@ -77,14 +76,14 @@ TEST(an_alarm_moves_nothing_by_itself)
 TEST(alarm_moves_the_group_from_a_healthy_owner_if_the_policy_allows_it)
 {
     set_up_alert_moves();
-    ck_assert_int_eq(group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, NULL), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, NULL), BATON_REFUSED);
     send_alarm(0);
     ck_answer(GROUP_ALERT_WANTED, "failover");
-    ck_assert(group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE));
-    ck_assert(!group_is_move_requested_by_alert(s.group, 0, FSM_PROMOTE));
+    ck_assert(group_alert_requests_move(s.group, 1, FSM_PROMOTE));
+    ck_assert(!group_alert_requests_move(s.group, 0, FSM_PROMOTE));
     move_to(1);
     ck_assert_int_eq(s.group->n_moves, 1); /* counted like any other move */
-    ck_assert(!group_is_move_requested_by_alert(s.group, 0, FSM_PROMOTE));
+    ck_assert(!group_alert_requests_move(s.group, 0, FSM_PROMOTE));
     fixture_end(&s);
 }
 
@@ -105,7 +104,7 @@ TEST(alarm_repeated_after_the_move_is_ignored)
     send_alarm(1);
     ck_answer(GROUP_ALERT_WANTED, "");
     /* server01 has an open alarm too */
-    ck_assert(!group_is_move_requested_by_alert(s.group, 0, FSM_PROMOTE));
+    ck_assert(!group_alert_requests_move(s.group, 0, FSM_PROMOTE));
     fixture_end(&s);
 }
 
@@ -127,7 +126,7 @@ TEST(alarm_without_a_node_refers_to_the_owner_and_counts_once)
     send_alarm(GROUP_NOBODY);
     ck_answer(GROUP_ALERT_WANTED, "");
     ck_assert_int_eq(answer.about, 1);
-    ck_assert(group_is_move_requested_by_alert(s.group, 0, FSM_PROMOTE));
+    ck_assert(group_alert_requests_move(s.group, 0, FSM_PROMOTE));
     fixture_end(&s);
 }
 
@@ -141,8 +140,7 @@ TEST(alarm_is_refused_while_the_group_is_paused_or_blocked)
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL), BATON_OK);
     fixture_advance(&s, 5000);
-    ck_assert(
-        !group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE)); /* refused, not postponed */
+    ck_assert(!group_alert_requests_move(s.group, 1, FSM_PROMOTE)); /* refused, not postponed */
     send_alarm(0);
     ck_answer(GROUP_ALERT_WANTED, "");
     move_to(1);
@@ -167,8 +165,7 @@ TEST(failback_waits_until_all_alarms_of_the_node_are_closed)
     send_alert(true, 0, "MailDown#2", INT64_MIN);
     send_alert(false, 0, "MailDown#1", INT64_MIN);
     ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 is still open: MailDown");
-    ck_assert_int_eq(
-        group_check_node_may_take_over(s.group, 0, FSM_RECLAIM, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_RECLAIM, &error), BATON_REFUSED);
     ck_assert_msg(
         strcmp(
             error.text, "server01 is reported down by prometheus, MailDown: the alarm has not been "
@@ -176,7 +173,7 @@ TEST(failback_waits_until_all_alarms_of_the_node_are_closed)
         "%s", error.text);
     send_alert(false, 0, "MailDown#2", INT64_MIN);
     ck_answer(GROUP_ALERT_WANTED, "failback");
-    ck_assert(group_is_move_requested_by_alert(s.group, 0, FSM_RECLAIM));
+    ck_assert(group_alert_requests_move(s.group, 0, FSM_RECLAIM));
     move_to(0);
     send_all_clear(0);
     ck_answer(GROUP_ALERT_NOTHING, "server01 owns the group, and none is preferred");
@@ -187,13 +184,13 @@ TEST(all_clear_cancels_the_requested_failover)
 {
     set_up_alert_moves();
     send_alarm(0);
-    ck_assert(group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE));
+    ck_assert(group_alert_requests_move(s.group, 1, FSM_PROMOTE));
     send_all_clear(0);
-    ck_assert(!group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE));
+    ck_assert(!group_alert_requests_move(s.group, 1, FSM_PROMOTE));
     send_alarm(0);
     s.trace[0] = '\0';
     fixture_advance(&s, GROUP_WANTED_MS + 5000);
-    ck_assert(!group_is_move_requested_by_alert(s.group, 1, FSM_PROMOTE));
+    ck_assert(!group_alert_requests_move(s.group, 1, FSM_PROMOTE));
     fixture_expect(
         &s,
         "[alert] the alarm led to no failover within 15 min: server01 is down, says prometheus\n");

@@ -35,7 +35,7 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(a_node_without_a_record_may_run_until_a_status_shows_everything_stopped)
 {
-    group_memory_init_empty(&s.memory);
+    group_memory_init(&s.memory);
     s.node[1].up = false;
     fixture_boot(&s);
     fixture_advance(&s, 30000);
@@ -50,7 +50,7 @@ TEST(may_run_is_in_the_journal_before_a_start_is_sent)
     s.write_ms = 500;
     run_command(GROUP_CMD_FAILOVER, 1);
     fixture_run_until(&s, s.group->owner == 1);
-    ck_assert(group_is_waiting_for_journal(s.group));
+    ck_assert(group_awaits_journal(s.group));
     fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
     ck_belief(0, GROUP_CLEAR);
     ck_belief(1, GROUP_MAY_RUN);
@@ -216,7 +216,7 @@ TEST(a_finished_stop_step_does_not_make_the_proof_of_a_shutdown_stale)
 
     s.status_check_ms = 4000;
     run_command(GROUP_CMD_FAILOVER, 1);
-    fixture_run_until(&s, group_find_resource_in_state(s.group, 0, GROUP_RESOURCE_STOPPED) >= 0);
+    fixture_run_until(&s, group_find_resource(s.group, 0, GROUP_RESOURCE_STOPPED) >= 0);
     fixture_set_running(&s, 0, false);
     s.node[0].dirty = false;
     report_stopped(0, began_ms, false);
@@ -360,7 +360,7 @@ TEST(unknown_belief_value_in_the_journal_means_may_run)
     struct group_record record = {
         .kind = GROUP_REC_BELIEF, .seq = s.memory.seq_max + 1, .node = 1, .value = {9, 9}};
 
-    group_memory_replay_journal_record(&s.memory, &record, s.now_ms);
+    group_memory_replay(&s.memory, &record, s.now_ms);
     fixture_boot(&s);
     fixture_check_status(&s, 1);
     ck_belief(1, GROUP_MAY_RUN);

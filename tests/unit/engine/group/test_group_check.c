@@ -58,7 +58,7 @@ static void assert_invariant_broken(int number, const char *text)
     char why[GROUP_TEXT_MAX];
     int i;
 
-    freeze_group_if_invariant_broken(s.group, &fx, 0);
+    group_check_invariants(s.group, &fx, 0);
     snprintf(why, sizeof why, "invariant %d is broken: %s.", number, text);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_FROZEN);
     ck_assert_msg(
@@ -75,7 +75,7 @@ TEST(valid_effects_break_no_invariant)
 {
     add_run_effect(GROUP_STEP_STOP, 1);
     add_record_effect(GROUP_REC_GRANT, 0);
-    freeze_group_if_invariant_broken(s.group, &fx, 0);
+    group_check_invariants(s.group, &fx, 0);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(fx.count, 2);
 }
@@ -171,7 +171,7 @@ TEST(broken_invariant_at_startup_starts_nothing)
     fixture_advance(&s, 9000);
     s.group->node[1].state = FSM_FAILING_BACK;
     s.group->node[0].verdict = s.group->node[0].healthy = GROUP_YES;
-    decide_and_run_operations(s.group, &fx);
+    decide_run(s.group, &fx);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
     fixture_advance(&s, 2000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_FROZEN);
@@ -232,7 +232,7 @@ TEST(full_move_history_drops_the_oldest_move)
 
     for (i = 0; i < GROUP_MOVES_MAX + 5; i++) {
         s.group->now_ms++;
-        group_record_failover_time(s.group);
+        group_record_failover(s.group);
     }
     ck_assert_int_eq(s.group->n_moves, GROUP_MOVES_MAX);
     ck_assert_int_eq(s.group->move_ms[GROUP_MOVES_MAX - 1], s.group->now_ms);
@@ -277,16 +277,15 @@ static void replay_record(enum group_record_kind kind, int64_t move_id, const ch
     record.move_kind = GROUP_MOVE_FAILOVER;
     record.epoch = memory.epoch + 1;
     snprintf(record.name, sizeof record.name, "%s", name);
-    group_memory_replay_journal_record(&memory, &record, 1000 * record.seq);
-    group_memory_replay_journal_record(
-        &memory, &record, 0); /* applying a record twice has no effect */
+    group_memory_replay(&memory, &record, 1000 * record.seq);
+    group_memory_replay(&memory, &record, 0); /* applying a record twice has no effect */
 }
 
 TEST(replay_keeps_only_the_newest_moves)
 {
     int i;
 
-    group_memory_init_empty(&memory);
+    group_memory_init(&memory);
     for (i = 1; i <= GROUP_MOVES_MAX + 1; i++) {
         replay_record(GROUP_REC_MOVE_BEGIN, i, "");
         replay_record(GROUP_REC_GRANT, 0, "");
@@ -306,7 +305,7 @@ TEST(replay_keeps_only_the_newest_moves)
 
 TEST(alarms_and_drills_are_remembered)
 {
-    group_memory_init_empty(&memory);
+    group_memory_init(&memory);
     replay_record(GROUP_REC_NOTE, 0, "alert");
     replay_record(GROUP_REC_NOTE, 0, "readiness");
     replay_record(GROUP_REC_DRILL, 0, "began");
@@ -356,7 +355,7 @@ static void assert_rules_refused(const struct group_rules *rules, const char *wh
 {
     struct baton_error error = {0};
 
-    ck_assert_int_eq(group_require_exclusive_resource(rules, &error), BATON_INVALID);
+    ck_assert_int_eq(group_check_exclusive(rules, &error), BATON_INVALID);
     ck_assert_msg(strstr(error.text, why) != NULL, "\"%s\" instead of \"%s\"", error.text, why);
 }
 
@@ -377,8 +376,8 @@ TEST(names_are_formatted_and_parsed_including_unknown_ones)
     ck_assert_int_eq(group_find_node(s.group, "server03"), GROUP_NOBODY);
     ck_assert_str_eq(group_step_status_name(GROUP_STEP_RESTING), "resting");
     ck_assert_str_eq(group_outcome_name(GROUP_FAIL), "fail");
-    ck_assert_str_eq(group_yes_no_unsure_name(GROUP_NO), "no");
-    ck_assert_str_eq(group_yes_no_unsure_name((enum group_answer)7), "?");
+    ck_assert_str_eq(group_answer_name(GROUP_NO), "no");
+    ck_assert_str_eq(group_answer_name((enum group_answer)7), "?");
     ck_assert_int_eq(group_parse_move_kind("failback"), GROUP_MOVE_FAILBACK);
     ck_assert_int_eq(group_parse_move_kind("holiday"), GROUP_MOVE_NONE);
     ck_assert_int_eq(group_parse_move_kind(NULL), GROUP_MOVE_NONE);

@@ -41,7 +41,7 @@ static const char blocked[] =
 TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
 {
     set_up_with_tokens();
-    group_store_node_address_hash(
+    group_set_endpoint(
         /* the next start of batond has another endpoint */
         s.group, 0, &(struct site){.node[0].endpoint_hash = 4711});
     s.memory.has_token[0] = true;
@@ -58,10 +58,10 @@ TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
 }
 
 /* Restarts the group after server01's token was last stored in a different directory. */
-static void restart_with_another_directory(uint32_t old_endpoint)
+static void restart_in_new_directory(uint32_t old_endpoint)
 {
     set_up_with_tokens();
-    group_store_node_address_hash(
+    group_set_endpoint(
         s.group, 0,
         &(struct site){.node[0].endpoint_hash = old_endpoint, .token_directory[0] = 4711});
     report_token(0, GROUP_OK, 1, 1);
@@ -75,7 +75,7 @@ static void restart_with_another_directory(uint32_t old_endpoint)
 
 TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
 {
-    restart_with_another_directory(0);
+    restart_in_new_directory(0);
     ck_assert_ptr_null(strstr(s.trace, "another machine"));
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     report_token(0, GROUP_OK, 1, 1);
@@ -88,7 +88,7 @@ TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
 
 TEST(a_new_directory_does_not_excuse_a_new_address)
 {
-    restart_with_another_directory(4711);
+    restart_in_new_directory(4711);
     ck_assert_ptr_nonnull(strstr(s.trace, "server01: the server's fencing token is not found"));
     fixture_end(&s);
 }
@@ -108,12 +108,11 @@ TEST(node_that_cannot_store_its_token_is_the_last_choice)
         &(struct group_event){.kind = GROUP_EV_VERDICT,
                               .u.verdict = {.node = 0, .healthy = GROUP_NO, .why = "smtp failed"}},
         NULL);
-    ck_assert_int_eq(
-        group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 could not store its fencing token, so server03 is preferred");
     report_token(2, GROUP_UNKNOWN, 1, 0);
-    ck_assert_int_eq(group_check_node_may_take_over(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
     fixture_end(&s);
 }
 
@@ -327,8 +326,8 @@ TEST_EACH(a_new_boot_clears_a_node_only_if_it_still_has_its_token, 2)
     fixture_power_off(&s, 0);
     s.node[0].up = true;
     fixture_advance(&s, 5000);
-    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[0]));
+    ck_assert(!group_node_is_clear(&s.group->node[0]));
     report_token(0, GROUP_OK, 0, _i);
-    ck_assert_int_eq(group_is_node_confirmed_stopped(&s.group->node[0]), _i);
+    ck_assert_int_eq(group_node_is_clear(&s.group->node[0]), _i);
     fixture_end(&s);
 }

@@ -250,7 +250,7 @@ TEST_EACH(only_a_service_that_dies_within_a_minute_of_a_move_has_failed_to_start
     ck_assert_int_eq(get_node(0)->start_fails, _i == 0);
 }
 
-static int64_t measure_ms_until_fence(void)
+static int64_t measure_fence_delay(void)
 {
     int64_t began_ms = s.now_ms;
 
@@ -265,9 +265,9 @@ TEST_EACH(fence_backoff_doubles_until_the_fence_works_or_an_operator_resumes, 2)
     s.node[0].up = false;
     s.node[0].fence_outcome = s.node[1].fence_outcome = GROUP_FAIL;
     fail_over(1);
-    measure_ms_until_fence();
-    ck_assert_int_eq(measure_ms_until_fence() / 1000, 60);
-    ck_assert_int_eq(measure_ms_until_fence() / 1000, 120);
+    measure_fence_delay();
+    ck_assert_int_eq(measure_fence_delay() / 1000, 60);
+    ck_assert_int_eq(measure_fence_delay() / 1000, 120);
     if (_i == 0) {
         fixture_advance(&s, 5000);
         run_command(GROUP_CMD_RESUME, GROUP_NOBODY);
@@ -279,8 +279,8 @@ TEST_EACH(fence_backoff_doubles_until_the_fence_works_or_an_operator_resumes, 2)
         fixture_advance(&s, 5000);
         fail_over(0);
     }
-    ck_assert_int_lt(measure_ms_until_fence(), 1000);
-    ck_assert_int_eq(measure_ms_until_fence() / 1000, 60);
+    ck_assert_int_lt(measure_fence_delay(), 1000);
+    ck_assert_int_eq(measure_fence_delay() / 1000, 60);
 }
 
 TEST_EACH(any_answer_of_a_node_delays_its_fence, 2)
@@ -290,12 +290,12 @@ TEST_EACH(any_answer_of_a_node_delays_its_fence, 2)
     s.node[0].up = false;
     fixture_advance(&s, 4000);
     if (_i == 0) {
-        group_record_node_response(s.group, 0, s.now_ms);
+        group_record_response(s.group, 0, s.now_ms);
     } else {
         fixture_report_probe(&s, 0, 0, GROUP_OK, 1);
     }
     fail_over(1);
-    ck_assert_int_eq(measure_ms_until_fence(), 3000 + s.step_ms);
+    ck_assert_int_eq(measure_fence_delay(), 3000 + s.step_ms);
 }
 
 TEST(resume_retries_a_failed_stop_at_once)
@@ -332,7 +332,7 @@ static enum baton_err begin_maintenance_until(int64_t wall_ms)
     return fixture_send_event(&s, &ev, &error);
 }
 
-static void restart_and_advance_clock(int64_t ms, bool restart)
+static void let_time_pass(int64_t ms, bool restart)
 {
     if (restart) {
         fixture_boot(&s);
@@ -345,7 +345,7 @@ TEST_EACH(maintenance_ends_on_time_or_causes_reminders_if_it_has_no_end, 2)
     ck_assert_int_eq(begin_maintenance_until(1), BATON_INVALID);
     begin_maintenance_until(s.now_ms + HOUR_MS);
     begin_maintenance_until(s.now_ms + 5 * HOUR_MS);
-    restart_and_advance_clock(5 * HOUR_MS - 50, _i);
+    let_time_pass(5 * HOUR_MS - 50, _i);
     ck_assert_str_ne(get_node(1)->maintenance, "");
     advance_clock(50);
     ck_traced("[maintenance-end] server02");
@@ -353,13 +353,13 @@ TEST_EACH(maintenance_ends_on_time_or_causes_reminders_if_it_has_no_end, 2)
 
     begin_maintenance_until(0);
     advance_clock(HOUR_MS);
-    restart_and_advance_clock(3 * HOUR_MS - 50, _i);
-    ck_assert(!group_is_open_ended_maintenance_too_long(get_node(1), s.now_ms));
+    let_time_pass(3 * HOUR_MS - 50, _i);
+    ck_assert(!group_is_maintenance_overlong(get_node(1), s.now_ms));
     for (int i = 0; i < 2; i++) {
         ck_assert_int_eq(fixture_count_in_trace(&s, "[maintenance-reminder]"), i);
         advance_clock(50);
         ck_assert_int_eq(fixture_count_in_trace(&s, "[maintenance-reminder]"), i + 1);
-        restart_and_advance_clock(GROUP_DAY_MS - 50, _i);
+        let_time_pass(GROUP_DAY_MS - 50, _i);
     }
 }
 

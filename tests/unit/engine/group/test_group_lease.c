@@ -91,7 +91,7 @@ static void start_group(int owner)
 }
 
 /* Advances time until a step of this kind runs. Returns the elapsed time. */
-static int64_t measure_ms_until_step(enum group_step_kind kind)
+static int64_t measure_step_delay(enum group_step_kind kind)
 {
     int64_t began_ms = s.now_ms;
 
@@ -125,7 +125,7 @@ TEST_EACH(free_lease_is_left_to_a_better_node_first_unless_that_is_unavailable, 
     better.blocked = _i == 2 ? GROUP_BLOCKED_JOURNAL : GROUP_BLOCKED_NONE;
     report_peer(0, _i == 3 ? NULL : &better);
     report_store_state(1, GROUP_NOBODY);
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
     fixture_advance(&s, 1000);
     fixture_expect_steps(&s, "grant 2, start mail 2, start address 2");
     ck_traced("[completed] failover to server02");
@@ -140,8 +140,8 @@ TEST(a_peer_that_may_run_blocks_a_start_until_its_lease_runs_out)
     fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "");
     report_peer(2, NULL);
-    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
+    ck_assert(group_node_is_clear(&s.group->node[2]));
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_GRANT), CANDIDATE_MS);
 }
 
 TEST_EACH(failed_grant_is_retried_after_a_backoff_or_a_change_in_the_store, 3)
@@ -149,14 +149,14 @@ TEST_EACH(failed_grant_is_retried_after_a_backoff_or_a_change_in_the_store, 3)
     start_group(0);
     s.store_outcome = _i == 0 ? GROUP_FAIL : GROUP_UNKNOWN;
     report_store_state(1, GROUP_NOBODY);
-    measure_ms_until_step(GROUP_STEP_GRANT);
+    measure_step_delay(GROUP_STEP_GRANT);
     fixture_advance(&s, 100);
     ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
     ck_contains(error.text, "s: the store's answer");
     if (_i == 2) {
         report_store_state(1, GROUP_NOBODY);
     }
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), _i == 0 ? 10000 : _i == 1 ? 2000 : 0);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_GRANT), _i == 0 ? 10000 : _i == 1 ? 2000 : 0);
 }
 
 TEST_EACH(after_a_restart_a_forgotten_consent_is_waited_out_unless_the_group_is_new, 2)
@@ -164,7 +164,7 @@ TEST_EACH(after_a_restart_a_forgotten_consent_is_waited_out_unless_the_group_is_
     s.setup.forgot_ms = 40000;
     restart_group(_i, GROUP_NOBODY);
     ck_assert_int_eq(
-        measure_ms_until_step(GROUP_STEP_GRANT),
+        measure_step_delay(GROUP_STEP_GRANT),
         CANDIDATE_MS + (_i == 1 ? 40000 : s.rules.settle_ms + CANDIDATE_MS));
 }
 
@@ -244,11 +244,11 @@ TEST(failed_stop_keeps_the_lease_and_is_retried_at_once_if_the_lease_is_lost)
     s.node[SELF].stop_fails = true;
     run_command(GROUP_CMD_FAILOVER, 0);
     fixture_advance(&s, 5000);
-    ck_assert(s.group->owner == SELF && !group_should_let_lease_expire(s.group));
+    ck_assert(s.group->owner == SELF && !group_should_drop_lease(s.group));
     fixture_set_health(&s, SELF, GROUP_NO, "slow");
     report_lease(0, false);
     ck_traced("server02 Degraded → Degraded: the etcd lease has expired");
-    ck_assert_int_le(measure_ms_until_step(GROUP_STEP_STOP), 50);
+    ck_assert_int_le(measure_step_delay(GROUP_STEP_STOP), 50);
 }
 
 TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_node_can_serve, 3)
@@ -263,7 +263,7 @@ TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_n
     fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_KILL));
     fixture_advance(&s, 300);
     ck_assert_int_eq(s.group->owner, _i == 1 ? GROUP_NOBODY : SELF);
-    ck_assert(!group_should_let_lease_expire(s.group));
+    ck_assert(!group_should_drop_lease(s.group));
 }
 
 TEST(lease_renewed_after_the_stop_is_used_again)
@@ -316,8 +316,7 @@ TEST(backoff_doubles_for_a_target_that_refuses_the_move)
     for (int i = 0; i < 2; i++) {
         fixture_run_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
         fixture_advance(&s, 100);
-        ck_assert_int_eq(
-            group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+        ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
         ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
     }
     run_command(GROUP_CMD_FAILOVER, GROUP_NOBODY);
@@ -332,7 +331,7 @@ TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
     fixture_advance(&s, 2000);
     ck_contains(s.steps, "grant 1, start mail 2, start address 2");
     fixture_set_health(&s, SELF, GROUP_NO, "slow");
-    ck_assert_int_eq(group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
 }
 
 TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
@@ -340,18 +339,18 @@ TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
     start_group(SELF);
     s.store_outcome = GROUP_UNKNOWN;
     run_command(GROUP_CMD_FAILOVER, 0);
-    measure_ms_until_step(GROUP_STEP_GRANT);
+    measure_step_delay(GROUP_STEP_GRANT);
     s.steps[0] = s.rows[0] = '\0';
     if (_i == 1) {
         restart_group(1, SELF);
     }
-    measure_ms_until_step(GROUP_STEP_RELEASE);
+    measure_step_delay(GROUP_STEP_RELEASE);
     fixture_advance(&s, 100);
     s.store_outcome = GROUP_OK;
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_RELEASE), 2000);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_RELEASE), 2000);
     fixture_advance(&s, 100);
     report_store_state(1, SELF); /* a late snapshot */
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_GRANT), CANDIDATE_MS);
     fixture_expect_steps(&s, "release 2, release 2, grant 2");
     ck_assert_str_eq(s.rows, " 14 14 80");
 }
@@ -363,7 +362,7 @@ TEST(the_lease_of_a_dead_service_is_not_passed_on_before_the_move_is_in_the_jour
     fixture_check_status(&s, SELF);
     s.write_ms = 2000;
     run_command(GROUP_CMD_FAILOVER, 0);
-    measure_ms_until_step(GROUP_STEP_GRANT);
+    measure_step_delay(GROUP_STEP_GRANT);
     ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_FAILOVER);
 }
 
@@ -458,11 +457,10 @@ TEST_EACH(possibly_owned_service_keeps_running_while_waiting_for_the_store, 3)
     fixture_check_status(&s, SELF);
     ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
     ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
-    ck_assert_int_eq(
-        group_check_node_may_take_over(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_contains(error.text, "etcd has not answered yet");
     report_lease(0, false);
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
 }
 
 TEST_EACH(
@@ -504,7 +502,7 @@ TEST(when_the_store_has_raised_its_epoch_the_better_node_goes_first)
     fixture_advance(&s, 20000);
     ck_assert_int_eq(group_can_take_over(s.group, NULL), GROUP_NO);
     report_store_state(5, GROUP_NOBODY);
-    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
+    ck_assert_int_eq(measure_step_delay(GROUP_STEP_GRANT), CANDIDATE_MS);
 }
 
 TEST(a_lost_lease_is_no_reason_for_a_stop_once_the_node_was_clear)
@@ -617,14 +615,14 @@ TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
     start_group(0);
     member.belief_scope = s.group->node[SELF].belief_scope;
     report_peer(2, &member);
-    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
+    ck_assert(group_node_is_clear(&s.group->node[2]));
     longer = s.rules;
     add_resource(&longer);
     ck_assert_int_eq(group_set_rules(s.group, &longer, NULL), BATON_OK);
-    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[2]));
-    ck_assert(!group_is_node_confirmed_stopped(&s.group->node[SELF]));
+    ck_assert(!group_node_is_clear(&s.group->node[2]));
+    ck_assert(!group_node_is_clear(&s.group->node[SELF]));
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
-    ck_assert(group_is_node_confirmed_stopped(&s.group->node[2]));
+    ck_assert(group_node_is_clear(&s.group->node[2]));
 }
 
 TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)

@@ -51,7 +51,7 @@ static bool step_until(int64_t until_ms)
 {
     bool more;
 
-    if (run_simulate_next_event(run, until_ms, &more, &error) != BATON_OK) {
+    if (run_next_event(run, until_ms, &more, &error) != BATON_OK) {
         ck_abort_msg("%s", error.text);
     }
     return more;
@@ -61,7 +61,7 @@ static void run_until_ms(int64_t ms)
 {
     while (step_until(ms)) {
     }
-    ck_assert_int_eq(run_get_simulator(run)->count.split_brain_blamed_ms, 0);
+    ck_assert_int_eq(run_get_sim(run)->count.split_brain_blamed_ms, 0);
 }
 
 #define until(condition)                                                                           \
@@ -70,7 +70,7 @@ static void run_until_ms(int64_t ms)
 
 static struct controller *get_controller(int node)
 {
-    return run_get_daemon_controller(run, node);
+    return run_get_controller(run, node);
 }
 
 static struct group *group_of(int node)
@@ -85,7 +85,7 @@ static int64_t now_ms(void)
 
 static bool is_serving(int node)
 {
-    return sim_is_node_serving(run_get_simulator(run), node);
+    return sim_is_node_serving(run_get_sim(run), node);
 }
 
 /* Returns true if the batond of `node` logged a timeline entry that contains `part`. */
@@ -93,7 +93,7 @@ static bool has_logged(int node, const char *part)
 {
     const struct run_entry *entry;
 
-    for (int i = run_get_timeline_entries(run, &entry); i-- > 0;) {
+    for (int i = run_get_entries(run, &entry); i-- > 0;) {
         if (entry[i].peer == node && strstr(entry[i].text, part) != NULL) {
             return true;
         }
@@ -105,7 +105,7 @@ static void print_timeline(void)
 {
     const struct run_entry *entry;
 
-    for (int i = 0, n = run_get_timeline_entries(run, &entry); i < n; i++) {
+    for (int i = 0, n = run_get_entries(run, &entry); i < n; i++) {
         printf("%6lld %d %s\n", (long long)entry[i].at_ms, entry[i].peer + 1, entry[i].text);
     }
     fflush(stdout);
@@ -136,16 +136,14 @@ static void start_with_server02_active(void)
 static void run_until_grant_requested(void)
 {
     start_with_server01_active("at(21, crash 'server01')");
-    until(
-        grant_step_is_changing_owner(get_controller(1)) &&
-        !get_controller(1)->keeper->grant.arming);
+    until(grant_is_pending(get_controller(1)) && !get_controller(1)->keeper->grant.arming);
 }
 
 /* Runs until server01 has requested the store to pass the lease on, and awaits the response. */
 static void run_until_pass_requested(void)
 {
     start_with_server01_active("at(21, failover { to = 'server02' })");
-    until(grant_step_is_changing_owner(get_controller(0)));
+    until(grant_is_pending(get_controller(0)));
 }
 
 /* ---- Events fed directly into a group ---- */
@@ -153,7 +151,7 @@ static void run_until_pass_requested(void)
 static enum baton_err feed_event(int node, struct group_event event)
 {
     event.now_ms = now_ms();
-    return controller_pass_event_to_group(get_controller(node), &event, &error);
+    return controller_dispatch(get_controller(node), &event, &error);
 }
 
 static enum baton_err run_command(int by, enum group_command command, int node)
@@ -218,7 +216,7 @@ static void complete_grant(int node, enum group_outcome outcome)
 
 static void set_guardians_enabled(bool work)
 {
-    run_get_simulator(run)->inside->setup.guardian = work;
+    run_get_sim(run)->inside->setup.guardian = work;
 }
 
 static bool is_routed_to(int node)
@@ -330,7 +328,7 @@ TEST(lease_of_an_unknown_node_is_not_taken)
     start_with_server01_active("");
     feed_store_snapshot(1, 2, GROUP_UNKNOWN_OWNER, false);
     ck_refused(
-        group_check_node_may_take_over(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_takeover(group_of(1), 1, FSM_PROMOTE, &error),
         "the group is owned by a node that is not in this configuration: its own batond decides");
 }
 
@@ -351,13 +349,12 @@ TEST(command_for_another_batond_is_refused_with_its_name)
 {
     start_with_server02_active();
     ck_refused(
-        group_check_node_may_take_over(group_of(0), 0, FSM_RECLAIM, &error),
+        group_check_takeover(group_of(0), 0, FSM_RECLAIM, &error),
         "server02 owns the group: its own");
     ck_refused(
         run_command(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
     ck_refused(
-        group_check_remediation_allowed(group_of(0), 1, 0, &error),
-        "server02 is managed by its own");
+        group_check_remediation(group_of(0), 1, 0, &error), "server02 is managed by its own");
     ck_refused(
         run_command(0, GROUP_CMD_MAINTENANCE, 1),
         "managed by its own batond: run the command there");
@@ -372,7 +369,7 @@ TEST(operator_move_from_an_unhealthy_owner_is_not_a_failover)
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_assert_int_eq(run_command(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    ck_assert_int_eq(group_get_move_kind_to_store_in_etcd(group_of(0)), GROUP_MOVE_MANUAL);
+    ck_assert_int_eq(group_grant_move_kind(group_of(0)), GROUP_MOVE_MANUAL);
 }
 
 TEST(lease_is_not_passed_on_while_the_store_is_unreachable)
@@ -390,7 +387,7 @@ TEST(alarm_sent_to_the_wrong_peer_is_answered_with_advice)
 
     start_with_server01_active("");
     group_of(1)->rules.alert_failover = true;
-    controller_handle_external_alarm(get_controller(1), &alert, &answer);
+    controller_handle_alert(get_controller(1), &alert, &answer);
     ck_assert_msg(
         strstr(answer.text, "send alarms to the batond of every node"), "%s", answer.text);
 }
@@ -457,7 +454,7 @@ TEST(probe_results_of_a_peer_are_shown)
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_refused(
-        group_check_node_may_take_over(group_of(0), 1, FSM_PROMOTE, &error),
+        group_check_takeover(group_of(0), 1, FSM_PROMOTE, &error),
         "server02 is skipped as a target");
 }
 
@@ -480,7 +477,7 @@ TEST(consent_delays_taking_a_free_lease)
     ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
     run_until_ms(35500);
     ck_refused(
-        group_check_node_may_take_over(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_takeover(group_of(1), 1, FSM_PROMOTE, &error),
         "server02 waits 1 s more, because another node may still own the group");
     run_until_ms(38500);
     ck_assert(is_serving(1));
@@ -598,7 +595,7 @@ TEST(ownership_taken_meanwhile_is_neither_requested_nor_released)
 {
     run_until_grant_requested();
     group_of(1)->peers->owner = 0;
-    ck_assert_ptr_nonnull(peer_check_lease_before_step(group_of(1)));
+    ck_assert_ptr_nonnull(peer_begin_step(group_of(1)));
     run_until_pass_requested();
     group_of(0)->owner = GROUP_NOBODY;
     complete_grant(0, GROUP_UNKNOWN);
@@ -615,7 +612,7 @@ TEST(grant_is_not_requested_after_the_lease_or_ownership_is_lost)
     ck_logged(1, "step skipped: the owner or the etcd lease has changed");
     run_until_pass_requested();
     group_of(0)->peers->mine = false;
-    ck_assert_ptr_nonnull(peer_check_lease_before_step(group_of(0)));
+    ck_assert_ptr_nonnull(peer_begin_step(group_of(0)));
 }
 
 TEST(owner_stays_if_the_store_refuses_to_pass_the_lease_on)
@@ -631,7 +628,7 @@ TEST(grant_without_a_response_times_out)
 
     run_until_pass_requested();
     c = get_controller(0);
-    world_cancel_io_request(c->world, c->keeper->grant.step->request);
+    world_cancel(c->world, c->keeper->grant.step->request);
     run_until_ms(now_ms() + group_of(0)->rules.status_deadline_ms + 1000);
     ck_logged(0, "cancelled: grant on server02: timed out after ");
     ck_assert(is_serving(1));
@@ -679,7 +676,7 @@ TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
         group_of(1)->operation.step.status == GROUP_STEP_RECORDING);
     group_of(1)->now_ms = group_of(1)->peers->stop_at_ms;
     group_of(1)->recorded_seq = group_of(1)->operation.step.record_seq;
-    ck_assert(step_begin_run_or_time_out_if_due(group_of(1), &fx));
+    ck_assert(step_advance(group_of(1), &fx));
     ck_assert_str_eq(
         fx.effect[0].u.record.text, "start skipped: the etcd lease could not be renewed");
 }
@@ -688,17 +685,17 @@ TEST(owner_whose_journal_hangs_gives_up_a_dead_service)
 {
     start_with_server01_active(
         "at(21, bring_down('server01', 'address'), crash_service 'server01')");
-    run_get_simulator(run)->record_ms = GROUP_DAY_MS;
+    run_get_sim(run)->record_ms = GROUP_DAY_MS;
     run_until_ms(49000);
-    ck_assert(!group_should_let_lease_expire(group_of(0)));
-    until(group_should_let_lease_expire(group_of(0)));
+    ck_assert(!group_should_drop_lease(group_of(0)));
+    until(group_should_drop_lease(group_of(0)));
     ck_logged(
         0, "does not own the group any more: the service is down, and the node can't hand it over");
     /* The lease may expire only once the node is seen stopped: a guardian whose stop reports
      * success keeps feeding the watchdog. */
     group_of(0)->peers->watchdog = true;
     group_of(0)->node[0].belief = GROUP_MAY_RUN;
-    ck_assert(!group_should_let_lease_expire(group_of(0)));
+    ck_assert(!group_should_drop_lease(group_of(0)));
 }
 
 TEST(frozen_group_still_stops_before_its_lease_expires)
@@ -718,7 +715,7 @@ TEST(step_on_the_node_of_another_peer_breaks_an_invariant)
         .count = 1, .effect[0] = {GROUP_DO_RUN, .u.run = {.kind = GROUP_STEP_STOP, .node = 1}}};
 
     start_with_server01_active("");
-    freeze_group_if_invariant_broken(group_of(0), &fx, 0);
+    group_check_invariants(group_of(0), &fx, 0);
     ck_assert_ptr_nonnull(strstr(
         group_of(0)->blocked_why,
         "batond must not run a step on a node that another batond manages"));

@@ -47,16 +47,15 @@ static void abort_with_trace(const char *what)
 
     fixture_trace(
         &s, "active node %s, blocked %s, paused %d, move %s, row %d\n",
-        group_node_name(g, g->owner), group_blocked_reason_name(g->blocked), g->paused,
+        group_node_name(g, g->owner), group_blocked_name(g->blocked), g->paused,
         group_move_kind_name(g->move.kind), group_current_decision(g)->id);
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
         fixture_trace(
             &s, "%s %s: serves %d, seen %s %d times, healthy %s, clear %d\n", n->name,
-            fsm_state_name(n->state), fixture_is_running(&s, i),
-            group_yes_no_unsure_name(n->running), n->status_run,
-            group_yes_no_unsure_name(n->healthy), group_is_node_confirmed_stopped(n));
+            fsm_state_name(n->state), fixture_is_running(&s, i), group_answer_name(n->running),
+            n->status_run, group_answer_name(n->healthy), group_node_is_clear(n));
     }
     puts(s.trace); /* the trace is too long for a Check message */
     fflush(stdout);
@@ -207,7 +206,7 @@ static void change_service_manually(int node)
     }
 }
 
-static void report_random_probe_result(int node)
+static void report_random_probe(int node)
 {
     int probe = random_below(s.rules.n_probes);
     enum group_outcome outcome = (enum group_outcome)random_below(3);
@@ -278,7 +277,7 @@ static void apply_random_action(void)
     } else if (what < 34) {
         change_service_manually(node);
     } else if (what < 40) {
-        report_random_probe_result(node);
+        report_random_probe(node);
     } else if (what < 53) {
         fixture_set_health(&s, node, verdicts[random_below(4)], "a verdict");
     } else if (what < 68) {
@@ -339,7 +338,7 @@ static void intervene_as_operator(void)
     }
 }
 
-static void propose_failover_if_needed(void)
+static void act_as_policy(void)
 {
     const struct group *g = s.group;
     int i;
@@ -391,7 +390,7 @@ static void assert_recovery(void)
         }
         pass_probes();
         intervene_as_operator();
-        propose_failover_if_needed();
+        act_as_policy();
     }
     abort_with_trace(
         "all faults are removed, but the group did not settle on exactly one serving node");

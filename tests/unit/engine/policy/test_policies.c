@@ -44,11 +44,11 @@ static struct policy *load_text(const char *name, const char *text, struct baton
         .file = name,
         .text = text,
         .len = strlen(text),
-        .add_globals = rewriter_register_lua_functions,
+        .add_globals = rewriter_register,
         .read = modules_read};
     struct policy *policy = NULL;
 
-    policy_new(&source, &site, NULL, sim_daemon_io_interface(sim, SIM_CONTROLLER), &policy, error);
+    policy_new(&source, &site, NULL, sim_daemon_world(sim, SIM_CONTROLLER), &policy, error);
     return policy;
 }
 
@@ -83,14 +83,14 @@ static void set_resource_up(int node, const char *resource, bool is_up)
     if (strcmp(resource, "share") == 0) {
         at->share = is_up ? SIM_SHARE_OK : SIM_SHARE_GONE;
     } else if (!found) {
-        sim_node_find_or_add_resource(at, resource)->up = is_up;
+        sim_node_ensure_resource(at, resource)->up = is_up;
     }
-    sim_recompute_availability(sim);
+    sim_refresh_availability(sim);
 }
 
 static bool is_up(int node, const char *resource)
 {
-    return sim_node_find_or_add_resource(&sim->node[node], resource)->up;
+    return sim_node_ensure_resource(&sim->node[node], resource)->up;
 }
 
 static void inject_fault(enum sim_fault_kind kind, int node)
@@ -138,7 +138,7 @@ static void set_param(const char *name, const char *value)
  * Standby. */
 static void start_controller(const char *name)
 {
-    struct controller_setup setup = {.world = sim_daemon_io_interface(sim, SIM_CONTROLLER)};
+    struct controller_setup setup = {.world = sim_daemon_world(sim, SIM_CONTROLLER)};
     struct baton_error error = {BATON_OK, ""};
 
     setup.memory = (struct group_memory){.owner = GROUP_NOBODY};
@@ -182,7 +182,7 @@ static void assert_owner(int node)
 static void assert_verdict_reason(const char *part)
 {
     struct controller_verdict why[16];
-    int n = controller_get_failover_verdicts(controller, why, 16);
+    int n = controller_get_verdicts(controller, why, 16);
     bool found = false;
 
     for (int i = 0; i < n; i++) {
@@ -233,12 +233,10 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
 
     set_up();
     start_postfix_hot_standby();
-    before = policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries;
+    before = policy_get_usage(controller_policy(controller)).entries;
     sim_run_until(sim, 120000);
-    ck_assert_int_gt(
-        policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries - before, 140);
-    ck_assert_int_lt(
-        policy_get_lua_memory_and_cpu_usage(controller_policy(controller)).entries - before, 210);
+    ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 140);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 210);
     tear_down();
 }
 
@@ -563,8 +561,8 @@ TEST_EACH(no_policy_has_an_ssh_probe_in_peer_mode, 3)
     site.self = "server01";
     policy = load_shipped_policy(shipped[_i], &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
-    for (int i = 0; i < policy_get_parsed_definition(policy)->rules.n_probes; i++) {
-        ck_assert_str_ne(policy_get_parsed_definition(policy)->rules.probe[i].name, "ssh");
+    for (int i = 0; i < policy_definition(policy)->rules.n_probes; i++) {
+        ck_assert_str_ne(policy_definition(policy)->rules.probe[i].name, "ssh");
     }
     policy_free(policy);
     tear_down();

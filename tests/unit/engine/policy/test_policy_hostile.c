@@ -203,7 +203,7 @@ TEST(a_name_for_the_simulator_outlives_its_table)
                                "for i = 1, 900 do local more = s .. i end return true end"));
     ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_ptr_nonnull(
-        strstr(policy_get_parsed_definition(fake_policy)->resource[0].sim_name, "service:db"));
+        strstr(policy_definition(fake_policy)->resource[0].sim_name, "service:db"));
 }
 
 TEST(endless_branching_hits_a_limit)
@@ -316,7 +316,7 @@ TEST(tasks_end_under_a_tight_memory_cap)
     size_t loaded;
 
     fake_load(text);
-    loaded = policy_get_lua_memory_and_cpu_usage(fake_policy).memory;
+    loaded = policy_get_usage(fake_policy).memory;
     group = fake_group;
     policy_free(fake_policy);
     fake_policy = NULL;
@@ -334,7 +334,7 @@ TEST(tasks_end_under_a_tight_memory_cap)
             ck_assert_int_eq(end.count, 1);
             ck_assert(end.result.outcome == GROUP_OK || end.result.broken);
         }
-        ck_assert_int_eq(policy_get_lua_memory_and_cpu_usage(fake_policy).tasks, 0);
+        ck_assert_int_eq(policy_get_usage(fake_policy).tasks, 0);
         policy_free(fake_policy);
         fake_policy = NULL;
     }

@@ -58,7 +58,7 @@ static int lint_file(const char *path)
         .file = path,
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_get_noop_io_interface(),
+        .world = loader_stub_world(),
     };
     struct baton_error error = {0};
     struct policy *policy = NULL;
@@ -240,8 +240,7 @@ TEST(an_expression_without_return_does_not_load_and_says_why)
     struct policy *policy;
 
     ck_assert_int_ne(
-        policy_new(&source, &site, NULL, loader_get_noop_io_interface(), &policy, &error),
-        BATON_OK);
+        policy_new(&source, &site, NULL, loader_stub_world(), &policy, &error), BATON_OK);
     ck_assert_msg(strstr(error.text, "a.lua:2: ") == error.text, "%s", error.text);
     ck_assert_msg(strstr(error.text, "a return is missing") != NULL, "%s", error.text);
 }

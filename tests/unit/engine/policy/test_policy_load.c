@@ -34,7 +34,7 @@ TEST(policy_table_is_parsed)
               "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
               "  fence = { stop }, settle = 0, "
               "status_fall = 1 }");
-    table = policy_get_parsed_definition(fake_policy);
+    table = policy_definition(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);
     ck_assert_str_eq(table->rules.probe[0].name, "far");
     ck_assert_str_eq(table->rules.probe[1].name, "own");
@@ -44,13 +44,13 @@ TEST(policy_table_is_parsed)
     ck_assert_int_eq(table->rules.probe[2].on, GROUP_ON_OWNER);
     ck_assert_int_eq(table->probe[2].timeout_ms, 500);
     ck_assert(!table->probe[2].scripted);
-    request = policy_get_probe_request(fake_policy, 0, 1);
+    request = policy_probe_request(fake_policy, 0, 1);
     ck_assert_str_eq(request.u.tcp.host, "10.9.0.100");
-    request = policy_get_probe_request(fake_policy, 2, 1);
+    request = policy_probe_request(fake_policy, 2, 1);
     ck_assert_int_eq(request.u.mail.port, 25);
     ck_assert_int_eq(request.timeout_ms, 500);
     ck_assert_str_eq(request.u.mail.host, "fd00::12");
-    request = policy_get_probe_request(fake_policy, 3, 1);
+    request = policy_probe_request(fake_policy, 3, 1);
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
     ck_assert_int_eq(table->status_every_ms, 4000);
     ck_assert_int_eq(table->rules.status_deadline_ms, 2000);
@@ -76,17 +76,17 @@ TEST(tripwire_watches_a_process_locally_and_a_connection_remotely)
     fake_load(fake_make_policy("probes = { smtp = probe.smtp { tripwire = '/run/x.pid' },\n"
                                "  cmd = probe.exec { command = { 'x' }, query = 'x.up', tripwire = "
                                "'/run/x.pid' } }"));
-    ck_assert(!policy_build_service_exit_watch(fake_policy, 0, 0, &wire));
-    ck_assert(policy_build_service_exit_watch(fake_policy, 0, 1, &wire));
+    ck_assert(!policy_tripwire_request(fake_policy, 0, 0, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 0, 1, &wire));
     ck_assert_int_eq(wire.kind, WORLD_PROCESS);
     ck_assert_str_eq(wire.u.process.pid_file, "/run/x.pid");
     ck_assert_str_eq(wire.u.process.query, "x.up");
-    ck_assert(policy_build_service_exit_watch(fake_policy, 1, 0, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 1, 0, &wire));
     ck_assert_int_eq(wire.kind, WORLD_TCP);
     ck_assert(wire.u.tcp.stay_connected && wire.u.tcp.port == 25);
     ck_assert_pstr_eq(wire.u.tcp.expect, "220");
     ck_assert_str_eq(wire.u.tcp.host, "10.9.0.11");
-    ck_assert(policy_build_service_exit_watch(fake_policy, 1, 1, &wire));
+    ck_assert(policy_tripwire_request(fake_policy, 1, 1, &wire));
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
 }
 
@@ -96,7 +96,7 @@ TEST(digest_changes_with_the_policy_text)
     uint64_t digest;
 
     fake_load(fake_make_policy(keys));
-    ck_assert_int_eq(policy_get_top_level_table_line(fake_policy), 2);
+    ck_assert_int_eq(policy_definition_line(fake_policy), 2);
     digest = policy_digest(fake_policy);
     fake_stop();
     fake_start();

@@ -15,7 +15,7 @@
 #define PIECE_MAX   6                 /* bytes */
 #define ROUNDS_MAX  40                /* iterations of one gmatch */
 
-static struct policy policy; /* has only the fields that limits_charge_instructions needs */
+static struct policy policy; /* has only the fields that limits_charge needs */
 static struct world world;
 static lua_State *L;
 
@@ -43,7 +43,7 @@ static void open_state(void)
     ck_assert_int_eq(
         luaL_dostring(L, "stock = {} for k, v in pairs(string) do stock[k] = v end"), LUA_OK);
     lua_getglobal(L, "string");
-    string_match_register_functions(L);
+    string_match_install(L);
     lua_pop(L, 1);
 }
 
@@ -285,7 +285,7 @@ static int random_below(int n)
     return (int)(random() % n);
 }
 
-static size_t fill_with_random_pieces(char *text, const struct piece *from, int n_from, int n)
+static size_t fill_randomly(char *text, const struct piece *from, int n_from, int n)
 {
     size_t len = 0;
 
@@ -304,11 +304,10 @@ static struct match_trial generate_trial(void)
     struct match_trial trial = {.replace_by = types[random_below(COUNT(types))]};
 
     trial.subject_len =
-        fill_with_random_pieces(trial.subject, bytes, COUNT(bytes), random_below(SUBJECT_MAX + 1));
-    trial.pattern_len = fill_with_random_pieces(
-        trial.pattern, pieces, COUNT(pieces), random_below(PATTERN_MAX + 1));
-    trial.replacement_len =
-        fill_with_random_pieces(trial.replacement, words, COUNT(words), random_below(5));
+        fill_randomly(trial.subject, bytes, COUNT(bytes), random_below(SUBJECT_MAX + 1));
+    trial.pattern_len =
+        fill_randomly(trial.pattern, pieces, COUNT(pieces), random_below(PATTERN_MAX + 1));
+    trial.replacement_len = fill_randomly(trial.replacement, words, COUNT(words), random_below(5));
     trial.init = random_below(4) > 0 ? 1 : random_below(2 * SUBJECT_MAX) - SUBJECT_MAX;
     trial.max = random_below(4) > 0 ? SUBJECT_MAX + 1 : random_below(4) - 1;
     return trial;

@@ -11,7 +11,7 @@ static struct policy_verdict verdict;
 
 static int64_t count_lua_entries(void)
 {
-    return policy_get_lua_memory_and_cpu_usage(fake_policy).entries;
+    return policy_get_usage(fake_policy).entries;
 }
 
 /* Evaluates the health of `node` into `verdict`. Returns the number of entries into Lua. */
@@ -40,8 +40,8 @@ static int evaluate_remediation(int node)
     int64_t before = count_lua_entries();
 
     ck_assert_msg(
-        policy_evaluate_repair_condition(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK,
-        "%s", fake_error.text);
+        policy_evaluate_remediation(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
+        fake_error.text);
     return (int)(count_lua_entries() - before);
 }
 

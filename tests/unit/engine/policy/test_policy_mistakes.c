@@ -231,8 +231,7 @@ static void check_edited_policy(const char *old, const char *new)
     site.node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
     message[0] = '\0';
-    if (policy_new(&source, &site, NULL, loader_get_noop_io_interface(), &policy, &error) !=
-        BATON_OK) {
+    if (policy_new(&source, &site, NULL, loader_stub_world(), &policy, &error) != BATON_OK) {
         snprintf(message, sizeof message, "%s", error.text);
         return;
     }

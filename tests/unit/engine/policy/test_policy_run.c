@@ -128,7 +128,7 @@ TEST(remediation_is_proposed_with_its_reason)
                                "run = function() end } }"));
     fake_set_probe(0, 0, GROUP_FAIL, 3, "refused");
     ck_assert_int_eq(
-        policy_evaluate_repair_condition(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
+        policy_evaluate_remediation(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
 }
@@ -492,7 +492,7 @@ TEST(cancelled_task_never_calls_back)
     ck_assert_int_eq(fake_count_requests(), 0);
     fake_run_until(20000);
     ck_assert_int_eq(end.count, 0);
-    ck_assert_int_eq(policy_get_lua_memory_and_cpu_usage(fake_policy).tasks, 0);
+    ck_assert_int_eq(policy_get_usage(fake_policy).tasks, 0);
 }
 
 TEST(a_task_that_ended_at_once_can_be_cancelled)

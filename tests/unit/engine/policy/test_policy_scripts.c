@@ -301,8 +301,8 @@ TEST_EACH(hostile_script_ends_cleanly, read_scripts())
         "transitions = { { from = 'Standby', to = 'FailingOver', when = hostile } } }\n",
         s->body);
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);
-    setup.site = policy_get_group_config(fake_policy);
-    setup.rules = &policy_get_parsed_definition(fake_policy)->rules;
+    setup.site = policy_site(fake_policy);
+    setup.rules = &policy_definition(fake_policy)->rules;
     setup.memory.owner = GROUP_NOBODY;
     fake_group = group_new(&setup);
     policy_bind_group(fake_policy, fake_group);

@@ -26,7 +26,7 @@ static void tear_down(void)
 }
 
 /* Writes and loads a configuration that has this setting on line 4. */
-static void load_config_with_setting(const char *name, const char *value)
+static void load_setting(const char *name, const char *value)
 {
     FILE *out = fopen(file, "w");
     struct baton_error error = {0};
@@ -53,7 +53,7 @@ static const char *get_load_error(const struct site *site)
         .file = config->group[0].policy_file,
         .lua_directory = SOURCE_DIR "/lua",
         .site = site,
-        .world = loader_get_noop_io_interface(),
+        .world = loader_stub_world(),
     };
     struct policy *policy;
 
@@ -82,8 +82,8 @@ TEST_EACH(a_wrong_setting_is_reported_at_its_line, COUNT(wrong))
     char start[160];
     const char *text;
 
-    load_config_with_setting(wrong[_i].name, wrong[_i].value);
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    load_setting(wrong[_i].name, wrong[_i].value);
+    config_describe_group(config, &config->group[0], &site);
     text = get_load_error(&site);
     snprintf(start, sizeof start, "%s:4: set name=\"%s\": ", file, wrong[_i].name);
     ck_assert_msg(strstr(text, start) == text, "%s", text);
@@ -96,8 +96,8 @@ TEST(a_value_from_elsewhere_is_not_blamed_on_the_configuration)
     struct world_pair param[2];
     struct site site;
 
-    load_config_with_setting("every", "1");
-    config_describe_group_for_policy(config, &config->group[0], &site);
+    load_setting("every", "1");
+    config_describe_group(config, &config->group[0], &site);
     memcpy(param, site.param, sizeof param);
     param[1].value = "often"; /* as --set does */
     site.param = param;

@@ -175,13 +175,13 @@ TEST(run_returns_the_memo_for_its_undo)
     ck_assert(fake.last.acts);
     ck_assert_int_eq(run_task(POLICY_STEP_UNDO, step, 0).result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end_of_task.detail, "nil");
-    policy_pass_step_undo_data_to_lua(fake_policy, step, 0, "of server01", &fake_error);
-    policy_pass_step_undo_data_to_lua(fake_policy, step, 1, "of server02", &fake_error);
+    policy_set_undo_data(fake_policy, step, 0, "of server01", &fake_error);
+    policy_set_undo_data(fake_policy, step, 1, "of server02", &fake_error);
     ck_assert_int_eq(run_task(POLICY_STEP_UNDO, step, 0).result.outcome, GROUP_OK);
     ck_assert_int_eq(run_task(POLICY_STEP_UNDO, step, 1).result.outcome, GROUP_OK);
     step = POLICY_STEP_INDEX(POLICY_INIT, 2);
     ck_assert_int_eq(run_task(POLICY_STEP_RUN, step, 0).result.outcome, GROUP_OK);
-    policy_pass_step_undo_data_to_lua(fake_policy, step, 0, "mine", &fake_error);
+    policy_set_undo_data(fake_policy, step, 0, "mine", &fake_error);
     ck_assert_int_eq(run_task(POLICY_STEP_UNDO, step, 0).result.outcome, GROUP_OK);
 }
 

@@ -49,7 +49,7 @@ static void inject_fault(enum sim_fault_kind kind, int i, int other)
     ck_assert_msg(sim_inject_fault(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
-static uint64_t start_or_drop_request(
+static uint64_t start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct instance *one = (struct instance *)world;
@@ -60,12 +60,12 @@ static uint64_t start_or_drop_request(
         one->transfers_to_drop-- > 0) {
         instead.u.store.call = kv_call_new(KV_WATCH); /* a watch that never fires */
         kv_add(instead.u.store.call, KV_GET_ALL, 0, NULL, "nothing/");
-        uint64_t number = world_start_io_request(one->front.behind, &instead, done, arg);
+        uint64_t number = world_start(one->front.behind, &instead, done, arg);
 
         kv_call_unref(instead.u.store.call);
         return number;
     }
-    return world_start_io_request(one->front.behind, request, done, arg);
+    return world_start(one->front.behind, request, done, arg);
 }
 
 /* Asserts that no group runs on two instances. A suspended instance does not count. */
@@ -106,7 +106,7 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
 /* Makes instance `i` record a grant of group `g` to server02 with this epoch. */
 static void record_grant(int i, int g, int64_t epoch)
 {
-    struct world *world = controller_pool_io_interface(instance[i].pool);
+    struct world *world = pool_world(instance[i].pool);
     struct group_record one = {
         .kind = GROUP_REC_GRANT,
         .seq = ++instance[i].seq[g],
@@ -168,9 +168,9 @@ static void start_instance(int i)
         .arg = &instance[i],
     };
 
-    world_proxy_init(&instance[i].front, sim_daemon_io_interface(sim, SIM_NODE + i));
-    instance[i].front.ops.start = start_or_drop_request;
-    instance[i].pool = controller_pool_new(&setup);
+    world_proxy_init(&instance[i].front, sim_daemon_world(sim, SIM_NODE + i));
+    instance[i].front.ops.start = start_request;
+    instance[i].pool = pool_new(&setup);
 }
 
 static int count_groups(int i)
@@ -210,7 +210,7 @@ static void set_up(void)
 static void tear_down(void)
 {
     for (int i = 0; i < INSTANCES; i++) {
-        controller_pool_free(instance[i].pool);
+        pool_free(instance[i].pool);
     }
     sim_free(sim);
 }
@@ -236,7 +236,7 @@ TEST(single_controller_runs_all_groups)
     ck_assert_str_eq(pool_assigned_controller(instance[0].pool, "mail01"), "");
     run_for(100);
     ck_assert_int_eq(count_groups(0), GROUPS);
-    controller_pool_get_state(instance[0].pool, &state);
+    pool_get_state(instance[0].pool, &state);
     ck_assert_int_eq(state.n_here, GROUPS);
     ck_assert_int_eq(state.n_controllers, 1);
     ck_assert_str_eq(pool_assigned_controller(instance[0].pool, "mail01"), "control01");
@@ -250,12 +250,12 @@ TEST(controller_with_different_groups_is_reported)
     start_instance(0);
     start_instance(1);
     run_for(10000);
-    controller_pool_get_state(instance[0].pool, &state);
+    pool_get_state(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "");
     n_groups = GROUPS - 1;
     start_instance(2);
     run_for(10000);
-    controller_pool_get_state(instance[0].pool, &state);
+    pool_get_state(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "control03");
 }
 
@@ -268,18 +268,18 @@ TEST(new_groups_are_shared_out_and_no_old_one_moves)
     start_all_instances();
     memcpy(before, instance[0].runs, sizeof before);
     record_grant(0, (int)((bool *)memchr(before, 1, GROUPS) - before), 2); /* a write in flight */
-    controller_pool_add_groups(instance[0].pool, group, GROUPS);
+    pool_add_groups(instance[0].pool, group, GROUPS);
     run_for(10000);
-    controller_pool_get_state(instance[1].pool, &state);
+    pool_get_state(instance[1].pool, &state);
     ck_assert_str_eq(state.other, "control01");
     ck_assert_int_eq(instance[0].written, 1);
-    controller_pool_add_groups(instance[1].pool, group, GROUPS);
-    controller_pool_add_groups(instance[2].pool, group, GROUPS);
+    pool_add_groups(instance[1].pool, group, GROUPS);
+    pool_add_groups(instance[2].pool, group, GROUPS);
     run_for(10000);
     ck_assert_int_eq(count_all_groups(), GROUPS);
     ck_assert_mem_eq(before, instance[0].runs, GROUPS / 2);
     for (int i = 0; i < INSTANCES; i++) {
-        controller_pool_get_state(instance[i].pool, &state);
+        pool_get_state(instance[i].pool, &state);
         ck_assert_str_eq(state.other, "");
     }
 }
@@ -367,7 +367,7 @@ TEST(shutdown_during_a_move_delays_the_takeover)
     run_for(100);
     start_instance(1);
     instance[0].busy = true;
-    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
+    pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(STOP_MS - 100);
     ck_assert(!ended);
     ck_assert_int_eq(count_all_groups(), 0);
@@ -381,14 +381,14 @@ TEST(shutdown_releases_the_groups_at_once)
     bool ended = false;
 
     start_all_instances();
-    controller_pool_shut_down(instance[2].pool, on_pool_shut_down, &ended);
+    pool_shut_down(instance[2].pool, on_pool_shut_down, &ended);
     ck_assert_int_eq(count_groups(2), 0);
     run_for(RENEW_MS + POOL_REFUSED_MS);
     ck_assert(ended);
     ck_assert_int_eq(count_groups(0) + count_groups(1), GROUPS);
 }
 
-static int count_groups_at_last_epoch(int i)
+static int count_current_groups(int i)
 {
     int n = 0;
 
@@ -407,10 +407,10 @@ TEST(shutdown_saves_the_final_records)
     start_instance(1);
     run_for(100);
     instance[0].writes_final_record = true;
-    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
+    pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(RENEW_MS + POOL_REFUSED_MS + 200);
     ck_assert(ended);
-    ck_assert_int_eq(count_groups_at_last_epoch(1), GROUPS);
+    ck_assert_int_eq(count_current_groups(1), GROUPS);
 }
 
 TEST(transfer_saves_the_final_records_first)
@@ -421,7 +421,7 @@ TEST(transfer_saves_the_final_records_first)
     start_instance(1);
     run_for(10000);
     ck_assert_int_gt(count_groups(1), 0);
-    ck_assert_int_eq(count_groups_at_last_epoch(1), count_groups(1));
+    ck_assert_int_eq(count_current_groups(1), count_groups(1));
     ck_assert_int_eq(instance[0].refused, 0);
 }
 
@@ -433,7 +433,7 @@ TEST(shutdown_completes_without_the_store)
     run_for(100);
     instance[0].writes_final_record = true;
     inject_fault(SIM_CUT, 0, SIM_STORE);
-    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
+    pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(3100);
     ck_assert(ended);
 }
@@ -531,11 +531,11 @@ TEST(saved_state_round_trips)
     sent.drills.outage_ms[0] = 40;
     sent.drills.outage_ms[1] = -1;
     snprintf(sent.drills.last, sizeof sent.drills.last, "well");
-    text = saved_state_to_json_text(&sent, &group[0]);
+    text = saved_state_format(&sent, &group[0]);
     ck_assert_ptr_nonnull(text);
     memset(&got, 0, sizeof got);
-    saved_state_from_json_text(text, &group[0], &got);
-    again = saved_state_to_json_text(&got, &group[0]);
+    saved_state_parse(text, &group[0], &got);
+    again = saved_state_format(&got, &group[0]);
     ck_assert_str_eq(again, text);
     ck_assert_str_eq(got.paused_why, sent.paused_why);
     ck_assert_int_eq(got.belief_scope[1], 0xfedcba98);
@@ -563,7 +563,7 @@ TEST_EACH(unreadable_saved_state_pauses_the_group, COUNT(odd))
 {
     struct group_memory got;
 
-    saved_state_from_json_text(odd[_i].text, &group[0], &got);
+    saved_state_parse(odd[_i].text, &group[0], &got);
     ck_assert(got.paused);
     ck_assert_msg(strstr(got.paused_why, odd[_i].expected) != NULL, "%s", got.paused_why);
     ck_assert_int_eq(got.owner, GROUP_NOBODY);

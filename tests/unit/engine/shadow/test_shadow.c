@@ -233,18 +233,18 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 TEST_EACH(request_with_side_effects_is_answered_but_not_executed, COUNT(all))
 {
     const struct world_request *request = &all[_i].request;
-    uint64_t id = world_start_io_request(shadow, request, on_request_done, &received);
+    uint64_t id = world_start(shadow, request, on_request_done, &received);
 
     ck_assert_uint_ne(id, 0);
     ck_assert_int_eq(received.calls, 0); /* the callback is never synchronous */
     ck_assert_int_eq(behind.started, 1);
     if (all[_i].would == NULL) {
-        ck_assert(!shadow_mode_blocks_request(request));
+        ck_assert(!shadow_blocks_request(request));
         ck_assert_int_eq(behind.last.kind, request->kind);
         ck_assert_ptr_eq(behind.arg, &received);
         return;
     }
-    ck_assert(shadow_mode_blocks_request(request));
+    ck_assert(shadow_blocks_request(request));
     ck_assert_int_eq(behind.last.kind, WORLD_SLEEP); /* only a timer is started */
     complete_backend_request();
     ck_assert_int_eq(received.calls, 1);
@@ -258,11 +258,11 @@ TEST_EACH(request_with_side_effects_is_answered_but_not_executed, COUNT(all))
 TEST(cancelled_request_is_never_answered)
 {
     struct world_request request = EXEC(.acts = true);
-    uint64_t id = world_start_io_request(shadow, &request, on_request_done, &received);
+    uint64_t id = world_start(shadow, &request, on_request_done, &received);
 
-    world_cancel_io_request(shadow, id);
+    world_cancel(shadow, id);
     ck_assert_int_eq(behind.cancelled, 1);
-    world_cancel_io_request(shadow, 4711); /* an unknown ID is forwarded */
+    world_cancel(shadow, 4711); /* an unknown ID is forwarded */
     ck_assert_int_eq(behind.cancelled, 2);
     ck_assert_int_eq(received.calls, 0);
 }
@@ -271,8 +271,8 @@ TEST(freeing_the_shadow_cancels_pending_requests)
 {
     struct world_request request = EXEC(.acts = true);
 
-    world_start_io_request(shadow, &request, on_request_done, &received);
-    world_start_io_request(shadow, &request, on_request_done, &received);
+    world_start(shadow, &request, on_request_done, &received);
+    world_start(shadow, &request, on_request_done, &received);
     shadow_free(shadow);
     shadow = NULL;
     ck_assert_int_eq(behind.cancelled, 2);
@@ -315,7 +315,7 @@ TEST(housekeeping_fails_and_does_not_end_its_task)
     request.u.exec.argv = (const char *const[]){"true", NULL};
     request.u.exec.effect = "shutdown.prepare";
     request.u.exec.housekeeping = true;
-    world_start_io_request(shadow, &request, on_request_done, &received);
+    world_start(shadow, &request, on_request_done, &received);
     ck_assert_int_eq(behind.last.kind, WORLD_SLEEP);
     behind.done(behind.arg, behind.id, &(struct world_result){.outcome = WORLD_OK});
     ck_assert_int_eq(received.outcome, WORLD_FAIL);

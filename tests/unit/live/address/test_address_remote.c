@@ -91,7 +91,7 @@ static void wait_for_ssh_master(void)
     fixture_run_until(&f, has_ssh_master, NULL);
 }
 
-static void check_add_and_delete(const char *full, const char *there)
+static void check_address_cycle(const char *full, const char *there)
 {
     char plain[64], wanted[160];
 
@@ -122,10 +122,10 @@ TEST(add_and_delete_are_idempotent)
     if (skipped) {
         return;
     }
-    check_add_and_delete(FOUR, "inet " FOUR);
+    check_address_cycle(FOUR, "inet " FOUR);
     wait_for_ssh_master();
-    check_add_and_delete(FOUR, "inet " FOUR);
-    check_add_and_delete(SIX, "inet6 " SIX);
+    check_address_cycle(FOUR, "inet " FOUR);
+    check_address_cycle(SIX, "inet6 " SIX);
 }
 
 TEST(an_address_is_found_and_removed_wherever_it_is)
@@ -149,10 +149,10 @@ TEST(an_interface_may_be_created_anew)
     if (skipped) {
         return;
     }
-    check_add_and_delete(FOUR, "inet " FOUR);
+    check_address_cycle(FOUR, "inet " FOUR);
     read_command_output(
         "ip link del va && ip link add va type veth peer name vb && ip link set va up");
-    check_add_and_delete(FOUR, "inet " FOUR);
+    check_address_cycle(FOUR, "inet " FOUR);
 }
 
 TEST(error_from_ip_is_reported)

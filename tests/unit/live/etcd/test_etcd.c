@@ -341,7 +341,7 @@ TEST(a_member_carries_its_maintenance)
     static const struct group_member sent = {
         .maintenance = "disks", .maintenance_since_ms = 1, .maintenance_until_ms = 1797761863000};
     struct kv_value *value = round_trip_value("member/server02", KV_MEMBER, &sent, sizeof sent);
-    const struct group_member *got = kv_value_get_if_kind(value, KV_MEMBER);
+    const struct group_member *got = kv_value_get(value, KV_MEMBER);
 
     ck_assert_str_eq(got->maintenance, "disks");
     ck_assert_int_eq(got->maintenance_since_ms, 1);
@@ -356,7 +356,7 @@ TEST(a_member_carries_its_resources_and_its_failed_start)
         .resource_detail = "crash loop",
         .start_failure = {"start postfix", "exit 1", 1797761863000}};
     struct kv_value *value = round_trip_value("member/server02", KV_MEMBER, &sent, sizeof sent);
-    const struct group_member *got = kv_value_get_if_kind(value, KV_MEMBER);
+    const struct group_member *got = kv_value_get(value, KV_MEMBER);
 
     ck_assert_mem_eq(got->resource, sent.resource, sizeof sent.resource);
     ck_assert_str_eq(got->resource_detail, "crash loop");
@@ -369,7 +369,7 @@ TEST(a_member_carries_the_request_and_the_reply_of_a_move)
     static const struct group_member sent = {
         .request = {INT64_C(1) << 52 | 1, "server03"}, .reply = {7, "it is on hold"}};
     struct kv_value *value = round_trip_value("member/server02", KV_MEMBER, &sent, sizeof sent);
-    const struct group_member *got = kv_value_get_if_kind(value, KV_MEMBER);
+    const struct group_member *got = kv_value_get(value, KV_MEMBER);
 
     ck_assert_mem_eq(&got->request, &sent.request, sizeof sent.request);
     ck_assert_mem_eq(&got->reply, &sent.reply, sizeof sent.reply);
@@ -382,7 +382,7 @@ TEST(maintenance_is_forwarded_with_its_end_time)
         .command = {.command = GROUP_CMD_MAINTENANCE, .until_wall_ms = 1797761863000},
         .node = "server02"};
     struct kv_value *value = round_trip_value("command", KV_COMMAND, &sent, sizeof sent);
-    const struct kv_command *got = kv_value_get_if_kind(value, KV_COMMAND);
+    const struct kv_command *got = kv_value_get(value, KV_COMMAND);
 
     ck_assert_int_eq(got->command.until_wall_ms, sent.command.until_wall_ms);
     kv_value_unref(value);

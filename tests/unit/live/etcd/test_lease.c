@@ -149,8 +149,8 @@ static struct world *get_node_world(const char *node)
     if (*client == NULL) {
         *client = lease_client_new(f.world, node, 1);
     }
-    lease_client_set_group_config(*client, &site, &peers.times, service);
-    return lease_client_get_io_interface(*client);
+    lease_client_configure(*client, &site, &peers.times, service);
+    return lease_client_world(*client);
 }
 
 static void free_clients(void)
@@ -175,7 +175,7 @@ static struct world_request make_request(enum world_lease_op op)
 static void run_request(const char *node, const struct world_request *request)
 {
     memset(&a, 0, sizeof a);
-    world_start_io_request(get_node_world(node), request, store_result, NULL);
+    world_start(get_node_world(node), request, store_result, NULL);
     fixture_run_until(&f, has_ended, NULL);
 }
 
@@ -245,7 +245,7 @@ static void store_report(void *arg, const struct etcd_report *given)
 static void survey_etcd(void)
 {
     a.ended = false;
-    store_start_etcd_health_check((struct live *)f.world, store_report, NULL);
+    store_survey_start((struct live *)f.world, store_report, NULL);
     fixture_run_until(&f, has_ended, NULL);
 }
 
@@ -607,7 +607,7 @@ TEST(watch_reports_a_change_at_once)
     request.timeout_ms = 30000;
     request.u.lease.seen = snapshot.revision;
     watch_fired = false;
-    world_start_io_request(get_node_world(B), &request, on_watch_result, NULL);
+    world_start(get_node_world(B), &request, on_watch_result, NULL);
     run_lease_op(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     fixture_run_until(&f, has_watch_fired, NULL);
     ck_assert_int_eq(watched.owner, 0);
@@ -692,8 +692,8 @@ TEST(exactly_one_of_two_concurrent_acquires_succeeds)
     for (epoch = 1; epoch <= 40; epoch++) {
         n_done = n_won = 0;
         request.u.lease.epoch = epoch;
-        world_start_io_request(get_node_world(epoch % 2 ? A : B), &request, on_acquire_done, NULL);
-        world_start_io_request(get_node_world(epoch % 2 ? B : A), &request, on_acquire_done, NULL);
+        world_start(get_node_world(epoch % 2 ? A : B), &request, on_acquire_done, NULL);
+        world_start(get_node_world(epoch % 2 ? B : A), &request, on_acquire_done, NULL);
         fixture_run_until(&f, are_both_done, NULL);
         ck_assert_int_eq(n_won, 1);
         renew_lease(A, WORLD_OK);
@@ -708,7 +708,7 @@ TEST(exactly_one_of_two_concurrent_acquires_succeeds)
 TEST(etcd_stays_reachable_while_dns_is_down)
 {
     struct world_request request = make_request(WORLD_LEASE_RENEW);
-    struct evdns_base *dns = live_get_or_create_dns_resolver((struct live *)f.world);
+    struct evdns_base *dns = live_get_resolver((struct live *)f.world);
     char named[64], hosts[128];
 
     snprintf(named, sizeof named, "http://store.test:%d", client_port[0]);
@@ -1059,16 +1059,14 @@ static void run_pool_op(
     request.u.pool.seen = seen;
     request.u.pool.text = text;
     memset(&a, 0, sizeof a);
-    world_start_io_request(world, &request, store_result, NULL);
+    world_start(world, &request, store_result, NULL);
     fixture_run_until(&f, has_ended, NULL);
 }
 
 static void register_controllers(void)
 {
-    first =
-        lease_client_get_io_interface(clients[0][0] = lease_client_new(f.world, "control01", 0));
-    other =
-        lease_client_get_io_interface(clients[1][0] = lease_client_new(f.world, "control02", 0));
+    first = lease_client_world(clients[0][0] = lease_client_new(f.world, "control01", 0));
+    other = lease_client_world(clients[1][0] = lease_client_new(f.world, "control02", 0));
     run_pool_op(first, WORLD_POOL_RENEW, NULL, 0, NULL);
     ck_outcome(WORLD_OK);
     ck_assert_str_eq(a.out, "control01 \n");

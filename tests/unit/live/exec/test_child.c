@@ -116,7 +116,7 @@ TEST_BOTH(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
 
     flood.u.exec.argv = argv;
     flood.u.exec.output_max = 100;
-    world_start_io_request(f.world, &flood, answer_store, &a);
+    world_start(f.world, &flood, answer_store, &a);
     fixture_run_shell(&f, "exit 0", 20000, &other);
     ck_assert_int_eq(other.outcome, WORLD_OK);
     answer_fini(&other);
@@ -159,7 +159,7 @@ TEST_BOTH(stdout_is_streamed_and_stderr_is_not)
     request.u.exec.output_max = 100;
     request.u.exec.on_output = on_output_chunk;
     request.u.exec.output_arg = &streamed;
-    world_start_io_request(f.world, &request, answer_store, &a);
+    world_start(f.world, &request, answer_store, &a);
     fixture_run_until(&f, has_output, &streamed);
     ck_assert_int_eq(a.count, 0);
     fixture_write_file(&f, "go", 0600, "");
@@ -371,7 +371,7 @@ TEST_BOTH(program_gets_sigterm_before_its_deadline)
     ck_assert_str_eq(a.detail, "timed out after 6 s: the command was terminated");
 }
 
-static bool are_all_processes_gone(void *arg)
+static bool are_processes_gone(void *arg)
 {
     char *at = arg, *next;
     long pid;
@@ -395,7 +395,7 @@ TEST_BOTH(the_deadline_kills_the_whole_group)
         3000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "timed out after 3 s");
-    fixture_run_until(&f, are_all_processes_gone, a.out);
+    fixture_run_until(&f, are_processes_gone, a.out);
 }
 
 static bool has_pids(void *arg)
@@ -416,11 +416,11 @@ TEST_BOTH(a_cancel_kills_the_whole_group)
         script, sizeof script,
         "trap '' TERM HUP; sleep 600 & a=$!; sleep 601 & echo $$ $a $! . >%s/pids; wait", f.dir);
     request.u.exec.argv = argv;
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     fixture_run_until(&f, has_pids, NULL);
     snprintf(pids, sizeof pids, "%s", fixture_read_file(&f, "pids"));
-    world_cancel_io_request(f.world, id);
-    fixture_run_until(&f, are_all_processes_gone, pids);
+    world_cancel(f.world, id);
+    fixture_run_until(&f, are_processes_gone, pids);
     ck_assert_int_eq(a.count, 0);
 }
 
@@ -443,8 +443,7 @@ TEST_BOTH(a_step_that_is_cancelled_at_once_does_nothing_more)
     ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
     request.u.exec.argv = argv;
     for (i = 0; i < 50; i++) {
-        world_cancel_io_request(
-            f.world, world_start_io_request(f.world, &request, answer_store, &a));
+        world_cancel(f.world, world_start(f.world, &request, answer_store, &a));
     }
     fixture_run_until(&f, has_no_child, NULL);
     ck_assert_int_eq(a.count, 0);
@@ -504,7 +503,7 @@ TEST(a_step_dies_with_the_daemon_that_began_it)
     snprintf(pids, sizeof pids, "%s", fixture_read_file(&f, "pids"));
     kill(daemon, SIGKILL);
     waitpid(daemon, NULL, 0);
-    fixture_run_until(&f, are_all_processes_gone, pids);
+    fixture_run_until(&f, are_processes_gone, pids);
 }
 
 static bool is_zero(void *arg)
@@ -530,7 +529,7 @@ TEST_BOTH(hundred_concurrent_children_leave_no_zombie)
     request.u.exec.argv = argv;
     request.u.exec.output_max = 10;
     for (i = 0; i < 100; i++) {
-        world_start_io_request(f.world, &request, count_down, &waiting);
+        world_start(f.world, &request, count_down, &waiting);
     }
     fixture_run_until(&f, is_zero, &waiting);
     ck_assert_int_ne(waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT), 0);
@@ -586,7 +585,7 @@ TEST(exit_is_detected_without_a_pidfd)
     request.u.exec.argv = argv;
     request.u.exec.output_max = 10;
     n = exhaust_descriptors(fds, 5); /* two pipes and /dev/null, but not one more */
-    world_start_io_request(f.world, &request, answer_store, &a);
+    world_start(f.world, &request, answer_store, &a);
     release_descriptors(fds, n);
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
@@ -602,9 +601,9 @@ TEST(pending_stdin_data_is_limited)
 
     streams_init(&streams, f.base, &setup);
     ck_assert(spawn_pipes_create(&pipes, NULL));
-    ck_assert(streams_register_pipe_events(&streams, &setup, &pipes));
-    ck_assert(streams_queue_stdin_data(&streams, text, sizeof text - 1));
-    ck_assert(!streams_queue_stdin_data(&streams, text, 1));
+    ck_assert(streams_start(&streams, &setup, &pipes));
+    ck_assert(streams_write_stdin(&streams, text, sizeof text - 1));
+    ck_assert(!streams_write_stdin(&streams, text, 1));
     streams_free(&streams);
     spawn_pipes_close(&pipes);
 }

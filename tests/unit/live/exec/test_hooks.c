@@ -352,10 +352,10 @@ TEST(event_table_lists_every_notice_and_role)
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
     ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 3);
-    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("blocked"), HOOKS_NOTIFY);
-    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("before-move"), HOOKS_VETO);
-    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("fence"), HOOKS_CONFIRM);
-    ck_assert_int_eq(hooks_classify_notify_veto_or_confirm("of-a-policy"), HOOKS_CONFIRM);
+    ck_assert_int_eq(hooks_event_kind("blocked"), HOOKS_NOTIFY);
+    ck_assert_int_eq(hooks_event_kind("before-move"), HOOKS_VETO);
+    ck_assert_int_eq(hooks_event_kind("fence"), HOOKS_CONFIRM);
+    ck_assert_int_eq(hooks_event_kind("of-a-policy"), HOOKS_CONFIRM);
 }
 
 TEST(dangling_symlink_does_not_approve_a_move)
@@ -525,10 +525,10 @@ TEST(a_cancel_ends_the_run)
     add_hook("blocked", "10-a", "echo $$ >pid.new; mv pid.new pid; sleep 600");
     add_hook("blocked", "20-b", "touch ran");
     request.u.hook.event = "blocked";
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     fixture_run_until(&f, has_pid, NULL);
     pid = strtol(fixture_read_file(&f, "pid"), NULL, 10);
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_run_until(&f, is_gone, &pid);
     ck_assert_int_eq(a.count, 0);
     ck_assert(!fixture_has_file(&f, "ran"));
@@ -559,8 +559,7 @@ TEST(missing_hook_user_is_reported)
     struct hooks_user user;
     struct baton_error error;
 
-    ck_assert_int_eq(
-        hooks_look_up_user_account("no-such-user", false, &user, &error), BATON_INVALID);
+    ck_assert_int_eq(hooks_find_user("no-such-user", false, &user, &error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(error.text, "there is no user no-such-user to run hooks"));
     make_hook_dir("before-move");
     add_hook("before-move", "10-a", "touch ran");

@@ -34,8 +34,7 @@ static void write_move(enum group_record_kind kind, enum group_move_kind move_ki
 static void write_observation(const char *node, const char *probe, const char *text)
 {
     bench.wall_ms += 1000;
-    journal_queue_probe_result(
-        bench.journal, "mail", node, probe, GROUP_OK, 1, text, 1, bench.wall_ms);
+    journal_write_probe(bench.journal, "mail", node, probe, GROUP_OK, 1, text, 1, bench.wall_ms);
 }
 
 static void setup(void)
@@ -63,7 +62,7 @@ static void expect_ids(const struct journal_query *query, const char *ids)
     json_t *rows;
 
     ck_assert_str_eq(bench_format_ids(bench_query_history(&bench, query)), ids);
-    rows = journal_read_history_as_json(bench.file, query, &error);
+    rows = journal_read_history(bench.file, query, &error);
     ck_assert_msg(rows != NULL, "%s", error.text);
     ck_assert_str_eq(bench_format_ids(rows), ids);
 }
@@ -131,13 +130,13 @@ TEST(query_does_not_scan_other_groups_observations)
     json_t *rows;
 
     for (int i = 0; i < 3000; i++) {
-        journal_queue_probe_result(
+        journal_write_probe(
             bench.journal, "other", "x", "smtp", GROUP_OK, 1, "", 1, ++bench.wall_ms);
     }
     /* flushes the pending writes */
     ck_assert_str_eq(bench_format_ids(bench_query_history(&bench, &one)), "5 6");
     sqlite3_auto_extension((void (*)(void))enable_profiling);
-    rows = journal_read_history_as_json(bench.file, &one, &error);
+    rows = journal_read_history(bench.file, &one, &error);
     sqlite3_reset_auto_extension();
     ck_assert_str_eq(bench_format_ids(rows), "5 6");
     ck_assert_int_gt(most_steps, 0);
@@ -166,8 +165,8 @@ TEST(unknown_kind_is_refused_with_the_valid_kinds)
     size_t i;
 
     for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-        ck_assert_ptr_null(journal_read_history_as_json(
-            bench.file, &(struct journal_query){.kind = wrong[i]}, &error));
+        ck_assert_ptr_null(
+            journal_read_history(bench.file, &(struct journal_query){.kind = wrong[i]}, &error));
         ck_assert_int_eq(error.code, BATON_INVALID);
         ck_assert_ptr_nonnull(strstr(error.text, "valid kinds are: transition, move-begin"));
         ck_assert_ptr_nonnull(strstr(error.text, "failback"));

@@ -35,7 +35,7 @@ static const struct site nodes = {
 
 static enum baton_err recall_state(struct group_memory *memory, struct baton_error *error)
 {
-    return journal_load_group_state(bench.journal, &nodes, memory, error);
+    return journal_load_state(bench.journal, &nodes, memory, error);
 }
 
 /* ---- Stored records ---- */
@@ -146,10 +146,10 @@ TEST(observations_are_merged_in_the_order_they_were_made)
     json_t *rows, *row;
 
     bench_open(&bench);
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server01", "smtp", GROUP_FAIL, 1500, "refused", 1, BENCH_WALL_MS);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server02", "smtp", GROUP_OK, 900, "220 hello", 2, BENCH_WALL_MS);
     rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
     ck_assert_int_eq(json_array_size(rows), 3);
@@ -174,14 +174,14 @@ TEST(old_observations_expire_and_records_stay)
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
     for (i = 0; i < 900; i++) {
-        journal_queue_probe_result(
+        journal_write_probe(
             bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i,
             BENCH_WALL_MS - 7200 * 1000);
     }
     bench_reopen(&bench); /* opening triggers expiry at once */
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i, BENCH_WALL_MS);
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i + 7200 * 1000, BENCH_WALL_MS);
     for (i = 0; i < 1000 && left != 2; i++) { /* each query lets one more batch expire */
         rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
@@ -206,7 +206,7 @@ TEST(the_file_stops_growing_when_observations_expire)
         for (int i = 0; i < 400; i++) {
             int64_t at_ms = hour * INT64_C(3600000) + i * INT64_C(9000);
 
-            journal_queue_probe_result(
+            journal_write_probe(
                 bench.journal, "mail", "server01", "smtp", GROUP_OK, 1,
                 "220 mail.example.org ESMTP", at_ms, BENCH_WALL_MS + at_ms);
         }
@@ -248,7 +248,7 @@ TEST_EACH(only_time_in_which_batond_ran_makes_observations_old, 4)
         if (i == 2) {
             bench_reopen(&bench);
         }
-        journal_queue_probe_result(
+        journal_write_probe(
             bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", boot_ms[i],
             BENCH_WALL_MS + i * 20 * minute + clocks[_i].wrong_ms[i]);
     }
@@ -415,7 +415,7 @@ TEST(owner_missing_from_the_configuration_is_reported)
 
     bench_open(&bench);
     write_move_record(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 5, 0);
-    ck_assert_int_eq(journal_load_group_state(bench.journal, &others, &m, &error), BATON_INVALID);
+    ck_assert_int_eq(journal_load_state(bench.journal, &others, &m, &error), BATON_INVALID);
     ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));
@@ -492,13 +492,13 @@ TEST_EACH(recall_equals_applying_the_records_in_memory, 4)
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 40 * 3600 * INT64_C(1000);
-    group_memory_init_empty(&folded);
+    group_memory_init(&folded);
     for (int i = 0; i < 120; i++) {
         struct group_record r = make_random_record(&random, &move_id);
 
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-        group_memory_replay_journal_record(&folded, &r, bench.wall_ms);
-        group_memory_replay_journal_record(&folded, &r, bench.wall_ms + 1); /* a duplicate */
+        group_memory_replay(&folded, &r, bench.wall_ms);
+        group_memory_replay(&folded, &r, bench.wall_ms + 1); /* a duplicate */
         ck_assert_int_eq(recall_state(&recalled, NULL), BATON_OK);
         ck_assert(
             folded.open.kind == recalled.open.kind && folded.open.id == recalled.open.id &&
@@ -563,7 +563,7 @@ TEST(all_records_of_a_call_are_written_or_none)
     json_decref(rows);
 }
 
-static void submit_one_more_record(void *arg, int64_t seq, const struct baton_error *failed)
+static void submit_another(void *arg, int64_t seq, const struct baton_error *failed)
 {
     struct bench *b = arg;
     struct group_record r;
@@ -586,11 +586,10 @@ TEST(closing_completes_pending_writes)
     for (i = 0; i < 20; i++) {
         struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
-        journal_queue_record_write(
-            bench.journal, "mail", &bench.group, &r, 1, 0, BENCH_WALL_MS, submit_one_more_record,
-            &bench);
+        journal_write_records(
+            bench.journal, "mail", &bench.group, &r, 1, 0, BENCH_WALL_MS, submit_another, &bench);
     }
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
     journal_close(bench.journal);
     bench.journal = NULL;
@@ -649,18 +648,18 @@ TEST(journal_can_be_read_while_it_is_written)
 
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    rows = journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error);
+    rows = journal_read_history(bench.file, &(struct journal_query){0}, &error);
     ck_assert_msg(rows != NULL, "%s", error.text);
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
     r = bench_new_record(&bench, GROUP_REC_NOTE);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
     bench_close(&bench);
-    rows = journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error);
+    rows = journal_read_history(bench.file, &(struct journal_query){0}, &error);
     ck_assert_int_eq(json_array_size(rows), 2);
     json_decref(rows);
     ck_assert_ptr_null(
-        journal_read_history_as_json("/nowhere/journal.db", &(struct journal_query){0}, &error));
+        journal_read_history("/nowhere/journal.db", &(struct journal_query){0}, &error));
     ck_assert_int_eq(error.code, BATON_NOT_FOUND);
 }
 
@@ -713,12 +712,11 @@ static void expect_open_fails(enum baton_err code, const char *message)
         before_len == after_len && memcmp(before, after, after_len) == 0, "the file was altered");
     free(before);
     free(after);
-    ck_assert_ptr_null(
-        journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_ptr_null(journal_read_history(bench.file, &(struct journal_query){0}, &error));
     ck_assert_ptr_nonnull(strstr(error.text, bench.file));
 }
 
-static void write_some_and_close(void)
+static void populate_journal(void)
 {
     int i;
 
@@ -734,7 +732,7 @@ static void write_some_and_close(void)
 
 TEST(a_journal_of_another_version_is_refused_and_left_alone)
 {
-    write_some_and_close();
+    populate_journal();
     run_sql("PRAGMA user_version = 2");
     expect_open_fails(BATON_REFUSED, "has version 2, and this Baton reads only version 1");
     run_sql("PRAGMA user_version = 4");
@@ -759,10 +757,9 @@ TEST(a_row_that_is_too_long_is_damage_and_not_read)
 {
     struct baton_error error = {0};
 
-    write_some_and_close();
+    populate_journal();
     run_sql("UPDATE record SET text = printf('%.*c', 2000000, 'x') WHERE id = 7");
-    ck_assert_ptr_null(
-        journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_ptr_null(journal_read_history(bench.file, &(struct journal_query){0}, &error));
     ck_assert_msg(strstr(error.text, "damaged: string or blob too big") != NULL, "%s", error.text);
 }
 
@@ -771,7 +768,7 @@ TEST(damaged_pages_are_found_at_the_start)
     size_t len;
     char *bytes;
 
-    write_some_and_close();
+    populate_journal();
     bytes = bench_read_file(bench.file, &len);
     ck_assert_uint_gt(len, 6 * 4096);
     memset(bytes + len / 2, 0x5a, 8192);
@@ -877,14 +874,14 @@ TEST(second_controller_in_a_recreated_directory_stops_the_first)
 
 /* Locks the directory and exits, leaving a child that has inherited the lock, as between fork and
  * exec. The child exits once another process reads the lock file to find the owner. */
-static void exit_with_lock_in_child(void)
+static void leave_inherited_lock(void)
 {
     struct baton_error error;
     char file[700], event[4096];
     int lock, watch = inotify_init1(0);
 
     snprintf(file, sizeof file, "%s/lock", bench.directory);
-    if (directory_create_and_lock(bench.directory, &lock, &error) != BATON_OK ||
+    if (directory_lock(bench.directory, &lock, &error) != BATON_OK ||
         inotify_add_watch(watch, file, IN_ACCESS) < 0) {
         _exit(1);
     }
@@ -900,7 +897,7 @@ TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
     int status;
 
     if (killed == 0) {
-        exit_with_lock_in_child();
+        leave_inherited_lock();
     }
     ck_assert_int_eq(waitpid(killed, &status, 0), killed);
     ck_assert_int_eq(status, 0);
@@ -924,7 +921,7 @@ TEST(record_is_checkpointed_into_the_main_file_soon)
         json_decref(rows);
         usleep(10000);
         ck_assert_int_eq(system(command), 0);
-        rows = journal_read_history_as_json(copy, &(struct journal_query){0}, &error);
+        rows = journal_read_history(copy, &(struct journal_query){0}, &error);
     }
     ck_assert_uint_eq(json_array_size(rows), 1);
     json_decref(rows);

@@ -43,7 +43,7 @@ static void write_until_killed(int pipe_fd)
     int64_t move_id;
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench.seq = m.seq_max;
     for (move_id = m.move_id_max + 1;; move_id++) {
         static const enum group_record_kind kinds[] = {
@@ -72,7 +72,7 @@ static void write_until_killed(int pipe_fd)
 
 /* Forks a writer and kills it `moment_us` after `acks` acknowledgements. Returns the last sequence
  * number that was acknowledged. */
-static int64_t kill_a_writer(int acks, long moment_us)
+static int64_t kill_writer(int acks, long moment_us)
 {
     struct timespec moment = {0, moment_us * 1000};
     int64_t seq = 0;
@@ -106,7 +106,7 @@ static int64_t check_rows(int64_t acked)
 {
     struct baton_error error = {0};
     json_t *rows =
-        journal_read_history_as_json(bench.file, &(struct journal_query){.limit = 100000}, &error);
+        journal_read_history(bench.file, &(struct journal_query){.limit = 100000}, &error);
     const char *kind = "";
     json_t *row;
     size_t i;
@@ -131,15 +131,14 @@ static int64_t check_rows(int64_t acked)
 
 static void check_memory(int64_t records)
 {
-    json_t *rows =
-        journal_read_history_as_json(bench.file, &(struct journal_query){.limit = 1}, NULL);
+    json_t *rows = journal_read_history(bench.file, &(struct journal_query){.limit = 1}, NULL);
     json_t *last = json_array_get(rows, 0);
     const char *kind = json_string_value(json_object_get(last, "kind"));
     int64_t move_id = json_integer_value(json_object_get(last, "move_id"));
     struct group_memory m = {0};
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench_close(&bench);
     ck_assert_msg(m.seq_max == records, "a gap in the numbers");
     if (last != NULL) {
@@ -172,7 +171,7 @@ TEST(acknowledged_records_survive_a_kill_at_any_instant)
     printf("kills: BATON_SEED=%u\n", seed);
     srandom(seed);
     for (i = 0; i < KILLS; i++) {
-        int64_t now = kill_a_writer(i == 0 ? 0 : (int)(random() % 12), random() % 6000);
+        int64_t now = kill_writer(i == 0 ? 0 : (int)(random() % 12), random() % 6000);
 
         acked = now > acked ? now : acked;
         if (access(bench.file, F_OK) != 0) {
@@ -249,7 +248,7 @@ TEST(full_disk_is_reported_and_writing_resumes_with_space)
             strstr(bench.failed.text, "no space left") != NULL &&
             strstr(bench.failed.text, "free some") != NULL,
         "%s", bench.failed.text);
-    journal_queue_probe_result(
+    journal_write_probe(
         bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
     r = bench_new_record(&bench, GROUP_REC_GRANT);
     r.epoch = 9;
@@ -259,7 +258,7 @@ TEST(full_disk_is_reported_and_writing_resumes_with_space)
     ck_assert_msg(bench_write(&bench, &r, 1) == BATON_OK, "%s", bench.failed.text);
     ck_assert_int_eq(r.seq, acked + 1);
     bench_reopen(&bench);
-    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     ck_assert_int_eq(m.seq_max, acked + 1);
     ck_assert_int_eq(m.epoch, 9);
     ck_assert_uint_eq(

@@ -70,7 +70,7 @@ static void send_request(const char *effect, const char *script, int64_t operati
     request.u.exec.argv = (const char *[]){"sh", "-c", script, directory, NULL};
     request.u.exec.output_max = 100;
     a.count = 0;
-    world_start_io_request(world, &request, answer_store, &a);
+    world_start(world, &request, answer_store, &a);
 }
 
 static void run_case(const struct stage *stage, int row)
@@ -118,7 +118,7 @@ static void simulated_before(enum trouble trouble)
     } else if (trouble == PEER) {
         sim_enable_peer_mode(sim, &(struct sim_peers){.guardian = false});
     }
-    world = sim_daemon_io_interface(sim, trouble == PEER ? SIM_NODE + 1 : SIM_CONTROLLER);
+    world = sim_daemon_world(sim, trouble == PEER ? SIM_NODE + 1 : SIM_CONTROLLER);
 }
 
 static void simulated_during(enum trouble trouble)
@@ -137,7 +137,7 @@ static void simulated_await(void)
 static bool simulated_settle(enum trouble trouble)
 {
     (void)trouble;
-    return sim_node_find_or_add_resource(&sim->node[0], "service")->up;
+    return sim_node_ensure_resource(&sim->node[0], "service")->up;
 }
 
 TEST_EACH(outcomes_in_the_simulator, COUNT(rows))
@@ -146,7 +146,7 @@ TEST_EACH(outcomes_in_the_simulator, COUNT(rows))
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
     sim_add_movable_resource(sim, "service");
-    sim_declare_command_name(sim, "service.start");
+    sim_declare_command(sim, "service.start");
     run_case(
         &(struct stage){simulated_before, simulated_during, simulated_await, simulated_settle}, _i);
     sim_free(sim);

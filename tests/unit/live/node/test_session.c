@@ -127,7 +127,7 @@ TEST(requests_that_hang_block_no_other)
     hung.timeout_ms = 600000;
     hung.u.exec.argv = (const char *[]){"sleep", "600", NULL};
     for (int i = 0; i < 12; i++) {
-        world_start_io_request(f.world, &hung, answer_store, &never);
+        world_start(f.world, &hung, answer_store, &never);
     }
     run_script("true");
     ck_assert_msg(a.outcome == WORLD_OK && never.count == 0, "%s", a.detail);
@@ -168,26 +168,26 @@ TEST(operation_numbers_are_tracked_per_node)
 {
     struct operation_scope *scopes = NULL;
 
-    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@a", 10, 1000), 1010);
-    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@b", 10, 1000), 1010);
-    operation_resync_sequence_number(scopes, "mail@a", 1012, 15);
-    operation_resync_sequence_number(scopes, "mail@b", 5000, 15);
-    operation_resync_sequence_number(scopes, "mail@b", 999999999999999999, 15);
-    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@b", 10, 1000), 5001);
-    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@a", 20, 7), 1020);
-    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@c", 20, 1000), 1020);
-    operation_free_sequence_counters(scopes);
+    ck_assert_int_eq(operation_get_number(&scopes, "mail@a", 10, 1000), 1010);
+    ck_assert_int_eq(operation_get_number(&scopes, "mail@b", 10, 1000), 1010);
+    operation_sync_number(scopes, "mail@a", 1012, 15);
+    operation_sync_number(scopes, "mail@b", 5000, 15);
+    operation_sync_number(scopes, "mail@b", 999999999999999999, 15);
+    ck_assert_int_eq(operation_get_number(&scopes, "mail@b", 10, 1000), 5001);
+    ck_assert_int_eq(operation_get_number(&scopes, "mail@a", 20, 7), 1020);
+    ck_assert_int_eq(operation_get_number(&scopes, "mail@c", 20, 1000), 1020);
+    operation_free_scopes(scopes);
 }
 
 TEST(a_deadline_never_passes_later_on_the_node)
 {
     struct node_clock clock = {0};
 
-    operation_update_clock_offset(&clock, 5100, 0, 300); /* the node is 5000 ahead */
+    operation_update_clock(&clock, 5100, 0, 300); /* the node is 5000 ahead */
     ck_assert_int_eq(clock.ahead_ms, 4800);
-    operation_update_clock_offset(&clock, 5401, 400, 402);
-    operation_update_clock_offset(&clock, 5600, 500, 900);
+    operation_update_clock(&clock, 5401, 400, 402);
+    operation_update_clock(&clock, 5600, 500, 900);
     ck_assert_int_eq(clock.ahead_ms, 4999);
-    operation_update_clock_offset(&clock, 6001, 3000, 3002); /* the node was suspended for 2 s */
+    operation_update_clock(&clock, 6001, 3000, 3002); /* the node was suspended for 2 s */
     ck_assert_int_eq(clock.ahead_ms, 2999);
 }

@@ -68,7 +68,7 @@ static void run_token_request(
     request.u.fencing_token.node = "server01";
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start_io_request(f.world, &request, store_result, NULL);
+    world_start(f.world, &request, store_result, NULL);
     fixture_run_until(&f, has_ended, NULL);
 }
 
@@ -204,7 +204,7 @@ TEST(exactly_one_concurrent_write_of_an_epoch_wins)
     request.u.fencing_token.epoch = 3;
     for (i = 0; i < 8; i++) {
         request.u.fencing_token.token = (uint64_t)i + 1;
-        world_start_io_request(f.world, &request, on_write_done, NULL);
+        world_start(f.world, &request, on_write_done, NULL);
     }
     fixture_run_until(&f, have_all_ended, NULL);
     ck_assert_int_eq(won, 1);
@@ -216,7 +216,7 @@ TEST(world_can_be_freed_during_a_token_request)
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
 
     request.u.fencing_token.node = "server01";
-    world_start_io_request(f.world, &request, store_result, NULL);
+    world_start(f.world, &request, store_result, NULL);
     live_free(f.world);
     f.world = NULL;
 }

@@ -145,7 +145,7 @@ static uint64_t start_listening(struct incoming *incoming, int timeout_ms)
 
     memset(incoming, 0, sizeof *incoming);
     request.u.peer.op = WORLD_PEER_LISTEN;
-    return world_start_io_request(remote, &request, store_incoming, incoming);
+    return world_start(remote, &request, store_incoming, incoming);
 }
 
 static bool has_incoming(void *arg)
@@ -162,7 +162,7 @@ static void send_answer(uint64_t ticket, bool yes, const char *why, struct answe
     request.u.peer.ticket = ticket;
     request.u.peer.yes = yes;
     request.u.peer.why = why;
-    world_start_io_request(remote, &request, answer_store, answer);
+    world_start(remote, &request, answer_store, answer);
     fixture_wait(&f, answer);
     answer_fini(answer);
 }
@@ -178,7 +178,7 @@ static void start_request_to(
     request.u.peer.owner = owner;
     request.u.peer.epoch = epoch;
     request.u.peer.consent_ms = 10000;
-    world_start_io_request(f.world, &request, answer_store, answer);
+    world_start(f.world, &request, answer_store, answer);
 }
 
 static void start_request(int64_t epoch, struct answer *answer)
@@ -223,7 +223,7 @@ static void expect_request_rejected(
     ck_assert_msg(answer.code == status, "%d: %s", answer.code, answer.detail);
     ck_assert_msg(strstr(answer.detail, words) != NULL, "%s", answer.detail);
     ck_assert_int_eq(incoming.count, 0);
-    world_cancel_io_request(remote, waits);
+    world_cancel(remote, waits);
     answer_fini(&answer);
 }
 
@@ -242,8 +242,7 @@ TEST(request_waits_briefly_for_a_listener)
     struct answer answer, done;
     struct incoming incoming;
 
-    world_cancel_io_request(
-        remote, start_listening(&incoming, 20000)); /* opens the listening socket */
+    world_cancel(remote, start_listening(&incoming, 20000)); /* opens the listening socket */
     start_request(5, &answer);
     for (int i = 0; i < 50; i++) {
         event_base_loop(f.base, EVLOOP_ONCE | EVLOOP_NONBLOCK);
@@ -261,7 +260,7 @@ TEST(unanswered_request_gets_status_503)
     struct answer answer, done;
     struct incoming incoming;
 
-    world_cancel_io_request(remote, start_listening(&incoming, 20000));
+    world_cancel(remote, start_listening(&incoming, 20000));
     start_request(5, &answer);
     fixture_wait(&f, &answer);
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
@@ -466,7 +465,7 @@ TEST(client_without_a_certificate_is_rejected)
     ck_assert_msg(strncmp(answer.out, "000 ", 4) == 0 && answer.out[4] != '0', "%s", answer.out);
     answer_fini(&answer);
     ck_assert_int_eq(incoming.count, 0);
-    world_cancel_io_request(remote, waits);
+    world_cancel(remote, waits);
     check_round_trip(true);
 }
 
@@ -484,7 +483,7 @@ TEST(malformed_http_request_is_refused)
     expect_curl_output(
         AS_SERVER01 QUESTION "-H \"X: $(head -c 5000 /dev/zero | tr '\\0' x)\" " URL, "413 0\n");
     ck_assert_int_eq(incoming.count, 0);
-    world_cancel_io_request(remote, waits);
+    world_cancel(remote, waits);
     check_round_trip(true);
 }
 
@@ -528,7 +527,7 @@ TEST(idle_connections_time_out_and_are_limited_per_address)
         close(fd[i]);
     }
     close(more);
-    world_cancel_io_request(remote, waits);
+    world_cancel(remote, waits);
     check_round_trip(true);
 }
 
@@ -556,7 +555,7 @@ TEST(client_that_never_ends_its_headers_is_disconnected)
         answer_fini(&answer);
     }
     ck_assert_int_eq(incoming.count, 0);
-    world_cancel_io_request(remote, waits);
+    world_cancel(remote, waits);
     check_round_trip(true);
 }
 
@@ -591,7 +590,7 @@ static int parse_request(const char *text)
     for (size_t i = 0; i < len; i++) {
         exactly[i] = text[i];
     }
-    status = peer_parse_http_request(exactly, len, &request);
+    status = peer_parse_request(exactly, len, &request);
     free(exactly);
     return status;
 }
@@ -650,7 +649,7 @@ TEST(noise_is_parsed_without_reading_beyond_it)
         exactly = malloc(len);
         ck_assert_ptr_nonnull(exactly);
         memcpy(exactly, text, len);
-        peer_parse_http_request(exactly, len, &request);
+        peer_parse_request(exactly, len, &request);
         free(exactly);
     }
 }

@@ -515,10 +515,10 @@ TEST(a_cancelled_request_closes_its_connection_and_is_not_answered)
 
     server_start(&server, f.base, &mute);
     snprintf(url, sizeof url, "http://127.0.0.1:%d/", server.port);
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_connections, 1);
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);

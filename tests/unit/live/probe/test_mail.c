@@ -489,10 +489,10 @@ TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
 
     server_start(&server, f.base, &mute);
     request = make_request(WORLD_IMAP, WORLD_PLAIN);
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_connections, 1);
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
@@ -517,11 +517,11 @@ TEST_EACH(an_smtp_session_that_ends_early_ends_with_quit, 4)
     request.u.tcp.expect = _i % 2 == 1 ? "220" : NULL;
     request.u.tcp.stay_connected = _i >= 2;
     request = _i == 0 ? make_request(WORLD_SMTP, WORLD_PLAIN) : request;
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     if (_i == 1 || _i == 2) {
         fixture_poll_loop(&f);
     }
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_run_until(&f, is_closed, NULL);
     expect_commands("QUIT|");
 }

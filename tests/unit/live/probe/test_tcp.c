@@ -216,7 +216,7 @@ TEST(remote_errors_fail_and_local_errors_are_unknown)
     };
 
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
-        ck_assert_int_eq(tcp_client_classify_error(errors[i].error), errors[i].outcome);
+        ck_assert_int_eq(tcp_client_classify(errors[i].error), errors[i].outcome);
         ck_assert_str_eq(tcp_client_strerror(errors[i].error), errors[i].sentence);
     }
 }
@@ -406,7 +406,7 @@ TEST(changed_hosts_and_resolv_conf_are_reloaded)
     fixture_write_file(&f, "resolv.conf", 0644, "nameserver 192.0.2.200\n");
     probe_tcp("another.test", reserve_closed_port(), NULL, 5000);
     expect_result(WORLD_FAIL, "connection refused");
-    dns = live_get_or_create_dns_resolver((struct live *)f.world);
+    dns = live_get_resolver((struct live *)f.world);
     ck_assert_int_eq(evdns_base_count_nameservers(dns), 1);
     evdns_base_get_nameserver_addr(dns, 0, (struct sockaddr *)&server_now, sizeof server_now);
     ck_assert_str_eq(inet_ntop(AF_INET, &server_now.sin_addr, text, sizeof text), "192.0.2.200");
@@ -423,10 +423,10 @@ TEST(a_cancelled_probe_closes_its_connection_and_is_not_answered)
     request.u.tcp.host = "127.0.0.1";
     request.u.tcp.port = server.port;
     request.u.tcp.expect = "+PONG";
-    id = world_start_io_request(f.world, &request, answer_store, &a);
+    id = world_start(f.world, &request, answer_store, &a);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_connections, 1);
-    world_cancel_io_request(f.world, id);
+    world_cancel(f.world, id);
     fixture_poll_loop(&f);
     ck_assert_int_eq(server.n_closed, 1);
     ck_assert_int_eq(a.count, 0);
@@ -454,7 +454,7 @@ TEST(persistent_connection_fails_when_the_server_closes_it)
 
     server_start(&server, f.base, &smtp); /* received data does not end the request */
     request = make_persistent_request(server.port, 60000);
-    ck_assert_uint_ne(world_start_io_request(f.world, &request, answer_store, &a), 0);
+    ck_assert_uint_ne(world_start(f.world, &request, answer_store, &a), 0);
     fixture_run_until(&f, has_connection, NULL);
     fixture_poll_loop(&f);
     ck_assert_int_eq(a.count, 0);
@@ -488,7 +488,7 @@ TEST(persistent_connection_uses_tcp_keepalive)
 
     server_start(&server, f.base, &mute);
     request = make_persistent_request(server.port, 60000);
-    ck_assert_uint_ne(world_start_io_request(f.world, &request, answer_store, &a), 0);
+    ck_assert_uint_ne(world_start(f.world, &request, answer_store, &a), 0);
     fixture_run_until(&f, has_connection, NULL);
     ck_assert_int_eq(get_keepalive_idle_s(server.port), 30);
 }

@@ -165,7 +165,7 @@ TEST(more_commands_at_once_than_a_connection_allows_all_succeed)
 
     wait_for_master((char *)"ssh-1");
     for (i = 0; i < 20; i++) {
-        world_start_io_request(f.world, &request, count_down, &waiting);
+        world_start(f.world, &request, count_down, &waiting);
     }
     fixture_run_until(&f, is_zero, &waiting);
 }
@@ -261,7 +261,7 @@ static void start_long_command(const char *rest, int64_t timeout_ms)
         script, sizeof script, "echo $$ >%s/new; mv %s/new %s/running; %s", f.dir, f.dir, f.dir,
         rest);
     request = make_request(argv, timeout_ms);
-    world_start_io_request(f.world, &request, answer_store, &a);
+    world_start(f.world, &request, answer_store, &a);
     fixture_run_until(&f, is_running, NULL);
 }
 
@@ -449,11 +449,11 @@ TEST(quoting_preserves_every_argument)
 {
     const char *argv[] = {"it's", "", "a b", NULL};
     const char *none[] = {NULL};
-    char *line = ssh_shell_quote_argv(argv);
+    char *line = ssh_quote_argv(argv);
 
     ck_assert_str_eq(line, "'it'\\''s' '' 'a b'");
     free(line);
-    line = ssh_shell_quote_argv(none);
+    line = ssh_quote_argv(none);
     ck_assert_str_eq(line, "");
     free(line);
 }
@@ -558,7 +558,7 @@ TEST_EACH(many_commands_keep_within_max_startups_and_max_sessions, 3)
     restart_sshd(strict[_i]);
     expect_probe_ok();
     for (int i = 0; i < 24; i++) {
-        world_start_io_request(f.world, &request, count_down, &waiting);
+        world_start(f.world, &request, count_down, &waiting);
     }
     fixture_run_until(&f, is_zero, &waiting);
     expect_probe_ok();

@@ -26,11 +26,11 @@ static enum lockout_verdict try_login(
 {
     struct lockout *lockout = lockout_new(f.dir);
     struct lockout_attempt try =
-        lockout_make_attempt_record(LOCKOUT_LOGIN, "baton", password, server, now_ms);
-    enum lockout_verdict verdict = lockout_check_and_record_attempt(lockout, &try);
+        lockout_make_attempt(LOCKOUT_LOGIN, "baton", password, server, now_ms);
+    enum lockout_verdict verdict = lockout_begin_attempt(lockout, &try);
 
     if (verdict == LOCKOUT_GO) {
-        lockout_record_login_result(lockout, &try, answer);
+        lockout_end_attempt(lockout, &try, answer);
     }
     lockout_free(lockout);
     return verdict;
@@ -80,17 +80,16 @@ TEST(refusal_by_one_server_does_not_block_another)
 TEST(server_that_accepted_the_password_is_still_tried)
 {
     struct lockout *daemon = lockout_new(f.dir);
-    struct lockout_attempt try =
-        lockout_make_attempt_record(LOCKOUT_LOGIN, "baton", "wrong", "c", now_ms);
+    struct lockout_attempt try = lockout_make_attempt(LOCKOUT_LOGIN, "baton", "wrong", "c", now_ms);
     int64_t at_ms[8];
 
-    lockout_record_login_result(daemon, &try, LOCKOUT_ACCEPTED);
+    lockout_end_attempt(daemon, &try, LOCKOUT_ACCEPTED);
     ck_assert_int_eq(retry_wrong_password(20, groups[1], at_ms), 3);
     try.at_ms = now_ms;
-    ck_assert_int_eq(lockout_check_and_record_attempt(daemon, &try), LOCKOUT_GO);
-    lockout_record_login_result(daemon, &try, LOCKOUT_REFUSED);
+    ck_assert_int_eq(lockout_begin_attempt(daemon, &try), LOCKOUT_GO);
+    lockout_end_attempt(daemon, &try, LOCKOUT_REFUSED);
     try.at_ms += 3 * MINUTE;
-    ck_assert_int_eq(lockout_check_and_record_attempt(daemon, &try), LOCKOUT_DENY);
+    ck_assert_int_eq(lockout_begin_attempt(daemon, &try), LOCKOUT_DENY);
     lockout_free(daemon);
 }
 
@@ -100,9 +99,9 @@ TEST(share_refusals_do_not_block_server_logins)
 
     for (int i = 0; i < 3; i++) {
         struct lockout_attempt try =
-            lockout_make_attempt_record(LOCKOUT_SHARE, "baton", "x", groups[2][i], now_ms);
+            lockout_make_attempt(LOCKOUT_SHARE, "baton", "x", groups[2][i], now_ms);
 
-        lockout_record_login_result(lockout, &try, LOCKOUT_REFUSED);
+        lockout_end_attempt(lockout, &try, LOCKOUT_REFUSED);
     }
     lockout_free(lockout);
     ck_assert_int_eq(try_login("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_GO);
@@ -120,10 +119,9 @@ TEST(only_refusals_are_counted)
 TEST(pending_attempt_delays_the_next_until_its_timeout)
 {
     struct lockout *killed = lockout_new(f.dir);
-    struct lockout_attempt try =
-        lockout_make_attempt_record(LOCKOUT_LOGIN, "BATON", "x", "a", now_ms);
+    struct lockout_attempt try = lockout_make_attempt(LOCKOUT_LOGIN, "BATON", "x", "a", now_ms);
 
-    ck_assert_int_eq(lockout_check_and_record_attempt(killed, &try), LOCKOUT_GO);
+    ck_assert_int_eq(lockout_begin_attempt(killed, &try), LOCKOUT_GO);
     lockout_free(killed);
     ck_assert_int_eq(try_login("a", "x", LOCKOUT_ACCEPTED), LOCKOUT_WAIT);
     now_ms += LOCKOUT_ANSWER_MS;
@@ -140,11 +138,10 @@ TEST(clock_set_back_does_not_block_logins)
 TEST(without_a_state_directory_attempts_are_counted_in_memory)
 {
     struct lockout *alone = lockout_new("/proc/none");
-    struct lockout_attempt try =
-        lockout_make_attempt_record(LOCKOUT_LOGIN, "baton", "x", "a", now_ms);
+    struct lockout_attempt try = lockout_make_attempt(LOCKOUT_LOGIN, "baton", "x", "a", now_ms);
 
-    ck_assert_int_eq(lockout_check_and_record_attempt(alone, &try), LOCKOUT_GO);
-    lockout_record_login_result(alone, &try, LOCKOUT_REFUSED);
-    ck_assert_int_eq(lockout_check_and_record_attempt(alone, &try), LOCKOUT_DENY);
+    ck_assert_int_eq(lockout_begin_attempt(alone, &try), LOCKOUT_GO);
+    lockout_end_attempt(alone, &try, LOCKOUT_REFUSED);
+    ck_assert_int_eq(lockout_begin_attempt(alone, &try), LOCKOUT_DENY);
     lockout_free(alone);
 }

@@ -119,10 +119,10 @@ TEST_EACH(output_is_streamed, windows_count_transports())
 
     windows_set_up(&w, _i, false);
     request.u.exec.on_output = on_output_chunk;
-    id = world_start_io_request(w.f.world, &request, answer_store, &w.a);
+    id = world_start(w.f.world, &request, answer_store, &w.a);
     fixture_run_until(&w.f, has_output, NULL);
     ck_assert_mem_eq(streamed, "drop", 4);
-    world_cancel_io_request(w.f.world, id);
+    world_cancel(w.f.world, id);
     ck_assert_int_eq(w.a.count, 0);
 }
 
@@ -217,7 +217,7 @@ TEST_EACH(concurrent_queries_share_one_process, windows_count_transports())
 
     windows_set_up(&w, _i, false);
     for (int i = 0; i < 20; i++) {
-        world_start_io_request(w.f.world, &request, answer_store, &answers[i]);
+        world_start(w.f.world, &request, answer_store, &answers[i]);
     }
     for (int i = 0; i < 20; i++) {
         fixture_wait(&w.f, &answers[i]);
@@ -235,7 +235,7 @@ static uint64_t start_hanging_script(struct answer *answer, bool acts)
 
     snprintf(scripts, sizeof scripts, "%ld", strtol(windows_run_lua(&w, SCRIPTS), NULL, 10) + 1);
     request.acts = acts;
-    id = world_start_io_request(w.f.world, &request, answer_store, answer);
+    id = world_start(w.f.world, &request, answer_store, answer);
     windows_wait_for(&w, SCRIPTS, scripts);
     return id;
 }
@@ -247,7 +247,7 @@ TEST_EACH(operation_does_not_wait_behind_queries, windows_count_transports())
 
     windows_set_up(&w, _i, false);
     start_hanging_script(&hung, false);
-    world_start_io_request(
+    world_start(
         w.f.world,
         (struct world_request[]){windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 600000)},
         answer_store, &queued);
@@ -321,7 +321,7 @@ TEST_EACH(operation_cut_off_by_a_restart_is_reported_and_not_repeated, windows_c
 TEST_EACH(cancelled_operation_is_terminated_on_the_node, windows_count_transports())
 {
     windows_set_up(&w, _i, false);
-    world_cancel_io_request(w.f.world, start_hanging_script(&w.a, true));
+    world_cancel(w.f.world, start_hanging_script(&w.a, true));
     windows_wait_for(&w, COUNTS, "0 shells, 0 commands");
     ck_assert_int_eq(w.a.count, 0);
 }

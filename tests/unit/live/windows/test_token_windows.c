@@ -57,7 +57,7 @@ static void run_token_request(enum world_fencing_token_op op, int64_t epoch, uin
     request.u.fencing_token.node = "server01";
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start_io_request(w.f.world, &request, store_result, NULL);
+    world_start(w.f.world, &request, store_result, NULL);
     fixture_run_until(&w.f, has_ended, NULL);
 }
 
@@ -215,7 +215,7 @@ TEST(exactly_one_concurrent_write_of_an_epoch_wins)
     request.u.fencing_token.epoch = 3;
     for (int i = 0; i < RACERS; i++) {
         request.u.fencing_token.token = (uint64_t)i + 1;
-        world_start_io_request(w.f.world, &request, count_result, NULL);
+        world_start(w.f.world, &request, count_result, NULL);
     }
     fixture_run_until(&w.f, have_all_ended, NULL);
     ck_assert_int_eq(won, 1);
@@ -238,7 +238,7 @@ static void send_program(const char *const *argv, int64_t number, bool starts, w
     request.u.exec.node = "server01";
     request.u.exec.argv = argv;
     request.u.exec.output_max = 1024;
-    world_start_io_request(w.f.world, &request, done, NULL);
+    world_start(w.f.world, &request, done, NULL);
 }
 
 static void send_script(const char *script, int64_t number, bool starts, world_done_fn *done)

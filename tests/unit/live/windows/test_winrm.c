@@ -84,7 +84,7 @@ TEST_EACH(a_wrong_password_is_tried_once_on_each_server, WINDOWS_SSH)
             request.u.exec.node = i % 2 == 0 ? "server01" : "server02";
             request.acts = i % 3 == 0;
             answers[i].count = 0;
-            world_start_io_request(w.f.world, &request, answer_store, &answers[i]);
+            world_start(w.f.world, &request, answer_store, &answers[i]);
         }
         for (int i = 0; i < 12; i++) {
             fixture_wait(&w.f, &answers[i]);
@@ -188,10 +188,10 @@ TEST(cancelled_operation_is_terminated_before_the_next_request)
 
     windows_set_up(&w, WINDOWS_HTTP, false);
     request.acts = true;
-    id = world_start_io_request(w.f.world, &request, answer_store, &answer);
+    id = world_start(w.f.world, &request, answer_store, &answer);
     windows_wait_for(&w, "return lab.server01.scripts", "1");
     run_lua("lab.server01.faults.status = { 503, times = 1 }");
-    world_cancel_io_request(w.f.world, id);
+    world_cancel(w.f.world, id);
     windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "HTTP status 503");
     ck_assert_str_eq(run_lua("return lab.counts 'server01'"), "1 shells, 1 commands");
@@ -208,7 +208,7 @@ TEST_EACH(shutdown_closes_a_shell_that_is_still_being_created, WINDOWS_SSH)
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
 
     windows_set_up(&w, _i, false);
-    world_start_io_request(w.f.world, &request, answer_store, &w.a);
+    world_start(w.f.world, &request, answer_store, &w.a);
     windows_wait_for(&w, "return lab.counts 'server01':sub(1, 1)", "1");
 }
 

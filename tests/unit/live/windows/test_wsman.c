@@ -267,7 +267,7 @@ TEST_EACH(arguments_are_quoted_into_a_command_line, COUNT(lines))
 {
     char *line;
 
-    ck_assert_int_eq(wsman_format_command_line(lines[_i].argv, &line, &error), BATON_OK);
+    ck_assert_int_eq(wsman_format_command(lines[_i].argv, &line, &error), BATON_OK);
     ck_assert_str_eq(line, lines[_i].line);
     free(line);
 }
@@ -280,7 +280,7 @@ TEST(arguments_that_cmd_would_change_are_refused)
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         const char *argv[] = {"echo", words[i], NULL};
 
-        ck_assert_int_eq(wsman_format_command_line(argv, &line, &error), BATON_INVALID);
+        ck_assert_int_eq(wsman_format_command(argv, &line, &error), BATON_INVALID);
         ck_assert_msg(strncmp(error.text, "argument 2 ", 11) == 0, "%s", error.text);
         ck_assert_ptr_null(line);
     }
@@ -293,12 +293,12 @@ TEST(command_line_length_is_limited)
 
     memset(word, 'x', sizeof word);
     word[WSMAN_LINE_MAX] = '\0';
-    ck_assert_int_eq(wsman_format_command_line(argv, &line, &error), BATON_OK);
+    ck_assert_int_eq(wsman_format_command(argv, &line, &error), BATON_OK);
     free(line);
     argv[0] = "y";
     const char *longer[] = {"y", word, NULL};
 
-    ck_assert_int_eq(wsman_format_command_line(longer, &line, &error), BATON_LIMIT);
+    ck_assert_int_eq(wsman_format_command(longer, &line, &error), BATON_LIMIT);
     ck_assert_msg(strstr(error.text, "standard input") != NULL, "%s", error.text);
 }
 
@@ -309,16 +309,16 @@ TEST(encrypted_message_is_read_only_if_complete)
     char signature[] = "sig", data[] = "\0--Encrypted Boundary--\r\n";
     struct wsman_sealed read, sealed = {signature, data, 3, sizeof data};
     size_t len;
-    char *body = wsman_write_encrypted_body(&sealed, true, &len);
+    char *body = wsman_format_encrypted(&sealed, true, &len);
 
     ck_assert_ptr_nonnull(
         strstr(body, "\tContent-Type: application/HTTP-Kerberos-session-encrypted\r\n"));
-    ck_assert(wsman_parse_encrypted_body(body, len, &read));
+    ck_assert(wsman_parse_encrypted(body, len, &read));
     ck_assert_uint_eq(read.signature_len, 3);
     ck_assert_uint_eq(read.data_len, sizeof data);
     ck_assert_mem_eq(read.data, data, sizeof data);
     while (len-- > 0) {
-        ck_assert(!wsman_parse_encrypted_body(body, len, &read) || read.data_len < sizeof data);
+        ck_assert(!wsman_parse_encrypted(body, len, &read) || read.data_len < sizeof data);
     }
     free(body);
 }

@@ -123,8 +123,8 @@ static enum baton_err run_policy_load(struct baton_error *error)
 {
     struct site site;
     struct policy *policy = NULL;
-    enum baton_err err = loader_load_group_policy(
-        config, &config->group[0], loader_get_noop_io_interface(), &site, &policy, error);
+    enum baton_err err =
+        loader_load_group(config, &config->group[0], loader_stub_world(), &site, &policy, error);
 
     policy_free(policy);
     return err;
@@ -147,7 +147,7 @@ static void start_moves(void)
 
     start_files();
     ck_assert_msg(
-        simulation_load_from_config(config_file, NULL, NULL, &simulation, &error) == BATON_OK, "%s",
+        simulation_load_config(config_file, NULL, NULL, &simulation, &error) == BATON_OK, "%s",
         error.text);
     ck_assert_msg(
         scenario_read(
@@ -169,15 +169,14 @@ static enum baton_err run_moves(struct baton_error *error)
     struct run *run = NULL;
     enum baton_err err;
 
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     err = run_new(&setup, &run, error);
     if (err == BATON_OK) {
         err = run_scenario(run, error);
         ck_assert_int_eq(run_get_statistics(run).split_brain_ms, 0);
-        if (run_find_first_live_controller(run) != NULL) {
+        if (run_first_controller(run) != NULL) {
             ck_assert_int_ne(
-                controller_group(run_find_first_live_controller(run))->blocked,
-                GROUP_BLOCKED_FROZEN);
+                controller_group(run_first_controller(run))->blocked, GROUP_BLOCKED_FROZEN);
         }
     }
     run_free(run);
@@ -199,21 +198,21 @@ static void stop_journal(void)
     bench_end(&bench);
 }
 
-static enum baton_err open_and_read_journal(struct group_memory *memory, struct baton_error *error)
+static enum baton_err load_journal(struct group_memory *memory, struct baton_error *error)
 {
     static const struct site nodes = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
     struct journal_setup setup = {bench.directory, bench.base, bench.keep_ms};
     enum baton_err err = journal_open(&setup, &bench.journal, error);
 
-    return err == BATON_OK ? journal_load_group_state(bench.journal, &nodes, memory, error) : err;
+    return err == BATON_OK ? journal_load_state(bench.journal, &nodes, memory, error) : err;
 }
 
 static enum baton_err run_journal_write(struct baton_error *error)
 {
     struct group_memory memory = {.owner = GROUP_NOBODY};
     struct group_record record;
-    enum baton_err err = open_and_read_journal(&memory, error);
+    enum baton_err err = load_journal(&memory, error);
 
     if (err == BATON_OK) {
         ck_assert_int_ge(memory.epoch, granted);
@@ -230,7 +229,7 @@ static enum baton_err run_journal_write(struct baton_error *error)
     }
     bench_close(&bench);
     if (err == BATON_OK) {
-        err = open_and_read_journal(&memory, error);
+        err = load_journal(&memory, error);
         ck_assert(err != BATON_OK || memory.epoch >= granted);
         bench_close(&bench);
     }

@@ -339,7 +339,7 @@ static pid_t suspend_reload_check(pid_t daemon, bool exploring)
 
 /* Waits until a process group is empty. If `ours`, the leader was reparented to this process, and
  * must have been killed by SIGKILL rather than have exited. */
-static void wait_for_process_group_exit(pid_t group, bool ours)
+static void wait_for_group(pid_t group, bool ours)
 {
     bool killed = false;
     int tries, status;
@@ -707,7 +707,7 @@ TEST(a_check_never_outlives_its_daemon)
     kill(pid, SIGTERM);
     wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    wait_for_process_group_exit(check, false);
+    wait_for_group(check, false);
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
@@ -715,7 +715,7 @@ TEST(a_check_never_outlives_its_daemon)
     check = suspend_reload_check(pid, true);
     kill_daemon(pid, from);
     kill(-check, SIGCONT);
-    wait_for_process_group_exit(check, true);
+    wait_for_group(check, true);
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
@@ -724,7 +724,7 @@ TEST(a_check_never_outlives_its_daemon)
         suspend_reload_check(pid, false); /* possibly before the check has identified its parent */
     kill_daemon(pid, from);
     kill(-check, SIGCONT);
-    wait_for_process_group_exit(check, true);
+    wait_for_group(check, true);
     while (waitpid(-1, NULL, 0) > 0) { /* a probe of the dead daemon may still write its file */
     }
 }

@@ -15,7 +15,7 @@ void guardian_on_started(void)
     started = true;
 }
 
-static void abort_if_started(void)
+static void check_allocation(void)
 {
     if (started) {
         abort();
@@ -24,18 +24,18 @@ static void abort_if_started(void)
 
 void *malloc(size_t size)
 {
-    abort_if_started();
+    check_allocation();
     return __libc_malloc(size);
 }
 
 void *calloc(size_t count, size_t size)
 {
-    abort_if_started();
+    check_allocation();
     return __libc_calloc(count, size);
 }
 
 void *realloc(void *block, size_t size)
 {
-    abort_if_started();
+    check_allocation();
     return __libc_realloc(block, size);
 }

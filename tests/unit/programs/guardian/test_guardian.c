@@ -220,7 +220,7 @@ static int arm_with_stop_list(int fd, const char *group, int budget_ms, const ch
 /* Leaves the group disarmed, with a stop list whose script runs in the test's folder. */
 static void set_stop_list(int fd, const char *group, int budget_ms, const char *stop_list)
 {
-    const char *script = stop_list_get_shell_script(stop_list);
+    const char *script = stop_list_script(stop_list);
     static char text[STOP_LIST_MAX];
 
     snprintf(text, sizeof text, "%.*scd %s; %s", (int)(script - stop_list), stop_list, dir, script);
@@ -514,7 +514,7 @@ static bool send_resources(int fd, int budget_ms, const char *resources)
         .file = format_path("policy.lua"),
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_get_noop_io_interface()};
+        .world = loader_stub_world()};
     FILE *file = fopen(want.file, "we");
     struct policy *policy;
 
@@ -535,7 +535,7 @@ static bool send_resources(int fd, int budget_ms, const char *resources)
     if (loader_load_policy(&want, &policy, &error) != BATON_OK) {
         return false;
     }
-    set_stop_list(fd, "mail", budget_ms, policy_get_parsed_definition(policy)->stop_list);
+    set_stop_list(fd, "mail", budget_ms, policy_definition(policy)->stop_list);
     policy_free(policy);
     return true;
 }

@@ -104,7 +104,7 @@ static pid_t start_runner(void)
     ck_assert_int_eq(listen(listener, 4), 0);
     pid = fork();
     if (pid == 0) {
-        exit(runner_serve_spawn_requests(listener, true, NULL) == BATON_OK ? 0 : 1);
+        exit(runner_serve(listener, true, NULL) == BATON_OK ? 0 : 1);
     }
     close(listener);
     return pid;
@@ -191,7 +191,7 @@ TEST(link_reconnects_after_the_runner_restarts)
     ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), -2);
     ck_assert_ptr_nonnull(strstr(why, "Connection refused"));
     runner_link_free(link);
-    children_kill_all_and_free(children, 100);
+    children_free(children, 100);
     event_base_free(base);
     remove_socket_path();
 }
@@ -210,7 +210,7 @@ TEST(stalled_runner_does_not_block_the_caller)
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair), 0);
     ck_assert(spawn_pipes_create(&pipes, "/dev/null"));
     link = runner_link_new(pair[0], NULL);
-    while ((program = runner_request_program_spawn(link, &wanted, &pipes, why, sizeof why)) >= 0 &&
+    while ((program = runner_link_spawn(link, &wanted, &pipes, why, sizeof why)) >= 0 &&
            n++ < 1000) {
         close(program);
     }
@@ -238,9 +238,9 @@ TEST(runner_launched_by_root_runs_as_the_hook_user)
         puts("skipped: only root can switch users");
         return;
     }
-    ck_assert_int_eq(hooks_look_up_user_account("nobody", false, &user, NULL), BATON_OK);
+    ck_assert_int_eq(hooks_find_user("nobody", false, &user, NULL), BATON_OK);
     setenv("BATON_RUNNER", RUNNER_PATH, 1);
-    ck_assert_int_eq(runner_fork_helper_process(&user, &fd, NULL), BATON_OK);
+    ck_assert_int_eq(runner_link_fork(&user, &fd, NULL), BATON_OK);
     base = event_base_new();
     children = children_new(base);
     link = setup.runner = runner_link_new(fd, NULL);
@@ -249,7 +249,7 @@ TEST(runner_launched_by_root_runs_as_the_hook_user)
     /* -1 if the user "nobody" can't access the build directory; the error goes to stderr. */
     ck_assert_msg(code == 7 || code == -1, "%d", code);
     runner_link_free(link);
-    children_kill_all_and_free(children, 100);
+    children_free(children, 100);
     event_base_free(base);
 }
 
@@ -260,7 +260,7 @@ TEST(missing_runner_program_is_reported)
     int fd = 0;
 
     setenv("BATON_RUNNER", "/no/such/runner", 1);
-    ck_assert_int_eq(runner_fork_helper_process(&user, &fd, &error), BATON_IO);
+    ck_assert_int_eq(runner_link_fork(&user, &fd, &error), BATON_IO);
     ck_assert_int_eq(fd, 0);
     ck_assert_ptr_nonnull(strstr(error.text, "hooks can't be run as somebody: /no/such/runner: "));
 }

@@ -47,7 +47,7 @@ static void open_simulation(const char *file, const struct site *site)
     static char path[512]; /* the simulation keeps this pointer */
 
     snprintf(path, sizeof path, SOURCE_DIR "/%s", file);
-    if (simulation_load_from_policy_file(
+    if (simulation_load_policy(
             path, SOURCE_DIR "/lua", &(struct policy_limits){0}, site, &simulation, &error) !=
         BATON_OK) {
         ck_abort_msg("%s: %s", file, error.text);
@@ -58,7 +58,7 @@ static void open_simulation(const char *file, const struct site *site)
 static enum baton_err run_explorer(struct explore_setup setup)
 {
     setup.jobs = setup.jobs == 0 ? 2 : setup.jobs;
-    simulation_fill_run_setup(simulation, &setup.run);
+    simulation_fill_setup(simulation, &setup.run);
     explore_result_fini(&result);
     return explore(&setup, &result, &error);
 }
@@ -94,7 +94,7 @@ static void replay_on_site(struct site site)
     ck_assert_msg(
         scenario_read("found.lua", text, strlen(text), &site, &scenario, &error) == BATON_OK,
         "%s\n%s", error.text, text);
-    simulation_fill_run_setup(simulation, &setup);
+    simulation_fill_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_assert_int_eq(run_new(&setup, &run, &error), BATON_OK);
     ck_assert_msg(run_scenario(run, &error) != BATON_OK, "the scenario does not fail:\n%s", text);
@@ -405,7 +405,7 @@ TEST_EACH(split_brain_occurs_if_nodes_do_not_check_late_operations, get_row_stri
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
 
     open_simulation("policies/postfix-floating-ip.lua", &site);
-    simulation_fill_run_setup(simulation, &setup.run);
+    simulation_fill_setup(simulation, &setup.run);
     setup.run.unchecked = true;
     ck_assert_int_eq(explore(&setup, &result, &error), BATON_OK);
     ck_assert(result.failed);

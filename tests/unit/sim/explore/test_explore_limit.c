@@ -40,11 +40,11 @@ static void count_trace(void *arg, const struct sim_trace *what)
 static void set_up(void)
 {
     ck_assert_msg(
-        simulation_load_from_policy_file(
+        simulation_load_policy(
             SOURCE_DIR "/tests/policy/bad/never-rests.lua", SOURCE_DIR "/lua",
             &(struct policy_limits){0}, &site, &simulation, &error) == BATON_OK,
         "%s", error.text);
-    simulation_fill_run_setup(simulation, &setup.run);
+    simulation_fill_setup(simulation, &setup.run);
     ck_assert_int_eq(player_init(player, &setup, 10000000, &error), BATON_OK);
     limit = time_limit_new(&setup);
     ck_assert_ptr_nonnull(limit);
@@ -68,17 +68,16 @@ TEST(run_is_aborted_and_the_policy_that_never_settles_is_named)
     char text[POLICY_TRIAL_TEXT_MAX];
     struct verdict verdict;
 
-    player_run_fault_sequence(player, &sequence, &verdict);
+    player_run_sequence(player, &sequence, &verdict);
     ck_assert_int_eq(verdict.end, PLAY_ABORTED);
     ck_assert_int_le(n_traces, TRACES_MAX + 100); /* one event produces several trace entries */
     ck_assert_msg(
-        strstr(time_limit_get_livelock_description(limit), "on server01: remediation-1 (always)") !=
-            NULL,
-        "\"%s\"", time_limit_get_livelock_description(limit));
+        strstr(time_limit_get_reason(limit), "on server01: remediation-1 (always)") != NULL,
+        "\"%s\"", time_limit_get_reason(limit));
     snprintf(
         rehearsal.result.livelock, sizeof rehearsal.result.livelock, "%s",
-        time_limit_get_livelock_description(limit));
-    policy_trial_format_summary(&rehearsal, text, sizeof text);
+        time_limit_get_reason(limit));
+    policy_trial_summarize(&rehearsal, text, sizeof text);
     ck_assert_msg(strstr(text, "; the group never settles: ") != NULL, "%s", text);
 }
 
@@ -105,13 +104,12 @@ TEST(failure_is_kept_if_there_is_no_time_to_shrink_it)
     struct scenario_action action = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
     int before;
 
-    fault_sequence_add(&sequence, 61234, &action, false);
+    sequence_add(&sequence, 61234, &action, false);
     sequence.end_ms = 62000;
-    ck_assert(
-        !shrink_fault_sequence(player, &sequence, &verdict)); /* the first attempt is interrupted */
+    ck_assert(!shrink_sequence(player, &sequence, &verdict)); /* the first attempt is interrupted */
     before = n_traces;
     /* no attempt is made after the interrupt */
-    ck_assert(!shrink_fault_sequence(player, &sequence, &verdict));
+    ck_assert(!shrink_sequence(player, &sequence, &verdict));
     ck_assert_int_eq(n_traces, before);
     ck_assert_int_eq(verdict.end, PLAY_FAILED);
     ck_assert_str_eq(verdict.text, "two");

@@ -31,7 +31,7 @@ static void set_up(bool peers)
                              {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
                          }};
     ck_assert_msg(
-        simulation_load_from_policy_file(
+        simulation_load_policy(
             SOURCE_DIR "/" POLICY, SOURCE_DIR "/lua", &(struct policy_limits){0}, &site,
             &simulation, &error) == BATON_OK,
         "%s", error.text);
@@ -39,9 +39,9 @@ static void set_up(bool peers)
         simulation->peers = (struct sim_peers){
             .times = lease_times_default(), .guardian = true, .peer_consent = true};
     }
-    simulation_fill_run_setup(simulation, &setup.run);
+    simulation_fill_setup(simulation, &setup.run);
     ck_assert_int_eq(player_init(&player, &setup, 60000, &error), BATON_OK);
-    ck_assert_int_eq(fault_list_generate_for_policy(&fault_list, &player, &error), BATON_OK);
+    ck_assert_int_eq(fault_list_generate(&fault_list, &player, &error), BATON_OK);
 }
 
 static void set_up_controller(void)
@@ -61,12 +61,11 @@ static void tear_down(void)
 }
 
 /* Writes a fault sequence as a scenario and parses that text again. */
-static struct scenario *write_and_parse(
-    const struct sequence *sequence, enum explore_failure_kind kind)
+static struct scenario *round_trip(const struct sequence *sequence, enum explore_failure_kind kind)
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = kind, .text = "it\nfails"};
     struct scenario *scenario = NULL;
-    char *text = format_failure_as_lua_scenario(&player, sequence, &verdict, 7);
+    char *text = scenario_writer_format(&player, sequence, &verdict, 7);
 
     memory_select_arena(NULL, 0);
     ck_assert_ptr_nonnull(text);
@@ -91,8 +90,8 @@ TEST(each_action_survives_a_round_trip)
 
         sequence =
             (struct sequence){.start = i % SEQUENCE_STARTS, .repaired_ms = 2000, .end_ms = 3250};
-        fault_sequence_add(&sequence, 1500, action, i % 2 == 0);
-        scenario = write_and_parse(&sequence, EXPLORE_NOT_SERVED);
+        sequence_add(&sequence, 1500, action, i % 2 == 0);
+        scenario = round_trip(&sequence, EXPLORE_NOT_SERVED);
         ck_assert_int_eq(scenario->n_events, 1);
         ck_assert_int_eq(scenario->event[0].at_ms, 1500);
         ck_assert_msg(
@@ -115,7 +114,7 @@ TEST_EACH(scenario_has_the_expectations_for_its_kind_of_failure, EXPLORE_FAILED_
         [EXPLORE_BROKEN] = false,     [EXPLORE_FAILED_MOVE] = true,
     };
     static struct sequence sequence = {.repaired_ms = 2000, .end_ms = 3000};
-    struct scenario *scenario = write_and_parse(&sequence, (enum explore_failure_kind)_i);
+    struct scenario *scenario = round_trip(&sequence, (enum explore_failure_kind)_i);
 
     ck_assert_int_eq(scenario->n_expects > 0, expected[_i]);
     scenario_free(scenario);
@@ -126,5 +125,5 @@ TEST(killing_a_controller_may_affect_every_node)
 {
     struct scenario_action action = {.kind = SCENARIO_KILL, .at = 1};
 
-    ck_assert_uint_eq(invariants_nodes_hit_by_fault(&player, &action), ~0u);
+    ck_assert_uint_eq(invariants_affected_nodes(&player, &action), ~0u);
 }

@@ -73,7 +73,7 @@ static const char *format_timeline(double from, double to)
 {
     static char text[20000];
     const struct run_entry *entry;
-    int n = run_get_timeline_entries(run, &entry), i;
+    int n = run_get_entries(run, &entry), i;
     size_t used = 0;
 
     text[0] = '\0';
@@ -160,9 +160,9 @@ TEST(headline_never_reports_running_on_a_node_whose_start_fails)
         while (more) {
             char *headline;
 
-            ck_assert_int_eq(run_simulate_next_event(run, 400000, &more, &error), BATON_OK);
+            ck_assert_int_eq(run_next_event(run, 400000, &more, &error), BATON_OK);
             headline = control_format_headline(
-                run_find_first_live_controller(run), run_find_first_live_controller(run)->world);
+                run_first_controller(run), run_first_controller(run)->world);
             ck_assert_msg(
                 strstr(headline, "mail runs on server02") == NULL, "%s: %s", list, headline);
             ck_assert_msg(
@@ -237,7 +237,7 @@ TEST(same_seed_produces_the_same_timeline)
     play_scenario(list);
     first = strdup(format_timeline(0, 300));
     digest = run_hash_state(run);
-    points = run_count_fault_injection_points(run);
+    points = run_count_decisions(run);
     play_scenario("at(10, crash 'server02')");
     play_scenario(list);
     ck_assert_str_eq(format_timeline(0, 300), first);
@@ -245,7 +245,7 @@ TEST(same_seed_produces_the_same_timeline)
     start_scenario(list, true);
     run_scenario(run, &error);
     ck_assert_msg(run_hash_state(run) == digest, "a quiet run has a different digest");
-    ck_assert_int_eq(run_count_fault_injection_points(run), points);
+    ck_assert_int_eq(run_count_decisions(run), points);
     free(first);
 }
 
@@ -531,8 +531,8 @@ TEST(a_policy_that_diverges_is_named)
 
     start_scenario("ends(30)", true);
     while (err == BATON_OK && more) {
-        run_get_simulator(run)->stuck = RUN_STUCK_MAX;
-        err = run_simulate_next_event(run, 30000, &more, &error);
+        run_get_sim(run)->stuck = RUN_STUCK_MAX;
+        err = run_next_event(run, 30000, &more, &error);
     }
     ck_assert_int_eq(err, BATON_LIMIT);
     ck_assert_msg(
@@ -564,7 +564,7 @@ TEST(verdicts_are_in_file_order)
 
     play_scenario(
         "expect.active('server02', { by = 20 }),\nexpect.active('server01', { by = 20 }),");
-    n = run_get_expectation_results(run, &verdict);
+    n = run_get_verdicts(run, &verdict);
     ck_assert_int_eq(n, 7);
     ck_assert(!verdict[0].passed && verdict[1].passed && verdict[2].passed);
     ck_assert_str_eq(verdict[0].text, "server02 Active by 20 s");
@@ -588,33 +588,33 @@ TEST(a_run_is_driven_event_by_event)
 
     start_scenario("set { fence = 'hook' }, ends(1)", true);
     while (more) {
-        ck_assert_int_eq(run_simulate_next_event(run, 20000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_next_event(run, 20000, &more, &error), BATON_OK);
     }
     ck_assert_int_eq(run_now_ms(run), 20000);
-    ck_assert_int_gt(run_count_fault_injection_points(run), 0);
-    ck_assert_int_eq(controller_group(run_find_first_live_controller(run))->owner, 0);
-    ck_assert_int_eq(run_execute_any_scenario_action(run, &kill, &error), BATON_OK);
-    ck_assert_ptr_null(run_find_first_live_controller(run));
+    ck_assert_int_gt(run_count_decisions(run), 0);
+    ck_assert_int_eq(controller_group(run_first_controller(run))->owner, 0);
+    ck_assert_int_eq(run_execute_action(run, &kill, &error), BATON_OK);
+    ck_assert_ptr_null(run_first_controller(run));
     do {
-        ck_assert_int_eq(run_simulate_next_event(run, 30000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_next_event(run, 30000, &more, &error), BATON_OK);
     } while (more);
-    ck_assert_ptr_nonnull(run_find_first_live_controller(run));
-    ck_assert_int_eq(run_execute_any_scenario_action(run, &crash, &error), BATON_OK);
+    ck_assert_ptr_nonnull(run_first_controller(run));
+    ck_assert_int_eq(run_execute_action(run, &crash, &error), BATON_OK);
     while (strcmp(
                run_describe_last_decision(run),
                "step fence-status: hook fence on server01 begins") != 0) {
-        ck_assert_int_eq(run_simulate_next_event(run, 60000, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_next_event(run, 60000, &more, &error), BATON_OK);
         ck_assert_msg(more, "%s", run_describe_last_decision(run));
     }
-    ck_assert_int_eq(run_execute_any_scenario_action(run, &nonsense, &error), BATON_INVALID);
+    ck_assert_int_eq(run_execute_action(run, &nonsense, &error), BATON_INVALID);
 }
 
-static uint64_t run_and_get_digest(int64_t at_ms)
+static uint64_t digest_at(int64_t at_ms)
 {
     bool more = true;
 
     while (more) {
-        ck_assert_int_eq(run_simulate_next_event(run, at_ms, &more, &error), BATON_OK);
+        ck_assert_int_eq(run_next_event(run, at_ms, &more, &error), BATON_OK);
     }
     return run_hash_state(run);
 }
@@ -628,8 +628,7 @@ static void do_action(enum scenario_action_kind kind, enum sim_fault_kind fault)
         .fault = {.kind = fault, .place = SIM_CONTROLLER, .other = SIM_NODE + 1},
     };
 
-    ck_assert_msg(
-        run_execute_any_scenario_action(run, &action, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(run_execute_action(run, &action, &error) == BATON_OK, "%s", error.text);
 }
 
 TEST(digest_covers_only_state_that_affects_the_future)
@@ -637,25 +636,23 @@ TEST(digest_covers_only_state_that_affects_the_future)
     uint64_t quiet, cut, down;
 
     start_scenario("", true);
-    quiet = run_and_get_digest(200050);
-    ck_assert_msg(quiet == run_and_get_digest(260050), "idle states must have the same digest");
-    run_and_get_digest(320000);
+    quiet = digest_at(200050);
+    ck_assert_msg(quiet == digest_at(260050), "idle states must have the same digest");
+    digest_at(320000);
     do_action(SCENARIO_FAULT, SIM_CUT);
-    cut = run_and_get_digest(320050);
+    cut = digest_at(320050);
     ck_assert(cut != quiet);
-    ck_assert(run_and_get_digest(321050) != cut);
-    run_and_get_digest(324000);
+    ck_assert(digest_at(321050) != cut);
+    digest_at(324000);
     do_action(SCENARIO_FAULT, SIM_RESTORE_LINK);
-    ck_assert_msg(
-        run_and_get_digest(560050) == quiet, "a repaired fault must not affect the digest");
+    ck_assert_msg(digest_at(560050) == quiet, "a repaired fault must not affect the digest");
     do_action(SCENARIO_COMMAND, SIM_RESTORE_LINK); /* failover */
-    ck_assert_msg(run_and_get_digest(590050) != quiet, "a different owner must change the digest");
-    run_and_get_digest(620000);
+    ck_assert_msg(digest_at(590050) != quiet, "a different owner must change the digest");
+    digest_at(620000);
     do_action(SCENARIO_KILL, SIM_RESTORE_LINK);
-    ck_assert_ptr_null(run_find_first_live_controller(run));
-    down = run_and_get_digest(620100);
-    ck_assert_msg(
-        run_and_get_digest(622100) != down, "the time until the restart must affect the digest");
+    ck_assert_ptr_null(run_first_controller(run));
+    down = digest_at(620100);
+    ck_assert_msg(digest_at(622100) != down, "the time until the restart must affect the digest");
 }
 
 TEST(memory_does_not_grow_in_a_quiet_run)
@@ -669,12 +666,12 @@ TEST(memory_does_not_grow_in_a_quiet_run)
         "at(3600, crash 'server02'),\nat(3700, recover 'server02'),\nends(22000),\n"
         "expect.not_logged 'no such thing'",
         true);
-    run_and_get_digest(7200000);
-    used = memory_region_used_bytes(region);
-    run_and_get_digest(21600000);
+    digest_at(7200000);
+    used = memory_arena_used(region);
+    digest_at(21600000);
     ck_assert_msg(
-        memory_region_used_bytes(region) == used, "%zu bytes more after six hours",
-        memory_region_used_bytes(region) - used);
+        memory_arena_used(region) == used, "%zu bytes more after six hours",
+        memory_arena_used(region) - used);
     tear_down();
     memory_select_arena(NULL, 0);
     free(region);

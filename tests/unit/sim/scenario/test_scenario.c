@@ -39,7 +39,7 @@ static struct scenario *parse_scenario(const char *text)
     return parse_for_site(text, &site);
 }
 
-static struct scenario *parse_or_fail(const char *text)
+static struct scenario *parse_valid(const char *text)
 {
     struct scenario *scenario = parse_scenario(text);
 
@@ -51,7 +51,7 @@ static struct scenario *parse_or_fail(const char *text)
 
 TEST(scenario_events_are_parsed_in_order)
 {
-    struct scenario *s = parse_or_fail(
+    struct scenario *s = parse_valid(
         "return scenario 'lunch' {\n"
         "  set { fence = 'hook', every = 2.5, sudo = true },\n"
         "  running { 'server02' },\n"
@@ -97,19 +97,19 @@ TEST(scenario_events_are_parsed_in_order)
 
 TEST(expectations_are_read_with_their_spans)
 {
-    struct scenario *s = parse_or_fail("return scenario 'x' {\n"
-                                       "  expect.active('server02', { from = 75, to = 880 }),\n"
-                                       "  expect.standby('server01', { by = 900 }),\n"
-                                       "  expect.owner('nobody', { at = 0.5 }),\n"
-                                       "  expect.serves 'server01',\n"
-                                       "  expect.blocked('any', { to = 10 }),\n"
-                                       "  expect.blocked 'unconfirmed',\n"
-                                       "  expect.outage { at_most = 12.5 },\n"
-                                       "  expect.moves { exactly = 1 },\n"
-                                       "  expect.moves { at_least = 2 },\n"
-                                       "  expect.never 'a fence',\n"
-                                       "  expect.logged('gone', { from = 5 }),\n"
-                                       "}\n");
+    struct scenario *s = parse_valid("return scenario 'x' {\n"
+                                     "  expect.active('server02', { from = 75, to = 880 }),\n"
+                                     "  expect.standby('server01', { by = 900 }),\n"
+                                     "  expect.owner('nobody', { at = 0.5 }),\n"
+                                     "  expect.serves 'server01',\n"
+                                     "  expect.blocked('any', { to = 10 }),\n"
+                                     "  expect.blocked 'unconfirmed',\n"
+                                     "  expect.outage { at_most = 12.5 },\n"
+                                     "  expect.moves { exactly = 1 },\n"
+                                     "  expect.moves { at_least = 2 },\n"
+                                     "  expect.never 'a fence',\n"
+                                     "  expect.logged('gone', { from = 5 }),\n"
+                                     "}\n");
     const struct scenario_expect *e = s->expect;
 
     ck_assert_int_eq(s->n_expects, 11);
@@ -142,7 +142,7 @@ TEST(expectations_are_read_with_their_spans)
 
 TEST(scenario_can_use_loops_and_functions)
 {
-    struct scenario *s = parse_or_fail(
+    struct scenario *s = parse_valid(
         "local function flap(from, times)\n"
         "  local list = {}\n"
         "  for i = 0, times - 1 do\n"
@@ -198,7 +198,7 @@ TEST(every_fault_accepts_the_arguments_of_its_shape)
         snprintf(
             text, sizeof text, "return scenario 'x' { at(1, %s%s) }", row->name,
             arguments[row->shape]);
-        s = parse_for_site(text, sim_fault_requires_peer_mode(row->kind) ? &peers : &site);
+        s = parse_for_site(text, sim_fault_needs_peers(row->kind) ? &peers : &site);
         ck_assert_msg(s != NULL, "%s", error.text);
         ck_assert_int_eq(s->event[0].action.fault.kind, i);
         if (row->shape == SIM_SHAPE_ACTION || row->shape == SIM_SHAPE_ACTION_TIME) {
@@ -214,9 +214,9 @@ TEST(times_are_formatted_without_trailing_zeros)
 {
     char text[SCENARIO_TIME_MAX];
 
-    ck_assert_str_eq(scenario_format_seconds_with_unit(60000, text), "60 s");
-    ck_assert_str_eq(scenario_format_seconds_with_unit(60250, text), "60.25 s");
-    ck_assert_str_eq(scenario_format_seconds_with_unit(1, text), "0.001 s");
+    ck_assert_str_eq(scenario_format_duration(60000, text), "60 s");
+    ck_assert_str_eq(scenario_format_duration(60250, text), "60.25 s");
+    ck_assert_str_eq(scenario_format_duration(1, text), "0.001 s");
     ck_assert_str_eq(scenario_format_seconds(-500, text), "-0.5");
     ck_assert_str_eq(scenario_format_seconds(0, text), "0");
 }

@@ -65,7 +65,7 @@ static void record_trace(void *arg, const struct sim_trace *it)
         append_trace("record %d, the first %lld\n", it->n_records, (long long)it->record->seq);
         break;
     case SIM_TRACE_FAULT:
-        sim_fault_format_as_lua(sim, it->fault, text, sizeof text);
+        sim_fault_format(sim, it->fault, text, sizeof text);
         append_trace("fault %s\n", text);
         break;
     case SIM_TRACE_CHANGE:
@@ -131,8 +131,7 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
 
 static uint64_t start_request(const struct world_request *request)
 {
-    return world_start_io_request(
-        sim_daemon_io_interface(sim, SIM_CONTROLLER), request, on_request_done, NULL);
+    return world_start(sim_daemon_world(sim, SIM_CONTROLLER), request, on_request_done, NULL);
 }
 
 /* Starts a request, runs the simulation until it ends, and returns the result's detail text. */
@@ -209,10 +208,9 @@ static void write_records(int64_t first, int count)
     for (i = 0; i < count; i++) {
         records[i].seq = first + i;
     }
-    sim_daemon_io_interface(sim, SIM_CONTROLLER)
+    sim_daemon_world(sim, SIM_CONTROLLER)
         ->ops->record(
-            sim_daemon_io_interface(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded,
-            NULL);
+            sim_daemon_world(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded, NULL);
     memset(records, 255, sizeof records); /* the simulator must have copied the records */
 }
 
@@ -234,7 +232,7 @@ static void inject(struct sim_fault fault)
 
 static bool is_up(int node, const char *resource)
 {
-    return sim_node_find_or_add_resource(&sim->node[node], resource)->up;
+    return sim_node_ensure_resource(&sim->node[node], resource)->up;
 }
 
 static void assert_trace(const char *expected)
@@ -303,7 +301,7 @@ TEST(crashed_service_leaves_the_ports_of_other_services_open)
 {
     struct world_request wire = tcp_request("10.9.0.1", 143, NULL);
 
-    sim_declare_command_name(sim, "service:dovecot.service.start");
+    sim_declare_command(sim, "service:dovecot.service.start");
     wire.u.tcp.stay_connected = true;
     wire.timeout_ms = 60000;
     start_request(&wire);
@@ -327,12 +325,12 @@ TEST(crashed_service_leaves_the_ports_of_other_services_open)
 
 TEST(unknown_service_controls_all_unclaimed_ports)
 {
-    sim_node_find_or_add_resource(&sim->node[0], "service:shop@-.service")->up = false;
-    sim_recompute_availability(sim);
+    sim_node_ensure_resource(&sim->node[0], "service:shop@-.service")->up = false;
+    sim_refresh_availability(sim);
     ck_assert_str_eq(probe_tcp("server01", 25), "answered");
     ck_assert_str_eq(probe_tcp("server01", 443), "connection refused");
-    sim_node_find_or_add_resource(&sim->node[0], "service:nginx@-.service")->up = true;
-    sim_recompute_availability(sim);
+    sim_node_ensure_resource(&sim->node[0], "service:nginx@-.service")->up = true;
+    sim_refresh_availability(sim);
     ck_assert_str_eq(probe_tcp("server01", 443), "answered");
 }
 
@@ -575,8 +573,8 @@ static uint64_t start_sleep(int64_t ms, int arg)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = ms};
 
-    return world_start_io_request(
-        sim_daemon_io_interface(sim, SIM_CONTROLLER), &wait, on_sleep_done, (void *)(intptr_t)arg);
+    return world_start(
+        sim_daemon_world(sim, SIM_CONTROLLER), &wait, on_sleep_done, (void *)(intptr_t)arg);
 }
 
 TEST(timers_fire_by_time_and_then_in_creation_order)
@@ -593,10 +591,9 @@ TEST(timers_fire_by_time_and_then_in_creation_order)
         ck_assert(number[i] != 0);
     }
     for (i = 999; i >= 0; i -= 3) {
-        world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), number[i]);
-        world_cancel_io_request(
-            sim_daemon_io_interface(sim, SIM_CONTROLLER),
-            number[i]); /* a second cancel is harmless */
+        world_cancel(sim_daemon_world(sim, SIM_CONTROLLER), number[i]);
+        world_cancel(
+            sim_daemon_world(sim, SIM_CONTROLLER), number[i]); /* a second cancel is harmless */
     }
     sim_run_until(sim, 1000);
     ck_assert_int_eq(n_order, 666);
@@ -621,7 +618,7 @@ TEST(a_cancel_keeps_the_rest_in_order)
     for (i = 0; i < COUNT(due); i++) {
         number[i] = start_sleep(due[i], due[i]);
     }
-    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), number[7]);
+    world_cancel(sim_daemon_world(sim, SIM_CONTROLLER), number[7]);
     sim_run_until(sim, 1000);
     ck_assert_int_eq(n_order, COUNT(due) - 1);
     for (i = 1; i < n_order; i++) {
@@ -637,7 +634,7 @@ TEST(request_ids_are_not_reused)
     sim_run_until(sim, 20);
     later = start_sleep(10, 2);
     ck_assert(later != old);
-    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), old);
+    world_cancel(sim_daemon_world(sim, SIM_CONTROLLER), old);
     sim_run_until(sim, 40);
     ck_assert_int_eq(n_order, 2);
     ck_assert_int_eq(order[1], 2);
@@ -648,7 +645,7 @@ TEST(cancelled_command_still_takes_effect)
     struct world_request request = exec_request("server02", "address.add", NULL);
     int count = end.count;
 
-    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), start_request(&request));
+    world_cancel(sim_daemon_world(sim, SIM_CONTROLLER), start_request(&request));
     sim_run_until(sim, 1000);
     ck_assert(is_up(1, "address"));
     request.u.exec.effect = "address.remove";
@@ -748,8 +745,8 @@ static const char *run_text_request(const char *question)
             ck_assert_int_eq(sscanf(end.out, "%lld.%3d", &wall_s, &wall_ms), 2);
             ahead_ms = wall_s * 1000 + wall_ms;
         } else {
-            ahead_ms = sim_daemon_io_interface(sim, SIM_CONTROLLER)
-                           ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER));
+            ahead_ms = sim_daemon_world(sim, SIM_CONTROLLER)
+                           ->ops->wall_ms(sim_daemon_world(sim, SIM_CONTROLLER));
         }
         ahead_ms -= 1767225600000 + sim->now_ms;
         snprintf(text, sizeof text, "%+lld ms", ahead_ms);
@@ -978,7 +975,7 @@ TEST(every_fault_has_a_case)
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
     for (i = 0; i < SIM_FAULTS; i++) {
-        if (sim_fault_requires_peer_mode((enum sim_fault_kind)i)) {
+        if (sim_fault_needs_peers((enum sim_fault_kind)i)) {
             continue; /* tested in test_sim_peers.c */
         }
         ck_assert_msg(
@@ -1134,26 +1131,24 @@ TEST(packet_loss_is_determined_by_the_seed)
 TEST(controller_and_nodes_have_independent_clocks)
 {
     ck_assert(
-        sim_daemon_io_interface(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) == 1767225600000);
+        sim_daemon_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_world(sim, SIM_CONTROLLER)) == 1767225600000);
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 1000});
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 500});
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = -1000});
     sim_run_until(sim, 100000);
     ck_assert(
-        sim_daemon_io_interface(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
-        1767225600000 + 100000 - 100);
+        sim_daemon_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_world(sim, SIM_CONTROLLER)) == 1767225600000 + 100000 - 100);
     run_query("server02", "clock");
     ck_assert_str_eq(end.out, "1767225701.550000000\n");
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = 0});
     sim_run_until(sim, 200000);
     ck_assert(
-        sim_daemon_io_interface(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
-        1767225600000 + 200000 - 100);
+        sim_daemon_world(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_world(sim, SIM_CONTROLLER)) == 1767225600000 + 200000 - 100);
     ck_assert_int_eq(
-        world_now_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)),
+        world_now_ms(sim_daemon_world(sim, SIM_CONTROLLER)),
         200000); /* the monotonic clock never jumps */
 }
 
@@ -1393,7 +1388,7 @@ TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
     inject(lossy);
     ck_assert(!sim->count.client);
     sim_run_until(sim, 3000);
-    sim_update_availability_counters(sim);
+    sim_update_counters(sim);
     ck_assert_int_eq(sim->count.outage_ms, 3000);
 }
 
@@ -1514,12 +1509,10 @@ static void run_sample_requests(uint64_t seed)
         start_request(&probe);
         sim_run_until(sim, sim->now_ms + 300);
     }
-    sim_daemon_io_interface(sim, SIM_CONTROLLER)
-        ->ops->log(sim_daemon_io_interface(sim, SIM_CONTROLLER), &line);
-    sim_daemon_io_interface(sim, SIM_CONTROLLER)
+    sim_daemon_world(sim, SIM_CONTROLLER)->ops->log(sim_daemon_world(sim, SIM_CONTROLLER), &line);
+    sim_daemon_world(sim, SIM_CONTROLLER)
         ->ops->observe(
-            sim_daemon_io_interface(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3,
-            "well");
+            sim_daemon_world(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3, "well");
     write_records(1, 1);
     sim_run_until(sim, 60000);
 }
@@ -1553,7 +1546,7 @@ TEST(world_in_a_region_can_be_restored)
     tear_down();
     memory_select_arena(region, size);
     run_sample_requests(9);
-    used = memory_region_used_bytes(region);
+    used = memory_arena_used(region);
     memcpy(copy, region, used);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
     run_query("server02", "nlb.up");
@@ -1784,11 +1777,11 @@ TEST_EACH(every_fault_has_source_text_and_a_description, COUNT(texts))
 
     ck_assert_int_eq(COUNT(texts), SIM_HANG_DAEMON); /* the rest is in test_sim_peers.c */
     ck_assert_int_eq(it->fault.kind, _i);
-    sim_fault_format_as_lua(sim, &it->fault, text, sizeof text);
+    sim_fault_format(sim, &it->fault, text, sizeof text);
     ck_assert_str_eq(text, it->written);
     sim_fault_describe(sim, &it->fault, text, sizeof text);
     ck_assert_str_eq(text, it->described);
-    sim_fault_format_as_lua(sim, &it->fault, small, sizeof small);
+    sim_fault_format(sim, &it->fault, small, sizeof small);
     ck_assert_int_eq(strncmp(small, it->written, 8), 0);
     ck_assert_uint_le(strlen(small), 8);
 }

@@ -50,9 +50,8 @@ static void new_client(int node)
     }
     lease_client_free(client[node]);
     client[node] = lease_client_new(
-        sim_daemon_io_interface(sim, NODE(node)), names[node],
-        sim_machine_boot_id(sim, NODE(node)));
-    lease_client_set_group_config(client[node], &site, &times, "");
+        sim_daemon_world(sim, NODE(node)), names[node], sim_machine_boot_id(sim, NODE(node)));
+    lease_client_configure(client[node], &site, &times, "");
 }
 
 static void create_world(const struct sim_peers *setup)
@@ -130,8 +129,7 @@ static struct end *start_request(int node, const struct world_request *request)
     struct end *end = &ends[n_ends++];
 
     ck_assert_int_le(n_ends, COUNT(ends));
-    world_start_io_request(
-        lease_client_get_io_interface(client[node]), request, on_request_done, end);
+    world_start(lease_client_world(client[node]), request, on_request_done, end);
     ck_assert_int_eq(end->count, 0); /* the callback is never synchronous */
     return end;
 }
@@ -280,7 +278,7 @@ static struct end *request_consent(int node, int asked)
     return start_request(node, &request);
 }
 
-static struct end *listen_for_consent_request(int node)
+static struct end *await_consent_request(int node)
 {
     struct world_request request = {.kind = WORLD_PEER, .timeout_ms = 60000};
 
@@ -309,7 +307,7 @@ static struct end *access_fencing_token(
     request.u.fencing_token.node = names[node];
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start_io_request(sim_daemon_io_interface(sim, place), &request, on_request_done, end);
+    world_start(sim_daemon_world(sim, place), &request, on_request_done, end);
     return wait_for_result(end);
 }
 
@@ -332,10 +330,10 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 TEST(each_peer_acts_on_its_own_node_only)
 {
     wait_for_result(start_action(0, 0, "service.start"));
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
     assert_result(
         wait_for_result(start_action(0, 1, "service.start")), WORLD_UNKNOWN, WORLD_OTHER_PEER);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[1], "service")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[1], "service")->up);
 }
 
 TEST(timers_use_the_clock_of_their_node)
@@ -347,7 +345,7 @@ TEST(timers_use_the_clock_of_their_node)
     fast = start_request(0, &sleeps);
     right = start_request(1, &sleeps);
     ck_assert_int_eq(wait_for_result(fast)->at_ms, 999501);
-    ck_assert_int_eq(world_now_ms(sim_daemon_io_interface(sim, NODE(0))), 1000000);
+    ck_assert_int_eq(world_now_ms(sim_daemon_world(sim, NODE(0))), 1000000);
     ck_assert_int_eq(wait_for_result(right)->at_ms, 1000000);
 }
 
@@ -359,13 +357,13 @@ TEST(a_timer_that_runs_follows_a_clock_that_begins_to_drift)
     sim_run_until(sim, 1000000);
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = NODE(0), .value = -500});
     ck_assert_int_eq(wait_for_result(end)->at_ms, 2000500);
-    ck_assert_int_eq(world_now_ms(sim_daemon_io_interface(sim, NODE(0))), 2000000);
+    ck_assert_int_eq(world_now_ms(sim_daemon_world(sim, NODE(0))), 2000000);
 }
 
 TEST(monotonic_clock_does_not_jump)
 {
     struct world_request sleeps = {.kind = WORLD_SLEEP, .timeout_ms = 5000};
-    struct world *world = sim_daemon_io_interface(sim, NODE(0));
+    struct world *world = sim_daemon_world(sim, NODE(0));
     struct end *end = start_request(0, &sleeps);
     int64_t wall_ms = world->ops->wall_ms(world);
 
@@ -384,7 +382,7 @@ TEST(hung_daemon_affects_neither_peers_nor_its_running_commands)
     other = start_action(1, 1, "service.start");
     ck_assert_int_eq(wait_for_result(other)->at_ms, 50);
     sim_run_until(sim, 3000);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
     ck_assert_int_eq(own->count, 0);
     inject_at(SIM_RECOVER_DAEMON, NODE(0));
     ck_assert_int_eq(wait_for_result(own)->at_ms, 3000);
@@ -397,10 +395,10 @@ TEST(hung_node_suspends_its_commands)
 
     inject_at(SIM_HANG, NODE(0));
     sim_run_until(sim, 3000);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[0], "service")->up);
     inject_at(SIM_RECOVER, NODE(0));
     assert_ok(wait_for_result(own));
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
 }
 
 TEST(killing_one_daemon_does_not_affect_the_others)
@@ -429,7 +427,7 @@ TEST(each_peer_has_its_own_journal)
 
     inject_at(SIM_FILL_DISK, NODE(1));
     for (i = 0; i < 2; i++) {
-        struct world *world = sim_daemon_io_interface(sim, NODE(i));
+        struct world *world = sim_daemon_world(sim, NODE(i));
 
         world->ops->record(world, "mail", NULL, &record, 1, on_recorded, description[i]);
     }
@@ -485,7 +483,7 @@ TEST(ownership_is_acquired_transferred_and_released)
         acquire_group(0, 2), WORLD_FAIL,
         "ownership not acquired: no node owns the group, the last epoch is 2");
     assert_ok(acquire_group(0, 3));
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
 }
 
 TEST(acquiring_requires_a_live_lease)
@@ -507,9 +505,9 @@ TEST(lease_expires_one_ttl_after_the_store_received_the_renewal)
     assert_ok(acquire_group(0, 1));
     assert_ok(publish_member(0, GROUP_YES));
     sim_run_until(sim, 610 + TTL_MS - 1);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     sim_run_until(sim, 610 + TTL_MS);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, &epoch), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, &epoch), GROUP_NOBODY);
     ck_assert_int_eq(epoch, 1);
     ck_assert_int_eq(read_snapshot(1)->members, 0);
     assert_result(renew_lease(0), WORLD_FAIL, "the lease had expired; created the new lease");
@@ -526,10 +524,10 @@ TEST(restarted_daemon_adopts_the_group_lease)
     ck_assert(read_snapshot(0)->snapshot.mine); /* the lease that the new daemon will adopt */
     assert_ok(renew_lease(0));
     sim_run_until(sim, 4000 + TTL_MS);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     ck_assert(read_snapshot(0)->snapshot.mine);
     sim_run_until(sim, 60000);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(watch_reports_only_newer_revisions)
@@ -621,11 +619,11 @@ TEST(request_takes_effect_even_if_its_reply_is_lost)
     end = acquire_group(0, 1);
     ck_assert_int_eq(end->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end->at_ms, 1020);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     restore_link(SIM_STORE, NODE(0));
     cut_link(NODE(0), SIM_STORE);
     ck_assert_int_eq(release_group(0, 1)->outcome, WORLD_UNKNOWN);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0); /* the release never arrived */
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0); /* the release never arrived */
 }
 
 TEST(late_request_to_the_store_still_takes_effect)
@@ -640,9 +638,9 @@ TEST(late_request_to_the_store_still_takes_effect)
     ck_assert_int_eq(end->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end->at_ms, 1020);
     sim_kill_daemon(sim, NODE(0), false); /* the request in flight survives its sender */
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
     sim_run_until(sim, 5000);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
 }
 
 TEST(an_answer_of_the_store_can_be_postponed)
@@ -706,12 +704,12 @@ TEST(while_the_store_is_lost_no_lease_runs_out)
     inject_at(SIM_LOSE_STORE, SIM_NOWHERE);
     ck_assert_int_eq(renew_lease(0)->outcome, WORLD_UNKNOWN);
     sim_run_until(sim, 60000);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     inject_at(SIM_RESTORE_STORE, SIM_NOWHERE);
     sim_run_until(sim, 60000 + TTL_MS - 1);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     sim_run_until(sim, 60000 + TTL_MS);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(late_store_restore_expires_overdue_leases_at_once)
@@ -722,16 +720,16 @@ TEST(late_store_restore_expires_overdue_leases_at_once)
     sim_run_until(sim, 5000);
     inject_at(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
     sim_run_until(sim, TTL_MS + 9); /* the remainder of the original ttl */
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     sim_run_until(sim, TTL_MS + 10);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
     renew_lease(0);
     assert_ok(acquire_group(0, 2));
     inject_at(SIM_LOSE_STORE, SIM_NOWHERE);
     sim_run_until(sim, 60000);
     inject_at(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
     sim_run_until(sim, 60000);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
@@ -761,9 +759,9 @@ TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     assert_result(renew_lease(2), WORLD_FAIL, "the lease had expired; created the new lease");
     assert_ok(renew_lease(1));
     sim_run_until(sim, 1000 + TTL_MS - 1); /* each lease restarts with its full ttl */
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), 0);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), 0);
     sim_run_until(sim, 1000 + TTL_MS);
-    ck_assert_int_eq(sim_store_get_group_owner(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_store_owner(sim, NULL), GROUP_NOBODY);
 }
 
 /* ---- Guardian and watchdog ------------------------------------------------------------------- */
@@ -771,29 +769,29 @@ TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
 TEST(guardian_stops_group_resources_even_if_they_refuse)
 {
     start_serving(0);
-    sim_node_find_or_add_resource(&sim->node[0], "share")->up = true;
+    sim_node_ensure_resource(&sim->node[0], "share")->up = true;
     inject_at(SIM_REFUSE_STOP, NODE(0));
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     sim_kill_daemon(sim, NODE(0), false); /* the guardian outlives batond */
     sim_run_until(sim, 6499);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "address")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[0], "address")->up);
     sim_run_until(sim, 6500); /* guardian_ms later */
     ck_assert(!sim_is_node_serving(sim, 0));
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "address")->up);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "share")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[0], "service")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[0], "address")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "share")->up);
 }
 
 TEST(a_guardian_stops_only_what_its_stop_list_names)
 {
     start_serving(0);
     sim_add_movable_resource(sim, "nlb");
-    sim_node_find_or_add_resource(&sim->node[0], "nlb")->up = true;
+    sim_node_ensure_resource(&sim->node[0], "nlb")->up = true;
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     sim_run_until(sim, 10000);
-    ck_assert(!sim_node_find_or_add_resource(&sim->node[0], "service")->up);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "nlb")->up);
+    ck_assert(!sim_node_ensure_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "nlb")->up);
 }
 
 TEST(guardian_renewed_in_time_does_nothing)
@@ -852,7 +850,7 @@ TEST(guardian_hangs_and_crashes_with_its_node)
     assert_ok(call_guardian(0, WORLD_GUARD_ARM, 5000));
     inject_at(SIM_HANG, NODE(0));
     sim_run_until(sim, 20000);
-    ck_assert(sim_node_find_or_add_resource(&sim->node[0], "service")->up);
+    ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
     inject_at(SIM_RECOVER, NODE(0));
     sim_run_until(sim, 21500);
     ck_assert(!sim_is_node_serving(sim, 0));
@@ -949,7 +947,7 @@ TEST(a_guardian_that_is_killed_does_not_feed_its_watchdog)
 
 TEST(consent_request_reaches_the_listener_and_the_reply_returns)
 {
-    struct end *listens = listen_for_consent_request(1), *asks = request_consent(0, 1);
+    struct end *listens = await_consent_request(1), *asks = request_consent(0, 1);
 
     wait_for_result(listens);
     assert_ok(listens);
@@ -970,11 +968,11 @@ TEST(consent_requests_queue_in_order)
     struct end *first = request_consent(0, 1), *second = request_consent(2, 1), *listens;
 
     sim_run_until(sim, 100);
-    listens = wait_for_result(listen_for_consent_request(1));
+    listens = wait_for_result(await_consent_request(1));
     ck_assert_str_eq(listens->owner, "server01");
     wait_for_result(send_consent_reply(1, listens->question.ticket, false, "it serves"));
     assert_result(wait_for_result(first), WORLD_FAIL, "it serves");
-    listens = wait_for_result(listen_for_consent_request(1));
+    listens = wait_for_result(await_consent_request(1));
     ck_assert_str_eq(listens->owner, "server03");
     ck_assert_int_eq(second->count, 0);
     assert_result(wait_for_result(second), WORLD_UNKNOWN, "no answer within 1000 ms");
@@ -994,7 +992,7 @@ TEST(unreachable_peer_gives_an_unknown_outcome)
     inject_at(SIM_RECOVER, NODE(1));
     sim_kill_daemon(sim, NODE(1), false);
     assert_result(wait_for_result(request_consent(0, 1)), WORLD_UNKNOWN, "connection refused");
-    listens = listen_for_consent_request(1);
+    listens = await_consent_request(1);
     cut_link(NODE(1), NODE(0)); /* the peer consents, but its reply is lost */
     request_consent(0, 1);
     wait_for_result(listens);
@@ -1006,7 +1004,7 @@ TEST(unreachable_peer_gives_an_unknown_outcome)
 
 TEST(hung_peer_receives_the_request_when_it_resumes)
 {
-    struct end *listens = listen_for_consent_request(1), *asks;
+    struct end *listens = await_consent_request(1), *asks;
 
     inject_at(SIM_HANG_DAEMON, NODE(1));
     asks = request_consent(0, 1);
@@ -1027,7 +1025,7 @@ TEST(request_to_a_killed_daemon_does_not_reach_its_successor)
     sim_run_until(sim, 100);
     sim_kill_daemon(sim, NODE(1), false);
     wait_for_result(start_request(1, &sleeps));
-    listens = listen_for_consent_request(1);
+    listens = await_consent_request(1);
     assert_result(wait_for_result(asks), WORLD_UNKNOWN, "no answer within 1000 ms");
     assert_result(wait_for_result(listens), WORLD_UNKNOWN, "no consent request arrived");
 }
@@ -1198,7 +1196,7 @@ TEST_EACH(every_fault_has_source_text_and_a_description, COUNT(texts))
 {
     char text[256];
 
-    sim_fault_format_as_lua(sim, &texts[_i].fault, text, sizeof text);
+    sim_fault_format(sim, &texts[_i].fault, text, sizeof text);
     ck_assert_str_eq(text, texts[_i].written);
     sim_fault_describe(sim, &texts[_i].fault, text, sizeof text);
     ck_assert_str_eq(text, texts[_i].description);
@@ -1274,12 +1272,12 @@ static uint64_t compute_sample_digest(int64_t shift_ms, bool other)
     assert_ok(renew_lease(1));
     assert_ok(publish_member(1, other ? GROUP_YES : GROUP_NO));
     assert_ok(acquire_group(0, 1));
-    assert_ok(call_guardian(
-        0, WORLD_GUARD_ARM, world_now_ms(sim_daemon_io_interface(sim, NODE(0))) + 5000));
+    assert_ok(
+        call_guardian(0, WORLD_GUARD_ARM, world_now_ms(sim_daemon_world(sim, NODE(0))) + 5000));
     assert_ok(access_fencing_token(NODE(0), 0, WORLD_FENCING_TOKEN_WRITE, 1, 99));
     start_watch(1, read_snapshot(1)->snapshot.revision, 5000);
     request_consent(0, 1);
-    listen_for_consent_request(2);
+    await_consent_request(2);
     sim_run_until(sim, sim->now_ms + 100);
     digest = sim_hash_state(sim);
     tear_down();

@@ -96,7 +96,7 @@ static void record_drill(int64_t age_ms)
 
     clock_gettime(CLOCK_REALTIME, &now);
     ck_assert_msg(journal_open(&setup, &journal, &error) == BATON_OK, "%s", error.text);
-    journal_queue_record_write(
+    journal_write_records(
         journal, "mail", &group, &record, 1, 1, (int64_t)now.tv_sec * 1000 - age_ms, on_recorded,
         &done);
     journal_close(journal);
@@ -104,7 +104,7 @@ static void record_drill(int64_t age_ms)
     event_base_free(base);
 }
 
-static void record_exploration_and_drill(void)
+static void record_readiness(void)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     run_explore(true);
@@ -117,7 +117,7 @@ FIXTURE(.set_up = set_up, .tear_down = cli_tear_down)
 
 TEST(all_checks_pass)
 {
-    record_exploration_and_drill();
+    record_readiness();
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(0);
     cli_expect(
@@ -145,7 +145,7 @@ TEST(all_checks_pass)
 
 TEST(failed_and_unknown_checks_have_advice)
 {
-    record_exploration_and_drill();
+    record_readiness();
     cli_write_file("share/no-own-server02", "");
     cli_write_file("share/blind-whole", "");
     cli_run(cli_add_config("preflight mail"));
@@ -215,7 +215,7 @@ TEST(checks_are_unknown_without_an_exploration_or_a_drill)
 
 TEST(group_changed_since_exploration_fails_the_check)
 {
-    record_exploration_and_drill();
+    record_readiness();
     write_config("<set name=\"other\" value=\"1\"/>");
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1);
@@ -337,7 +337,7 @@ TEST(peer_checks_only_the_local_node)
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"/></group></baton>\n",
         cli_path(""));
     cli_write_file("baton.xml", text);
-    record_exploration_and_drill();
+    record_readiness();
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1); /* no etcd runs */
     cli_expect("mail  13 of 17 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
@@ -358,7 +358,7 @@ TEST(json_has_stable_keys)
 {
     json_t *result, *checks, *check;
 
-    record_exploration_and_drill();
+    record_readiness();
     cli_write_file("share/no-own-server02", "");
     cli_run(cli_add_config("preflight --json"));
     cli_expect_exit(1);

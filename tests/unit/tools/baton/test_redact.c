@@ -36,9 +36,9 @@ TEST_EACH(names_and_addresses_are_replaced, COUNT(texts))
     size_t len;
     FILE *out = open_memstream(&written, &len);
 
-    add_names_to_redact(redact, "node", "mx1");
-    detect_names_to_redact(redact, texts[_i].text);
-    write_redacted_text(redact, out, texts[_i].text, texts[_i].script);
+    redact_add_names(redact, "node", "mx1");
+    redact_detect_names(redact, texts[_i].text);
+    redact_write(redact, out, texts[_i].text, texts[_i].script);
     fclose(out);
     ck_assert_str_eq(written, texts[_i].written);
     free(written);

@@ -95,7 +95,7 @@ static enum baton_err run_rewrite_command(const struct args *args, struct baton_
     stderr = fmemopen(err_text, sizeof err_text, "w");
     stdout = fmemopen(out_text, sizeof out_text, "w");
     bad_calls_suspend(false);
-    code = command_rewrite_paths_in_file(args);
+    code = command_rewrite(args);
     bad_calls_suspend(true);
     fclose(stderr);
     fclose(stdout);
@@ -117,7 +117,7 @@ static void reset_files(void)
     fclose(to);
 }
 
-static enum baton_err run_rewrite_and_undo(struct baton_error *error)
+static enum baton_err run_round_trip(struct baton_error *error)
 {
     char *words[] = {file, (char *)"/srv/old"};
     struct args there = {.arg = words, .n_args = 2, .to = "/mnt/share"};
@@ -156,7 +156,7 @@ static void do_nothing(void)
 }
 
 /* Edits failoverConfig.xml documents that lack the settings or have other values. */
-static enum baton_err run_failover_config_edit(struct baton_error *error)
+static enum baton_err run_config_edit(struct baton_error *error)
 {
     static const char *const text[] = {
         "<f:c xmlns:f='u'/>\n",
@@ -170,7 +170,7 @@ static enum baton_err run_failover_config_edit(struct baton_error *error)
         char *out = NULL;
         size_t len = 0;
 
-        err = failover_config_set_xml_values(text[i], strlen(text[i]), &wanted, &out, &len, error);
+        err = failover_config_edit(text[i], strlen(text[i]), &wanted, &out, &len, error);
         ck_assert(err != BATON_OK || strstr(out, "10.9.0.100") != NULL);
         free(out);
     }
@@ -181,8 +181,8 @@ static enum baton_err run_failover_config_edit(struct baton_error *error)
 int main(void)
 {
     static const struct fault_scenario scenarios[] = {
-        {"rewrite", start_rewrite, stop_rewrite, run_rewrite_and_undo},
-        {"failover", init_openssl_errors, do_nothing, run_failover_config_edit},
+        {"rewrite", start_rewrite, stop_rewrite, run_round_trip},
+        {"failover", init_openssl_errors, do_nothing, run_config_edit},
     };
 
     return run_fault_scenarios(scenarios, 2);

@@ -16,7 +16,7 @@ static char *edit_config(
     size_t out_len = 0;
 
     error = (struct baton_error){0};
-    if (failover_config_set_xml_values(text, len, &settings, &out, &out_len, &error) != BATON_OK) {
+    if (failover_config_edit(text, len, &settings, &out, &out_len, &error) != BATON_OK) {
         ck_assert_str_ne(error.text, "");
         return NULL;
     }
@@ -118,7 +118,7 @@ TEST(utf_16_stays_utf_16)
     size_t len = 0;
 
     ck_assert_int_eq(
-        failover_config_set_xml_values(in, sizeof in - 1, &settings, &got, &len, &error), BATON_OK);
+        failover_config_edit(in, sizeof in - 1, &settings, &got, &len, &error), BATON_OK);
     ck_assert_uint_eq(len, sizeof out - 1);
     ck_assert_int_eq(memcmp(got, out, len), 0);
     free(got);

@@ -9,7 +9,7 @@ static char text[512];
 
 static void feed_output(const char *out, int64_t now_ms)
 {
-    progress_parse_copy_output(&p, out, strlen(out), now_ms);
+    progress_feed(&p, out, strlen(out), now_ms);
 }
 
 static const char *format_progress(int64_t now_ms)
@@ -30,7 +30,7 @@ TEST(rsync_output_gives_bytes_percent_and_files)
     /* 3 GB in about 10 s, 9 GB remaining */
     ck_assert_str_eq(format_progress(10000), "25 %, 3.0 GB, 1,234 files, 300 MB/s, 30 s left");
     feed_output("    12000000000 100%    1.38GB/s    0:00:00 (xfr#5000, to-chk=0/6000)\n", 40000);
-    progress_format_bytes_files_and_rate(&p, 40000, text, sizeof text);
+    progress_format_totals(&p, 40000, text, sizeof text);
     ck_assert_str_eq(text, "12 GB in 5,000 files, 300 MB/s");
 }
 
@@ -62,7 +62,7 @@ TEST(chunk_size_does_not_matter)
 
     progress_init(&p, "rsync", 0);
     for (i = 0; i < sizeof output - 1; i++) {
-        progress_parse_copy_output(&p, output + i, 1, (int64_t)i);
+        progress_feed(&p, output + i, 1, (int64_t)i);
     }
     ck_assert_int_eq(p.bytes, 3000000);
     ck_assert_int_eq(p.percent, 33);
@@ -98,7 +98,7 @@ TEST(unterminated_line_uses_bounded_memory)
     memset(many, '7', sizeof many);
     progress_init(&p, "rsync", 0);
     for (i = 0; i < 100; i++) {
-        progress_parse_copy_output(&p, many, sizeof many, i);
+        progress_feed(&p, many, sizeof many, i);
     }
     ck_assert_int_lt(p.used, PROGRESS_LINE_MAX);
     feed_output("\n", 100);
@@ -119,7 +119,7 @@ TEST(robocopy_output_gives_files_and_partial_progress)
     ck_assert_int_eq(p.bytes, 1000);
     ck_assert_str_eq(format_progress(1000), "25 %, 1.0 kB, 1 file, 1.0 kB/s, 3 s left");
     feed_output("\t     1000\tC:\\SmarterMail\\c\r\n 100%\r\n", 2000);
-    progress_format_bytes_files_and_rate(&p, 2000, text, sizeof text);
+    progress_format_totals(&p, 2000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 3 files, 2.0 kB/s");
 }
 
@@ -130,7 +130,7 @@ TEST(multithreaded_robocopy_names_a_file_after_its_percentage)
     ck_assert_int_eq(p.percent, 25);
     feed_output("100%  \t\t     3000\tC:\\SmarterMail\\b\r\n", 1000);
     ck_assert_int_eq(p.percent, 100);
-    progress_format_bytes_files_and_rate(&p, 1000, text, sizeof text);
+    progress_format_totals(&p, 1000, text, sizeof text);
     ck_assert_str_eq(text, "4.0 kB in 2 files, 4.0 kB/s");
 }
 
@@ -141,7 +141,7 @@ TEST(robocopy_without_a_total_has_no_percentage)
     ck_assert_str_eq(format_progress(1000), "600 B, 600 B/s");
     progress_init(&p, "robocopy", 0);
     feed_output("ERROR 5 (0x00000005) Copying File C:\\x\r\nAccess is denied.\r\n", 10);
-    progress_format_bytes_files_and_rate(&p, 10, text, sizeof text);
+    progress_format_totals(&p, 10, text, sizeof text);
     ck_assert_str_eq(text, "");
 }
 

@@ -332,11 +332,11 @@ TEST_EACH(remaining_local_paths_are_reported, COUNT(drives))
 
         ck_assert_int_eq(
             rewrite_new(rules, 2, REWRITE_AUTO, discard_output, NULL, &rewrite, &error), BATON_OK);
-        rewrite_set_unmatched_path_callback(rewrite, drives[_i].linux_paths, append_path, reported);
+        rewrite_watch_unmatched(rewrite, drives[_i].linux_paths, append_path, reported);
         for (at = 0; at < len; at += piece) {
             ck_assert_int_eq(rewrite_feed(rewrite, in + at, piece, &error), BATON_OK);
         }
-        ck_assert_int_eq(rewrite_finish_input(rewrite, &count, &error), BATON_OK);
+        ck_assert_int_eq(rewrite_finish(rewrite, &count, &error), BATON_OK);
         ck_assert_str_eq(reported, drives[_i].reported);
         rewrite_free(rewrite);
     }

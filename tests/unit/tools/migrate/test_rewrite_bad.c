@@ -208,7 +208,7 @@ TEST(failing_sink_ends_the_rewrite)
     ck_assert_int_eq(
         rewrite_new(&rule, 1, REWRITE_AUTO, refuse_output, NULL, &rewrite, &error), BATON_OK);
     ck_assert_int_eq(rewrite_feed(rewrite, "<d/>", 4, &error), BATON_OK);
-    ck_assert_int_eq(rewrite_finish_input(rewrite, &count, &error), BATON_IO);
+    ck_assert_int_eq(rewrite_finish(rewrite, &count, &error), BATON_IO);
     ck_assert_int_eq(rewrite_feed(rewrite, "<d/>", 4, &error), BATON_IO);
     rewrite_free(rewrite);
 }

@@ -21,7 +21,7 @@ static int compare_times(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-static void add_time_axis_segment(struct axis *axis, int64_t from_ms, int64_t to_ms, bool skipped)
+static void add_segment(struct axis *axis, int64_t from_ms, int64_t to_ms, bool skipped)
 {
     if (to_ms > from_ms && axis->n < AXIS_PIECES_MAX) {
         axis->piece[axis->n++] = (struct axis_piece){from_ms, to_ms, 0, 0, skipped};
@@ -47,14 +47,14 @@ static double collapse_idle_periods(
             if (skips == AXIS_PIECES_MAX / 2) {
                 return 0;
             }
-            add_time_axis_segment(axis, from_ms, last_ms + room_ms, false);
-            add_time_axis_segment(axis, last_ms + room_ms, at_ms - room_ms, true);
+            add_segment(axis, from_ms, last_ms + room_ms, false);
+            add_segment(axis, last_ms + room_ms, at_ms - room_ms, true);
             from_ms = at_ms - room_ms;
             skips++;
         }
         last_ms = at_ms;
     }
-    add_time_axis_segment(axis, from_ms, end_ms, false);
+    add_segment(axis, from_ms, end_ms, false);
     for (i = 0; i < axis->n; i++) {
         shown_ms += axis->piece[i].skipped ? 0 : axis->piece[i].to_ms - axis->piece[i].from_ms;
     }

@@ -12,7 +12,7 @@
 
 /* ---- Helpers shared with lane.c and marker.c ------------------------------------------- */
 
-void draw_write_decimal_attribute(xmlTextWriter *out, const char *name, double value)
+void draw_set_coordinate(xmlTextWriter *out, const char *name, double value)
 {
     long long hundredths = (long long)(value * 100 + (value < 0 ? -0.5 : 0.5));
     long long rest = hundredths < 0 ? -hundredths : hundredths;
@@ -34,12 +34,12 @@ static void draw_tooltip(
 }
 
 /* Opens a <rect>. The caller closes the element. */
-static void open_svg_rect_element(xmlTextWriter *out, double x, int y, double width, int height)
+static void open_rect(xmlTextWriter *out, double x, int y, double width, int height)
 {
-    xml_writer_open_element(out, "rect", NULL);
-    draw_write_decimal_attribute(out, "x", x);
+    xml_writer_open(out, "rect", NULL);
+    draw_set_coordinate(out, "x", x);
     xml_writer_set_attribute(out, "y", "%d", y);
-    draw_write_decimal_attribute(out, "width", width);
+    draw_set_coordinate(out, "width", width);
     xml_writer_set_attribute(out, "height", "%d", height);
 }
 
@@ -49,28 +49,28 @@ void draw_interval_bar(
 {
     double x = axis_time_to_x(&d->axis, from_ms), width = axis_time_to_x(&d->axis, to_ms) - x;
 
-    open_svg_rect_element(d->out, x, y, width < least ? least : width, height);
+    open_rect(d->out, x, y, width < least ? least : width, height);
     draw_tooltip(d, what, more, from_ms, to_ms);
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 void draw_vertical_line(const struct drawing *d, const char *name, double x, int y)
 {
-    xml_writer_open_element(d->out, "rect", name);
-    draw_write_decimal_attribute(d->out, "x", x - 0.5);
+    xml_writer_open(d->out, "rect", name);
+    draw_set_coordinate(d->out, "x", x - 0.5);
     xml_writer_set_attribute(d->out, "y", "%d", y);
     xml_writer_set_attribute(d->out, "width", "1");
     xml_writer_set_attribute(d->out, "height", "%d", d->bottom - y);
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 void draw_text(const struct drawing *d, const char *name, double x, int y, const char *text)
 {
-    xml_writer_open_element(d->out, "text", name);
-    draw_write_decimal_attribute(d->out, "x", x);
+    xml_writer_open(d->out, "text", name);
+    draw_set_coordinate(d->out, "x", x);
     xml_writer_set_attribute(d->out, "y", "%d", y);
     xml_writer_add_text(d->out, "%s", text);
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 static size_t count_utf8_chars(const char *text)
@@ -83,7 +83,7 @@ static size_t count_utf8_chars(const char *text)
     return n;
 }
 
-double draw_estimate_text_width(const char *text, double font_px)
+double draw_text_width(const char *text, double font_px)
 {
     return (double)count_utf8_chars(text) * font_px * 0.56;
 }
@@ -109,15 +109,14 @@ const char *draw_truncate_text(const char *text, int max, char *clipped, size_t 
 /* ---- The axis -------------------------------------------------------------------------- */
 
 /* Draws a time axis grid line, and its label if there is room before the x coordinate `until`. */
-static void draw_time_axis_tick(
-    const struct drawing *d, int64_t at_ms, double until, double *free_from)
+static void draw_tick(const struct drawing *d, int64_t at_ms, double until, double *free_from)
 {
     double x = axis_time_to_x(&d->axis, at_ms), half;
     int y = d->top - AXIS_ROW;
     char label[32];
 
     axis_format_label(&d->axis, at_ms, label, sizeof label);
-    half = draw_estimate_text_width(label, 10) / 2;
+    half = draw_text_width(label, 10) / 2;
     draw_vertical_line(d, "grid", x, d->top - 5);
     if (x <= half && 2 * half <= until) { /* label at the left edge */
         draw_text(d, "tick", 0, y + 13, label);
@@ -128,7 +127,7 @@ static void draw_time_axis_tick(
     }
 }
 
-static void draw_time_axis(const struct drawing *d)
+static void draw_axis(const struct drawing *d)
 {
     double free_from = 0;
     int i;
@@ -142,25 +141,25 @@ static void draw_time_axis(const struct drawing *d)
             continue;
         }
         for (; at_ms <= piece->to_ms; at_ms += tick) {
-            draw_time_axis_tick(d, at_ms, piece->x + piece->width, &free_from);
+            draw_tick(d, at_ms, piece->x + piece->width, &free_from);
         }
     }
 }
 
-static void draw_collapsed_idle_period(const struct drawing *d, const struct axis_piece *piece)
+static void draw_idle_period(const struct drawing *d, const struct axis_piece *piece)
 {
     char age[48];
 
-    xml_writer_open_element(d->out, "g", "skip");
-    open_svg_rect_element(
+    xml_writer_open(d->out, "g", "skip");
+    open_rect(
         d->out, piece->x, d->top - AXIS_ROW + 2, piece->width, d->bottom - d->top + AXIS_ROW - 2);
     draw_tooltip(d, "collapsed", "no events", piece->from_ms, piece->to_ms);
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
     report_format_duration(piece->to_ms - piece->from_ms, age, sizeof age);
     draw_text(
         d, "tick middle", piece->x + piece->width / 2, d->top - AXIS_ROW + 13,
-        draw_estimate_text_width(age, 10) < piece->width ? age : "⋯");
-    xml_writer_close_element(d->out);
+        draw_text_width(age, 10) < piece->width ? age : "⋯");
+    xml_writer_close(d->out);
 }
 
 /* ---- Shapes across all lanes ----------------------------------------------------------- */
@@ -172,27 +171,27 @@ static void draw_outage_bands(const struct drawing *d)
     for (i = 0; i < d->summary->n_outages; i++) {
         const struct time_interval *outage = &d->summary->outage[i];
 
-        xml_writer_open_element(d->out, "g", "outage");
+        xml_writer_open(d->out, "g", "outage");
         xml_writer_set_attribute(d->out, "data-from", "%lld", (long long)outage->from_ms);
         xml_writer_set_attribute(d->out, "data-to", "%lld", (long long)outage->to_ms);
         draw_interval_bar(
             d, outage->from_ms, outage->to_ms, d->top, d->bottom - d->top, 1, "outage",
             "the client is not served");
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
     for (i = 0; i < d->summary->n_split_brains; i++) {
         const struct time_interval *split_brain = &d->summary->split_brain[i];
 
-        xml_writer_open_element(d->out, "g", "split-brain");
+        xml_writer_open(d->out, "g", "split-brain");
         draw_interval_bar(
             d, split_brain->from_ms, split_brain->to_ms, d->top, d->bottom - d->top, 2,
             "split brain", "two nodes serve at once");
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
 }
 
 /* Draws a curve between two nodes' timelines for each change of the active node. */
-static void draw_active_node_changes(const struct drawing *d)
+static void draw_moves(const struct drawing *d)
 {
     int i;
 
@@ -206,11 +205,11 @@ static void draw_active_node_changes(const struct drawing *d)
         if (from->node == to->node) {
             continue;
         }
-        xml_writer_open_element(d->out, "path", "pass");
+        xml_writer_open(d->out, "path", "pass");
         xml_writer_set_attribute(
             d->out, "d", "M%lld,%d C%lld,%d %lld,%d %lld,%d", (long long)x0, y0, (long long)x0,
             middle, (long long)x1, middle, (long long)x1, y1);
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
 }
 
@@ -228,16 +227,16 @@ static void draw_availability_bar(
     if (strcmp(kind, "served") == 0) { /* a period without an outage is labelled without duration */
         snprintf(label, sizeof label, "%s", what);
     }
-    xml_writer_open_element(d->out, "g", kind);
+    xml_writer_open(d->out, "g", kind);
     draw_interval_bar(d, at->from_ms, at->to_ms, y, 24, 2, "client", what);
-    if (draw_estimate_text_width(label, 12) + 8 <= width) {
+    if (draw_text_width(label, 12) + 8 <= width) {
         draw_text(d, "name", x + 7, y + 16, label);
-    } else if (draw_estimate_text_width(what, 12) + 8 <= width) {
+    } else if (draw_text_width(what, 12) + 8 <= width) {
         draw_text(d, "name", x + 7, y + 16, what);
-    } else if (draw_estimate_text_width(age, 10) + 4 <= width) {
+    } else if (draw_text_width(age, 10) + 4 <= width) {
         draw_text(d, "small middle", x + width / 2, y + 15, age);
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_availability_lane(const struct drawing *d)
@@ -247,7 +246,7 @@ static void draw_availability_lane(const struct drawing *d)
     for (node = 0; node < d->summary->n_nodes; node++) {
         struct time_interval at = {0};
 
-        for (i = 0; lane_find_serving_period(d, node, &i, &at);) {
+        for (i = 0; lane_find_serving(d, node, &i, &at);) {
             draw_availability_bar(d, "served", d->summary->node[node], &at);
         }
     }
@@ -263,7 +262,7 @@ static void draw_availability_lane(const struct drawing *d)
 
 /* Lays out the time axis around the events that are drawn. Other events may fall into a collapsed
  * idle period. */
-static void lay_out_time_axis(struct drawing *d)
+static void lay_out_axis(struct drawing *d)
 {
     const struct run_summary *summary = d->summary;
     size_t room =
@@ -272,8 +271,7 @@ static void lay_out_time_axis(struct drawing *d)
     int i, n = 0;
 
     for (i = 0; i < summary->n_entries; i++) {
-        if (is_event_marked_on_timeline(&summary->entry[i]) ||
-            summary->entry[i].kind == RUN_OUTAGE) {
+        if (marker_is_shown(&summary->entry[i]) || summary->entry[i].kind == RUN_OUTAGE) {
             times[n++] = summary->entry[i].at_ms;
         }
     }
@@ -297,15 +295,15 @@ static void lay_out_drawing(struct drawing *d)
     double widest = 60;
     int node;
 
-    lane_collect_timeline_bars(d);
-    lay_out_time_axis(d);
-    marker_lay_out_event_labels(d);
+    lane_collect_bars(d);
+    lay_out_axis(d);
+    marker_lay_out(d);
     d->top = d->flag_rows * DRAW_FLAG + AXIS_ROW;
     d->bottom = d->top;
     for (node = 0; node < d->summary->n_nodes; node++) {
-        double width = draw_estimate_text_width(d->summary->node[node], 13);
+        double width = draw_text_width(d->summary->node[node], 13);
 
-        lane_assign_bars_to_rows(d, node);
+        lane_assign_rows(d, node);
         d->lane[node].y = d->bottom;
         d->bottom += d->lane[node].height + LANE_GAP;
         widest = width > widest ? width : widest;
@@ -316,7 +314,7 @@ static void lay_out_drawing(struct drawing *d)
 
 static void open_svg(const struct drawing *d, const char *name, int width)
 {
-    xml_writer_open_element(d->out, "svg", name);
+    xml_writer_open(d->out, "svg", name);
     xml_writer_set_attribute(d->out, "width", "%d", width);
     xml_writer_set_attribute(d->out, "height", "%d", d->bottom + 2);
     xml_writer_set_attribute(d->out, "viewBox", "0 0 %d %d", width, d->bottom + 2);
@@ -329,10 +327,10 @@ static void draw_lane_names(const struct drawing *d)
     open_svg(d, "names", d->names_width);
     xml_writer_set_attribute(d->out, "aria-hidden", "true");
     for (node = 0; node < d->summary->n_nodes; node++) {
-        lane_draw_node_name(d, node);
+        lane_draw_name(d, node);
     }
     draw_text(d, "node end", d->names_width - 12, d->bottom - CLIENT + 26, "client");
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_lanes(const struct drawing *d)
@@ -345,41 +343,41 @@ static void draw_lanes(const struct drawing *d)
         d->out, "aria-label", "Timeline of %s; the table below has the same information as text",
         d->summary->name);
     for (i = 0; i < d->summary->n_nodes; i++) {
-        xml_writer_open_element(d->out, "rect", "background");
+        xml_writer_open(d->out, "rect", "background");
         xml_writer_set_attribute(d->out, "x", "0");
         xml_writer_set_attribute(d->out, "y", "%d", d->lane[i].y);
         xml_writer_set_attribute(d->out, "width", "%d", (int)d->axis.width);
         xml_writer_set_attribute(d->out, "height", "%d", d->lane[i].height);
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
     for (i = 0; i < d->axis.n; i++) {
         if (d->axis.piece[i].skipped) {
-            draw_collapsed_idle_period(d, &d->axis.piece[i]);
+            draw_idle_period(d, &d->axis.piece[i]);
         }
     }
-    draw_time_axis(d);
+    draw_axis(d);
     draw_outage_bands(d);
     for (i = 0; i < d->n_flags; i++) {
-        marker_draw_event_flag(d, &d->flag[i]);
+        marker_draw(d, &d->flag[i]);
     }
-    draw_active_node_changes(d);
+    draw_moves(d);
     for (i = 0; i < d->summary->n_nodes; i++) {
-        lane_draw_node_timeline(d, i);
+        lane_draw(d, i);
     }
     draw_availability_lane(d);
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
-void report_draw_timeline_svg(xmlTextWriter *out, const struct run_summary *summary)
+void report_draw_timeline(xmlTextWriter *out, const struct run_summary *summary)
 {
     struct drawing d = {.out = out, .summary = summary};
 
     lay_out_drawing(&d);
-    xml_writer_open_element(out, "div", "drawing");
+    xml_writer_open(out, "div", "drawing");
     xml_writer_set_attribute(out, "tabindex", "0");
     draw_lane_names(&d);
     draw_lanes(&d);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
     free(d.step);
     free(d.failure);
     free(d.ownership);
@@ -400,10 +398,10 @@ static void draw_thumbnail_bar(
     double scale = STRIP_WIDTH / (double)(summary->end_ms > 0 ? summary->end_ms : 1);
     double width = (double)(to_ms - from_ms) * scale;
 
-    xml_writer_open_element(out, "g", name);
-    open_svg_rect_element(out, (double)from_ms * scale, y, width < 1 ? 1 : width, height);
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
+    xml_writer_open(out, "g", name);
+    open_rect(out, (double)from_ms * scale, y, width < 1 ? 1 : width, height);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 void report_draw_thumbnail(xmlTextWriter *out, const struct run_summary *summary)
@@ -411,7 +409,7 @@ void report_draw_thumbnail(xmlTextWriter *out, const struct run_summary *summary
     int row = STRIP_HEIGHT / (summary->n_nodes > 0 ? summary->n_nodes : 1), i;
 
     row = row < 3 ? 3 : row;
-    xml_writer_open_element(out, "svg", "strip");
+    xml_writer_open(out, "svg", "strip");
     xml_writer_set_attribute(out, "width", "%d", STRIP_WIDTH);
     xml_writer_set_attribute(out, "height", "%d", row * summary->n_nodes);
     xml_writer_set_attribute(out, "role", "img");
@@ -433,5 +431,5 @@ void report_draw_thumbnail(xmlTextWriter *out, const struct run_summary *summary
             out, summary, "down", summary->outage[i].from_ms, summary->outage[i].to_ms, 0,
             row * summary->n_nodes);
     }
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }

@@ -72,24 +72,23 @@ struct drawing {
 };
 
 /* Returns true if the event is drawn as a labelled vertical line across all nodes' timelines. */
-bool is_event_marked_on_timeline(const struct run_entry *entry);
+bool marker_is_shown(const struct run_entry *entry);
 /* Collects the event markers and assigns their labels to rows. Needs the time axis laid out. */
-void marker_lay_out_event_labels(struct drawing *d);
-void marker_draw_event_flag(const struct drawing *d, const struct draw_flag *flag);
+void marker_lay_out(struct drawing *d);
+void marker_draw(const struct drawing *d, const struct draw_flag *flag);
 
 /* Collects each node's steps, probe failures and active periods for the drawing. */
-void lane_collect_timeline_bars(struct drawing *d);
+void lane_collect_bars(struct drawing *d);
 /* Distributes a node's probe and step bars over rows, and sets its height. Needs the time axis. */
-void lane_assign_bars_to_rows(struct drawing *d, int node);
+void lane_assign_rows(struct drawing *d, int node);
 /* Finds the node's next period of serving clients, from index `*next`, which it advances. */
-bool lane_find_serving_period(
-    const struct drawing *d, int node, int *next, struct time_interval *period);
-void lane_draw_node_timeline(const struct drawing *d, int node);
+bool lane_find_serving(const struct drawing *d, int node, int *next, struct time_interval *period);
+void lane_draw(const struct drawing *d, int node);
 /* Draws the node name and the row labels to the left of a node's timeline. */
-void lane_draw_node_name(const struct drawing *d, int node);
+void lane_draw_name(const struct drawing *d, int node);
 
 /* Writes a coordinate attribute with two decimals, e.g. x="12.34". */
-void draw_write_decimal_attribute(xmlTextWriter *out, const char *name, double value);
+void draw_set_coordinate(xmlTextWriter *out, const char *name, double value);
 /* Draws an SVG <rect> for a time interval, at least `least` px wide. Its tooltip shows `what`,
  * `more`, and the interval's start, end and duration. */
 void draw_interval_bar(
@@ -99,7 +98,7 @@ void draw_interval_bar(
 void draw_vertical_line(const struct drawing *d, const char *name, double x, int y);
 void draw_text(const struct drawing *d, const char *name, double x, int y, const char *text);
 /* Estimates the width of `text` in px from its length, without font metrics. */
-double draw_estimate_text_width(const char *text, double font_px);
+double draw_text_width(const char *text, double font_px);
 /* Returns `text` truncated to `max` characters, with "…" at the end if it was cut. */
 const char *draw_truncate_text(const char *text, int max, char *clipped, size_t size);
 

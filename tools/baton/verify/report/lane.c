@@ -25,7 +25,7 @@ static struct draw_step *find_unfinished_step(
     return NULL;
 }
 
-static void record_step_start_or_end(struct drawing *d, const struct run_entry *entry)
+static void record_step(struct drawing *d, const struct run_entry *entry)
 {
     struct draw_step *step = find_unfinished_step(d, entry);
 
@@ -44,7 +44,7 @@ static void record_step_start_or_end(struct drawing *d, const struct run_entry *
     }
 }
 
-static struct draw_probe_failure *find_ongoing_probe_failure(
+static struct draw_probe_failure *find_ongoing_failure(
     const struct drawing *d, const struct run_entry *entry)
 {
     int i;
@@ -60,9 +60,9 @@ static struct draw_probe_failure *find_ongoing_probe_failure(
     return NULL;
 }
 
-static void record_probe_failure_interval(struct drawing *d, const struct run_entry *entry)
+static void record_failure(struct drawing *d, const struct run_entry *entry)
 {
-    struct draw_probe_failure *failure = find_ongoing_probe_failure(d, entry);
+    struct draw_probe_failure *failure = find_ongoing_failure(d, entry);
 
     if (failure != NULL) {
         failure->to_ms = entry->at_ms;
@@ -78,7 +78,7 @@ static void record_probe_failure_interval(struct drawing *d, const struct run_en
 
 /* Ends the timeline bars of ongoing probe failures and steps of `node` (GROUP_NOBODY: of all
  * nodes), at the end of the scenario or when batond is killed. */
-static void end_ongoing_steps_and_failures(struct drawing *d, int node, int64_t at_ms)
+static void end_open_bars(struct drawing *d, int node, int64_t at_ms)
 {
     int i;
 
@@ -95,8 +95,7 @@ static void end_ongoing_steps_and_failures(struct drawing *d, int node, int64_t 
     }
 }
 
-static int64_t find_last_ownership_epoch(
-    const struct run_summary *summary, int node, int64_t before_ms)
+static int64_t find_last_epoch(const struct run_summary *summary, int node, int64_t before_ms)
 {
     int64_t epoch = 0;
     int i;
@@ -116,7 +115,7 @@ static int compare_start_times(const void *left, const void *right)
     return (a->from_ms > b->from_ms) - (a->from_ms < b->from_ms);
 }
 
-static void collect_active_node_periods(struct drawing *d)
+static void collect_active_periods(struct drawing *d)
 {
     int node, i;
 
@@ -140,12 +139,12 @@ static void collect_active_node_periods(struct drawing *d)
     /* An ownership period's epoch is logged after the period starts, so search from its end. */
     for (i = 0; i < d->n_ownerships; i++) {
         d->ownership[i].epoch =
-            find_last_ownership_epoch(d->summary, d->ownership[i].node, d->ownership[i].to_ms);
+            find_last_epoch(d->summary, d->ownership[i].node, d->ownership[i].to_ms);
     }
     qsort(d->ownership, (size_t)d->n_ownerships, sizeof *d->ownership, compare_start_times);
 }
 
-void lane_collect_timeline_bars(struct drawing *d)
+void lane_collect_bars(struct drawing *d)
 {
     const struct run_summary *summary = d->summary;
     int i;
@@ -157,21 +156,20 @@ void lane_collect_timeline_bars(struct drawing *d)
         const struct run_entry *entry = &summary->entry[i];
 
         if (entry->kind == RUN_STEP && entry->node >= 0) {
-            record_step_start_or_end(d, entry);
+            record_step(d, entry);
         } else if (entry->kind == RUN_PROBE && entry->node >= 0) {
-            record_probe_failure_interval(d, entry);
+            record_failure(d, entry);
         } else if (entry->kind == RUN_DAEMON) {
-            end_ongoing_steps_and_failures(
-                d, summary->peers ? entry->node : GROUP_NOBODY, entry->at_ms);
+            end_open_bars(d, summary->peers ? entry->node : GROUP_NOBODY, entry->at_ms);
         }
     }
-    end_ongoing_steps_and_failures(d, GROUP_NOBODY, summary->end_ms);
-    collect_active_node_periods(d);
+    end_open_bars(d, GROUP_NOBODY, summary->end_ms);
+    collect_active_periods(d);
 }
 
 /* ---- Rows ------------------------------------------------------------------------------ */
 
-static int get_or_add_probe_row(struct draw_lane *lane, const char *name)
+static int ensure_probe_row(struct draw_lane *lane, const char *name)
 {
     int i = 0;
 
@@ -189,18 +187,18 @@ static int get_or_add_probe_row(struct draw_lane *lane, const char *name)
 }
 
 /* Formats a step's label: its name, with a symbol if the step failed or never ended. */
-static const char *format_step_bar_label(const struct draw_step *step, char *text, size_t size)
+static const char *format_step_label(const struct draw_step *step, char *text, size_t size)
 {
     snprintf(text, size, "%s%s", step->name, step->ok ? "" : step->open ? " …" : " ✕");
     return text;
 }
 
-static double estimate_step_label_width(const struct draw_step *step)
+static double step_label_width(const struct draw_step *step)
 {
     char label[GROUP_TEXT_MAX];
 
     /* The label of a failed step is bold, and therefore wider. */
-    return draw_estimate_text_width(format_step_bar_label(step, label, sizeof label), STEP_FONT) *
+    return draw_text_width(format_step_label(step, label, sizeof label), STEP_FONT) *
                (step->ok ? 1 : 1.1) +
            5;
 }
@@ -214,9 +212,9 @@ static void assign_step_row(
     int row = 0;
 
     to = to < x + 3 ? x + 3 : to;
-    with_name = to + estimate_step_label_width(step);
+    with_name = to + step_label_width(step);
     if (with_name > d->axis.width) { /* the label goes left of the bar */
-        x -= estimate_step_label_width(step);
+        x -= step_label_width(step);
         with_name = to;
     }
     while (row < DRAW_STEPS_MAX - 1 && ends[row] > x) {
@@ -228,7 +226,7 @@ static void assign_step_row(
     *rows = row + 1 > *rows ? row + 1 : *rows;
 }
 
-void lane_assign_bars_to_rows(struct drawing *d, int node)
+void lane_assign_rows(struct drawing *d, int node)
 {
     struct draw_lane *lane = &d->lane[node];
     double ends[DRAW_STEPS_MAX] = {0};
@@ -236,7 +234,7 @@ void lane_assign_bars_to_rows(struct drawing *d, int node)
 
     for (i = 0; i < d->n_failures; i++) {
         if (d->failure[i].node == node) {
-            d->failure[i].row = get_or_add_probe_row(lane, d->failure[i].name);
+            d->failure[i].row = ensure_probe_row(lane, d->failure[i].name);
         }
     }
     for (i = 0; i < d->n_steps; i++) {
@@ -261,36 +259,36 @@ const struct report_state report_states[FSM_STATES] = {
 /* Returns the name of the state, or its letter, or "", whichever fits into `width`. */
 static const char *choose_state_label(enum fsm_state state, double width)
 {
-    if (draw_estimate_text_width(report_states[state].label, 12) + 10 <= width) {
+    if (draw_text_width(report_states[state].label, 12) + 10 <= width) {
         return report_states[state].label;
     }
     return width >= 10 ? report_states[state].letter : "";
 }
 
-static void draw_node_state_bar(
+static void draw_state(
     const struct drawing *d, int node, enum fsm_state state, int64_t from_ms, int64_t to_ms)
 {
     double x = axis_time_to_x(&d->axis, from_ms), width = axis_time_to_x(&d->axis, to_ms) - x;
     int y = d->lane[node].y + LANE_STATE;
     const char *label = choose_state_label(state, width);
 
-    xml_writer_open_element(d->out, "g", report_states[state].class);
+    xml_writer_open(d->out, "g", report_states[state].class);
     xml_writer_set_attribute(d->out, "data-state", "%s", fsm_state_name(state));
     xml_writer_set_attribute(d->out, "data-from", "%lld", (long long)from_ms);
     xml_writer_set_attribute(d->out, "data-to", "%lld", (long long)to_ms);
     draw_interval_bar(
         d, from_ms, to_ms, y, LANE_STATES, 1, d->summary->node[node], fsm_state_name(state));
     if (label[0] != '\0') {
-        bool letter = width < draw_estimate_text_width(label, 12) + 10;
+        bool letter = width < draw_text_width(label, 12) + 10;
 
         draw_text(
             d, letter ? "name middle" : "name", letter ? x + width / 2 : x + 7, y + 16, label);
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 /* Draws the state bars of a node. Consecutive spans with the same state are merged. */
-static void draw_node_state_bars(const struct drawing *d, int node)
+static void draw_states(const struct drawing *d, int node)
 {
     int64_t from_ms = -1, to_ms = 0;
     enum fsm_state state = FSM_UNKNOWN;
@@ -303,7 +301,7 @@ static void draw_node_state_bars(const struct drawing *d, int node)
             continue;
         }
         if (from_ms >= 0 && (span->state != state || span->from_ms != to_ms)) {
-            draw_node_state_bar(d, node, state, from_ms, to_ms);
+            draw_state(d, node, state, from_ms, to_ms);
             from_ms = -1;
         }
         from_ms = from_ms < 0 ? span->from_ms : from_ms;
@@ -311,7 +309,7 @@ static void draw_node_state_bars(const struct drawing *d, int node)
         state = span->state;
     }
     if (from_ms >= 0) {
-        draw_node_state_bar(d, node, state, from_ms, to_ms);
+        draw_state(d, node, state, from_ms, to_ms);
     }
 }
 
@@ -320,17 +318,16 @@ static void draw_serving_bar(const struct drawing *d, int node, int64_t from_ms,
     int y = d->lane[node].y + LANE_TRUTH;
     double x = axis_time_to_x(&d->axis, from_ms);
 
-    xml_writer_open_element(d->out, "g", "truth");
+    xml_writer_open(d->out, "g", "truth");
     draw_interval_bar(
         d, from_ms, to_ms, y, LANE_TRUTHS, 1, d->summary->node[node], "actually serves");
     if (axis_time_to_x(&d->axis, to_ms) - x > 42) {
         draw_text(d, "small", x + 7, y + 9, "serves");
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
-bool lane_find_serving_period(
-    const struct drawing *d, int node, int *next, struct time_interval *period)
+bool lane_find_serving(const struct drawing *d, int node, int *next, struct time_interval *period)
 {
     bool found = false;
 
@@ -361,18 +358,18 @@ static void draw_probe_failures(const struct drawing *d, int node)
         if (failure->node != node) {
             continue;
         }
-        xml_writer_open_element(
+        xml_writer_open(
             d->out, "g", failure->outcome == GROUP_FAIL ? "probe fail" : "probe unsure");
         draw_interval_bar(
             d, failure->from_ms, failure->to_ms, y + 3, 5, 2, failure->name,
             failure->outcome == GROUP_FAIL ? "failed" : "unknown");
         draw_text(
             d, "sign", x < 6 ? x + 1 : x - 5, y + 9, failure->outcome == GROUP_FAIL ? "✕" : "?");
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
 }
 
-static void draw_step_bar_and_label(const struct drawing *d, const struct draw_step *step)
+static void draw_step(const struct drawing *d, const struct draw_step *step)
 {
     const struct draw_lane *lane = &d->lane[step->node];
     int y = lane->y + LANE_ROWS + lane->n_probes * LANE_PROBE + step->row * LANE_STEP;
@@ -380,16 +377,16 @@ static void draw_step_bar_and_label(const struct drawing *d, const struct draw_s
     char label[GROUP_TEXT_MAX];
 
     to = to < x + 3 ? x + 3 : to;
-    format_step_bar_label(step, label, sizeof label);
-    xml_writer_open_element(d->out, "g", step->ok ? "step" : "step fail");
+    format_step_label(step, label, sizeof label);
+    xml_writer_open(d->out, "g", step->ok ? "step" : "step fail");
     xml_writer_set_attribute(d->out, "data-step", "%s", step->name);
     draw_interval_bar(d, step->from_ms, step->to_ms, y + 4, 8, 3, step->name, step->text);
-    if (!step->unlabelled && to + estimate_step_label_width(step) > d->axis.width) {
+    if (!step->unlabelled && to + step_label_width(step) > d->axis.width) {
         draw_text(d, "small end", x - 4, y + 11, label);
     } else if (!step->unlabelled) {
         draw_text(d, "small", to + 4, y + 11, label);
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
 static void draw_ownership_bars(const struct drawing *d, int node)
@@ -406,40 +403,40 @@ static void draw_ownership_bars(const struct drawing *d, int node)
             continue;
         }
         snprintf(label, sizeof label, "owner, epoch %lld", (long long)ownership->epoch);
-        xml_writer_open_element(d->out, "g", "owner");
+        xml_writer_open(d->out, "g", "owner");
         draw_interval_bar(
             d, ownership->from_ms, ownership->to_ms, y + LANE_OWNER, 4, 3, d->summary->node[node],
             label);
         label[ownership->epoch > 0 ? strlen(label) : 5] = '\0';
-        if (draw_estimate_text_width(label, 10) + 4 < width) {
+        if (draw_text_width(label, 10) + 4 < width) {
             draw_text(d, "small", x + 1, y + LANE_OWNER - 4, label);
         }
-        xml_writer_close_element(d->out);
+        xml_writer_close(d->out);
     }
 }
 
-void lane_draw_node_timeline(const struct drawing *d, int node)
+void lane_draw(const struct drawing *d, int node)
 {
     struct time_interval served = {0};
     int i;
 
-    xml_writer_open_element(d->out, "g", "lane");
+    xml_writer_open(d->out, "g", "lane");
     xml_writer_set_attribute(d->out, "data-node", "%s", d->summary->node[node]);
     draw_ownership_bars(d, node);
-    draw_node_state_bars(d, node);
-    for (i = 0; lane_find_serving_period(d, node, &i, &served);) {
+    draw_states(d, node);
+    for (i = 0; lane_find_serving(d, node, &i, &served);) {
         draw_serving_bar(d, node, served.from_ms, served.to_ms);
     }
     draw_probe_failures(d, node);
     for (i = 0; i < d->n_steps; i++) {
         if (d->step[i].node == node) {
-            draw_step_bar_and_label(d, &d->step[i]);
+            draw_step(d, &d->step[i]);
         }
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }
 
-void lane_draw_node_name(const struct drawing *d, int node)
+void lane_draw_name(const struct drawing *d, int node)
 {
     const struct draw_lane *lane = &d->lane[node];
     double x = d->names_width - 12;

@@ -13,20 +13,20 @@ static bool is_problem_notice(const struct run_entry *entry)
     static const char *const names[] = {
         "cancelled", "failed", "blocked", "unexpected-instance", NULL};
 
-    return is_in_name_list(entry->name, names) && entry->level >= WORLD_WARNING;
+    return is_name_listed(entry->name, names) && entry->level >= WORLD_WARNING;
 }
 
-bool is_event_marked_on_timeline(const struct run_entry *entry)
+bool marker_is_shown(const struct run_entry *entry)
 {
     return entry->kind == RUN_FAULT || entry->kind == RUN_OPERATOR || entry->kind == RUN_ALERT ||
            (entry->kind == RUN_DAEMON && entry->at_ms > 0) ||
            (entry->kind == RUN_NOTICE && is_problem_notice(entry));
 }
 
-static void assign_event_label_row(struct drawing *d, struct draw_flag *flag, double *ends)
+static void assign_row(struct drawing *d, struct draw_flag *flag, double *ends)
 {
     double x = axis_time_to_x(&d->axis, flag->entry->at_ms);
-    double width = draw_estimate_text_width(flag->label, FLAG_FONT) + 14;
+    double width = draw_text_width(flag->label, FLAG_FONT) + 14;
 
     flag->before = x + width > d->axis.width && x > width;
     x = flag->before ? x - width : x;
@@ -40,7 +40,7 @@ static void assign_event_label_row(struct drawing *d, struct draw_flag *flag, do
     d->flag_rows = flag->row + 1 > d->flag_rows ? flag->row + 1 : d->flag_rows;
 }
 
-static void format_event_label(struct draw_flag *flag)
+static void format_label(struct draw_flag *flag)
 {
     const char *word = flag->entry->kind == RUN_NOTICE ? flag->entry->name : NULL;
     char clipped[192];
@@ -54,7 +54,7 @@ static void format_event_label(struct draw_flag *flag)
         draw_truncate_text(flag->entry->text, 46, clipped, sizeof clipped));
 }
 
-void marker_lay_out_event_labels(struct drawing *d)
+void marker_lay_out(struct drawing *d)
 {
     double ends[DRAW_FLAGS_MAX] = {0};
     int i;
@@ -63,16 +63,16 @@ void marker_lay_out_event_labels(struct drawing *d)
     for (i = 0; i < d->summary->n_entries; i++) {
         struct draw_flag *flag = &d->flag[d->n_flags];
 
-        if (is_event_marked_on_timeline(&d->summary->entry[i])) {
+        if (marker_is_shown(&d->summary->entry[i])) {
             flag->entry = &d->summary->entry[i];
-            format_event_label(flag);
-            assign_event_label_row(d, flag, ends);
+            format_label(flag);
+            assign_row(d, flag, ends);
             d->n_flags++;
         }
     }
 }
 
-void marker_draw_event_flag(const struct drawing *d, const struct draw_flag *flag)
+void marker_draw(const struct drawing *d, const struct draw_flag *flag)
 {
     static const char *const kinds[] = {
         [RUN_FAULT] = "fault",   [RUN_OPERATOR] = "operator", [RUN_DAEMON] = "daemon",
@@ -83,23 +83,23 @@ void marker_draw_event_flag(const struct drawing *d, const struct draw_flag *fla
     int y = flag->row * DRAW_FLAG;
     char time[48];
 
-    xml_writer_open_element(d->out, "g", NULL);
+    xml_writer_open(d->out, "g", NULL);
     xml_writer_set_attribute(
         d->out, "class", "flag %s%s", kinds[flag->entry->kind], lifts ? " lifted" : "");
     xml_writer_set_attribute(d->out, "data-at", "%lld", (long long)flag->entry->at_ms);
     draw_vertical_line(d, NULL, x, y + 3);
-    xml_writer_open_element(d->out, "circle", NULL);
-    draw_write_decimal_attribute(d->out, "cx", x);
+    xml_writer_open(d->out, "circle", NULL);
+    draw_set_coordinate(d->out, "cx", x);
     xml_writer_set_attribute(d->out, "cy", "%d", y + 8);
     xml_writer_set_attribute(d->out, "r", "4");
     report_format_time(flag->entry->at_ms, d->summary->end_ms, time, sizeof time);
     xml_writer_add_element(
         d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
     if (!flag->unlabelled) {
         draw_text(
             d, flag->before ? "words end" : "words", flag->before ? x - 8 : x + 8, y + 12,
             flag->label);
     }
-    xml_writer_close_element(d->out);
+    xml_writer_close(d->out);
 }

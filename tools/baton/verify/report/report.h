@@ -40,7 +40,7 @@ struct run_summary {
 
 /* Builds the summary of `run`; `result` and `error` come from run_scenario. The summary points into
  * the run and its scenario. */
-void run_summary_build_from_run(
+void run_summary_init(
     struct run_summary *summary, struct run *run, enum baton_err result,
     const struct baton_error *error);
 void run_summary_fini(struct run_summary *summary);
@@ -50,15 +50,15 @@ const char *report_format_time(int64_t ms, int64_t end_ms, char *text, size_t si
 /* Formats a duration, e.g. "850 ms", "12.4 s" or "3 min 20 s". */
 const char *report_format_duration(int64_t ms, char *text, size_t size);
 /* Returns the node's name, or "" for GROUP_NOBODY. */
-const char *run_summary_get_node_name(const struct run_summary *summary, int node);
+const char *run_summary_node_name(const struct run_summary *summary, int node);
 /* Returns true if `at_ms` lies within an outage. */
-bool run_summary_has_outage_at(const struct run_summary *summary, int64_t at_ms);
+bool run_summary_in_outage(const struct run_summary *summary, int64_t at_ms);
 /* Returns the node column of a timeline entry: a node, "controller" or "". In peer mode it is the
  * node whose batond reported the entry. */
-const char *run_summary_get_entry_node(
+const char *run_summary_entry_node(
     const struct run_summary *summary, const struct run_entry *entry);
 /* Returns the text of a timeline entry; for a command, without the leading "node: ". */
-const char *run_summary_get_entry_text(
+const char *run_summary_entry_text(
     const struct run_summary *summary, const struct run_entry *entry);
 
 /* ---- Text ------------------------------------------------------------------------------ */
@@ -66,20 +66,20 @@ const char *run_summary_get_entry_text(
 void report_print_timeline(const struct run_summary *summary);
 /* Prints "passed" or "FAILED", the scenario's name, and the failed expectations. With `every`,
  * prints all expectations and the statistics. */
-void report_print_pass_or_fail(const struct run_summary *summary, bool every);
+void report_print_verdict(const struct run_summary *summary, bool every);
 
 /* ---- JSON ------------------------------------------------------------------------------ */
 
 json_t *report_json_new(void);
-void report_json_add_scenario(json_t *document, const struct run_summary *summary);
+void report_json_add(json_t *document, const struct run_summary *summary);
 
 /* ---- JUnit XML ------------------------------------------------------------------------- */
 
 struct report_junit;
 struct report_junit *report_junit_new(void);
-void report_junit_add_scenario(struct report_junit *junit, const struct run_summary *summary);
+void report_junit_add(struct report_junit *junit, const struct run_summary *summary);
 /* Returns the document, valid until report_junit_free; NULL if it is too long for libxml2. */
-const char *report_junit_build_document(struct report_junit *junit, size_t *len);
+const char *report_junit_build(struct report_junit *junit, size_t *len);
 void report_junit_free(struct report_junit *junit);
 
 /* ---- HTML ------------------------------------------------------------------------------ */
@@ -87,8 +87,8 @@ void report_junit_free(struct report_junit *junit);
 struct report_html;
 /* Starts an HTML report. Set `alone` if it has only one scenario, to show the timeline unfolded. */
 struct report_html *report_html_new(bool alone);
-void report_html_add_scenario(struct report_html *html, const struct run_summary *summary);
-const char *report_html_build_page(struct report_html *html, size_t *len);
+void report_html_add(struct report_html *html, const struct run_summary *summary);
+const char *report_html_build(struct report_html *html, size_t *len);
 void report_html_free(struct report_html *html);
 
 /* The CSS classes, letter and label with which each state of a node is drawn. */
@@ -97,15 +97,15 @@ extern const struct report_state {
 } report_states[FSM_STATES];
 
 /* Writes the SVG drawing of a scenario, inside <div class="drawing">. */
-void report_draw_timeline_svg(xmlTextWriter *out, const struct run_summary *summary);
+void report_draw_timeline(xmlTextWriter *out, const struct run_summary *summary);
 /* Writes the thumbnail for the index, which shows the serving node and outages. */
 void report_draw_thumbnail(xmlTextWriter *out, const struct run_summary *summary);
 
 /* ---- xml_writer.c: writing elements ---------------------------------------------------- */
 
 /* Opens <element class="name">. `name` may be NULL. */
-void xml_writer_open_element(xmlTextWriter *out, const char *element, const char *name);
-void xml_writer_close_element(xmlTextWriter *out); /* always writes an end tag, as HTML requires */
+void xml_writer_open(xmlTextWriter *out, const char *element, const char *name);
+void xml_writer_close(xmlTextWriter *out); /* always writes an end tag, as HTML requires */
 void xml_writer_set_attribute(xmlTextWriter *out, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void xml_writer_add_text(xmlTextWriter *out, const char *format, ...)
@@ -117,7 +117,7 @@ void xml_writer_add_element(
 
 /* Writes an HTML page up to its <body>, with a Content-Security-Policy that forbids loading any
  * resource. The <html> element is left open. */
-void xml_writer_write_html_head(xmlTextWriter *out, const char *title, const char *style);
+void xml_writer_begin_html(xmlTextWriter *out, const char *title, const char *style);
 
 /* ---- axis.c: mapping of times to x coordinates ----------------------------------------- */
 

@@ -53,17 +53,17 @@ void report_html_free(struct report_html *html)
 
 /* ---- Heading and statistics of a scenario ---------------------------------------------- */
 
-static void write_pass_fail_badge(xmlTextWriter *out, bool good, const char *yes, const char *no)
+static void write_badge(xmlTextWriter *out, bool good, const char *yes, const char *no)
 {
     xml_writer_add_element(out, "span", "word", "%s", good ? yes : no);
 }
 
 static void write_statistic(xmlTextWriter *out, const char *what, const char *value)
 {
-    xml_writer_open_element(out, "div", NULL);
+    xml_writer_open(out, "div", NULL);
     xml_writer_add_element(out, "dt", NULL, "%s", what);
     xml_writer_add_element(out, "dd", NULL, "%s", value);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 static const char *format_longest_outage(const struct run_summary *summary, char *text, size_t size)
@@ -77,7 +77,7 @@ static void write_statistics(xmlTextWriter *out, const struct run_summary *summa
 {
     char text[64];
 
-    xml_writer_open_element(out, "dl", "statistics");
+    xml_writer_open(out, "dl", "statistics");
     write_statistic(out, "longest outage", format_longest_outage(summary, text, sizeof text));
     if (summary->statistics.split_brain_ms > 0) {
         write_statistic(
@@ -90,7 +90,7 @@ static void write_statistics(xmlTextWriter *out, const struct run_summary *summa
     write_statistic(out, "probes", text);
     write_statistic(
         out, "of virtual time", report_format_duration(summary->end_ms, text, sizeof text));
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 static void write_scenario_heading(
@@ -99,8 +99,8 @@ static void write_scenario_heading(
     int i;
 
     xml_writer_add_element(out, alone ? "h1" : "h2", NULL, "%s", summary->name);
-    xml_writer_open_element(out, "p", "about");
-    write_pass_fail_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    xml_writer_open(out, "p", "about");
+    write_badge(out, summary->passed, "✓ passed", "✕ FAILED");
     xml_writer_add_text(out, " %s, group %s of ", summary->file, summary->group);
     for (i = 0; i < summary->n_nodes; i++) {
         xml_writer_add_text(
@@ -111,7 +111,7 @@ static void write_scenario_heading(
             summary->node[i]);
     }
     xml_writer_add_text(out, ", seed %lld", (long long)summary->seed);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
     if (!summary->passed) {
         xml_writer_add_element(out, "p", "why", "%s", summary->why);
     }
@@ -123,28 +123,28 @@ static void write_scenario_heading(
 static void write_legend_item(
     xmlTextWriter *out, const char *name, const char *letter, int height, const char *words)
 {
-    xml_writer_open_element(out, "li", NULL);
-    xml_writer_open_element(out, "svg", NULL);
+    xml_writer_open(out, "li", NULL);
+    xml_writer_open(out, "svg", NULL);
     xml_writer_set_attribute(out, "width", "22");
     xml_writer_set_attribute(out, "height", "14");
     xml_writer_set_attribute(out, "aria-hidden", "true");
-    xml_writer_open_element(out, "g", name);
-    xml_writer_open_element(out, "rect", NULL);
+    xml_writer_open(out, "g", name);
+    xml_writer_open(out, "rect", NULL);
     xml_writer_set_attribute(out, "width", "22");
     xml_writer_set_attribute(out, "height", "%d", height);
     xml_writer_set_attribute(out, "y", "%d", (14 - height) / 2);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
     if (letter != NULL) {
-        xml_writer_open_element(out, "text", "middle");
+        xml_writer_open(out, "text", "middle");
         xml_writer_set_attribute(out, "x", "11");
         xml_writer_set_attribute(out, "y", "11");
         xml_writer_add_text(out, "%s", letter);
-        xml_writer_close_element(out);
+        xml_writer_close(out);
     }
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
     xml_writer_add_text(out, "%s", words);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 static void write_legend(xmlTextWriter *out, const struct run_summary *summary)
@@ -155,7 +155,7 @@ static void write_legend(xmlTextWriter *out, const struct run_summary *summary)
     for (i = 0; i < summary->n_spans; i++) {
         seen[summary->span[i].state] = true;
     }
-    xml_writer_open_element(out, "ul", "legend");
+    xml_writer_open(out, "ul", "legend");
     for (i = 0; i < FSM_STATES; i++) {
         if (seen[i]) {
             write_legend_item(
@@ -172,36 +172,36 @@ static void write_legend(xmlTextWriter *out, const struct run_summary *summary)
         write_legend_item(out, "both", NULL, 14, "split brain");
     }
     write_legend_item(out, "skip", NULL, 14, "no events: collapsed");
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 /* ---- Tables ---------------------------------------------------------------------------- */
 
 /* Opens a scrolling table of CSS class `name`, up to its <tbody>. */
-static void write_html_table_start(xmlTextWriter *out, const char *name, const char *const *heading)
+static void open_table(xmlTextWriter *out, const char *name, const char *const *heading)
 {
-    xml_writer_open_element(out, "div", "scroll");
-    xml_writer_open_element(out, "table", name);
-    xml_writer_open_element(out, "thead", NULL);
-    xml_writer_open_element(out, "tr", NULL);
+    xml_writer_open(out, "div", "scroll");
+    xml_writer_open(out, "table", name);
+    xml_writer_open(out, "thead", NULL);
+    xml_writer_open(out, "tr", NULL);
     for (; *heading != NULL; heading++) {
         bool number = **heading == '#'; /* a leading '#' right-aligns the column */
 
         xml_writer_add_element(out, "th", number ? "number" : NULL, "%s", *heading + number);
     }
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
-    xml_writer_open_element(out, "tbody", NULL);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_open(out, "tbody", NULL);
 }
 
-static void write_html_table_end(xmlTextWriter *out)
+static void close_table(xmlTextWriter *out)
 {
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
-static void write_expectation_results(xmlTextWriter *out, const struct run_summary *summary)
+static void write_expectations(xmlTextWriter *out, const struct run_summary *summary)
 {
     static const char *const headings[] = {"verdict", "expected", "#line", NULL};
     int i;
@@ -210,14 +210,14 @@ static void write_expectation_results(xmlTextWriter *out, const struct run_summa
         return;
     }
     xml_writer_add_element(out, "h3", NULL, "Expectations");
-    write_html_table_start(out, "verdicts", headings);
+    open_table(out, "verdicts", headings);
     for (i = 0; i < summary->n_verdicts; i++) {
         const struct run_verdict *verdict = &summary->verdict[i];
 
-        xml_writer_open_element(out, "tr", verdict->passed ? "ok" : "failed");
-        xml_writer_open_element(out, "td", NULL);
-        write_pass_fail_badge(out, verdict->passed, "✓ ok", "✕ FAILED");
-        xml_writer_close_element(out);
+        xml_writer_open(out, "tr", verdict->passed ? "ok" : "failed");
+        xml_writer_open(out, "td", NULL);
+        write_badge(out, verdict->passed, "✓ ok", "✕ FAILED");
+        xml_writer_close(out);
         xml_writer_add_element(
             out, "td", "what", "%s%s%s", verdict->text, verdict->why[0] != '\0' ? ": " : "",
             verdict->why);
@@ -226,9 +226,9 @@ static void write_expectation_results(xmlTextWriter *out, const struct run_summa
         } else {
             xml_writer_add_element(out, "td", "number", "always");
         }
-        xml_writer_close_element(out);
+        xml_writer_close(out);
     }
-    write_html_table_end(out);
+    close_table(out);
 }
 
 static void write_timeline_row(
@@ -237,23 +237,22 @@ static void write_timeline_row(
     const char *kind = run_timeline_kind_name(entry->kind);
     char time[48];
 
-    xml_writer_open_element(out, "tr", NULL);
+    xml_writer_open(out, "tr", NULL);
     xml_writer_set_attribute(
-        out, "class", "%s%s", kind,
-        run_summary_has_outage_at(summary, entry->at_ms) ? " down" : "");
+        out, "class", "%s%s", kind, run_summary_in_outage(summary, entry->at_ms) ? " down" : "");
     report_format_time(entry->at_ms, summary->end_ms, time, sizeof time);
     xml_writer_add_element(out, "td", "number", "%s", time + strspn(time, " "));
-    xml_writer_add_element(out, "td", NULL, "%s", run_summary_get_entry_node(summary, entry));
+    xml_writer_add_element(out, "td", NULL, "%s", run_summary_entry_node(summary, entry));
     xml_writer_add_element(out, "td", "kind", "%s", kind);
-    xml_writer_open_element(out, "td", "what");
+    xml_writer_open(out, "td", "what");
     xml_writer_add_text(
         out, "%s%s", entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY ? "$ " : "",
-        run_summary_get_entry_text(summary, entry));
+        run_summary_entry_text(summary, entry));
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
         xml_writer_add_element(out, "span", "effect", "  %s", entry->name);
     }
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
+    xml_writer_close(out);
 }
 
 static void write_timeline_table(xmlTextWriter *out, const struct run_summary *summary, bool open)
@@ -261,76 +260,76 @@ static void write_timeline_table(xmlTextWriter *out, const struct run_summary *s
     static const char *const headings[] = {"#time", "node", "what", "", NULL};
     int rows = summary->n_entries < ROWS_MAX ? summary->n_entries : ROWS_MAX, i;
 
-    xml_writer_open_element(out, "details", NULL);
+    xml_writer_open(out, "details", NULL);
     if (open) {
         xml_writer_set_attribute(out, "open", "open");
     }
     xml_writer_add_element(out, "summary", NULL, "The timeline, %d lines", summary->n_entries);
-    write_html_table_start(out, "timeline", headings);
+    open_table(out, "timeline", headings);
     for (i = 0; i < rows; i++) {
         write_timeline_row(out, summary, &summary->entry[i]);
     }
-    write_html_table_end(out);
+    close_table(out);
     if (rows < summary->n_entries) {
         xml_writer_add_element(
             out, "p", "about",
             "%d more lines are omitted; baton simulate --json prints all of them",
             summary->n_entries - rows);
     }
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 /* ---- One scenario, and its row in the index -------------------------------------------- */
 
-static void write_scenario_index_row(struct report_html *html, const struct run_summary *summary)
+static void write_index_row(struct report_html *html, const struct run_summary *summary)
 {
     xmlTextWriter *out = html->rows;
     char text[64];
 
-    xml_writer_open_element(out, "tr", summary->passed ? "passed" : "failed");
-    xml_writer_open_element(out, "td", NULL);
-    write_pass_fail_badge(out, summary->passed, "✓ passed", "✕ FAILED");
-    xml_writer_close_element(out);
-    xml_writer_open_element(out, "td", "what");
-    xml_writer_open_element(out, "a", NULL);
+    xml_writer_open(out, "tr", summary->passed ? "passed" : "failed");
+    xml_writer_open(out, "td", NULL);
+    write_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    xml_writer_close(out);
+    xml_writer_open(out, "td", "what");
+    xml_writer_open(out, "a", NULL);
     xml_writer_set_attribute(out, "href", "#scenario-%d", html->n_scenarios);
     xml_writer_add_text(out, "%s", summary->name);
-    xml_writer_close_element(out);
-    xml_writer_close_element(out);
-    xml_writer_open_element(out, "td", NULL);
+    xml_writer_close(out);
+    xml_writer_close(out);
+    xml_writer_open(out, "td", NULL);
     report_draw_thumbnail(out, summary);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
     xml_writer_add_element(
         out, "td", "number", "%s", format_longest_outage(summary, text, sizeof text));
     xml_writer_add_element(out, "td", "number", "%d", summary->statistics.moves);
     xml_writer_add_element(
         out, "td", "number", "%s", report_format_duration(summary->end_ms, text, sizeof text));
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
 static void write_scenario_section(struct report_html *html, const struct run_summary *summary)
 {
     xmlTextWriter *out = html->out;
 
-    xml_writer_open_element(out, "section", NULL);
+    xml_writer_open(out, "section", NULL);
     xml_writer_set_attribute(out, "class", "scenario %s", summary->passed ? "passed" : "failed");
     xml_writer_set_attribute(out, "id", "scenario-%d", html->n_scenarios);
     write_scenario_heading(out, summary, html->alone);
-    report_draw_timeline_svg(out, summary);
+    report_draw_timeline(out, summary);
     write_legend(out, summary);
-    write_expectation_results(out, summary);
+    write_expectations(out, summary);
     write_timeline_table(out, summary, html->alone || !summary->passed);
-    xml_writer_close_element(out);
+    xml_writer_close(out);
 }
 
-void report_html_add_scenario(struct report_html *html, const struct run_summary *summary)
+void report_html_add(struct report_html *html, const struct run_summary *summary)
 {
     html->n_scenarios++;
     html->passed += summary->passed;
     if (html->n_scenarios == 1) {
         snprintf(html->title, sizeof html->title, "%.200s", summary->name);
     }
-    write_scenario_index_row(html, summary);
+    write_index_row(html, summary);
     write_scenario_section(html, summary);
 }
 
@@ -345,8 +344,8 @@ static void write_page_start(xmlTextWriter *out, const struct report_html *html)
     } else {
         snprintf(title, sizeof title, "%d of %d scenarios passed", html->passed, html->n_scenarios);
     }
-    xml_writer_write_html_head(out, title, report_html_style);
-    xml_writer_open_element(out, "body", NULL);
+    xml_writer_begin_html(out, title, report_html_style);
+    xml_writer_open(out, "body", NULL);
     /* Fill patterns for the drawings. */
     write_raw_html(
         out, "<svg class=\"defs\" aria-hidden=\"true\"><defs>"
@@ -357,32 +356,32 @@ static void write_page_start(xmlTextWriter *out, const struct report_html *html)
              "</defs></svg>\n");
 }
 
-static void write_scenario_index_table(xmlTextWriter *out, const struct report_html *html)
+static void write_index(xmlTextWriter *out, const struct report_html *html)
 {
     static const char *const headings[] = {"verdict", "scenario",      "active node", "#outage",
                                            "#moves",  "#virtual time", NULL};
 
-    xml_writer_open_element(out, "header", NULL);
+    xml_writer_open(out, "header", NULL);
     xml_writer_add_element(
         out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->n_scenarios);
-    write_html_table_start(out, "index", headings);
+    open_table(out, "index", headings);
     write_raw_html(out, (const char *)xmlBufferContent(html->index));
-    write_html_table_end(out);
-    xml_writer_close_element(out);
+    close_table(out);
+    xml_writer_close(out);
 }
 
-const char *report_html_build_page(struct report_html *html, size_t *len)
+const char *report_html_build(struct report_html *html, size_t *len)
 {
     xmlTextWriter *out = xmlNewTextWriterMemory(html->all, 0);
     bool ok = xmlTextWriterFlush(html->out) >= 0 && xmlTextWriterFlush(html->rows) >= 0;
 
     write_page_start(out, html);
     if (!html->alone) {
-        write_scenario_index_table(out, html);
+        write_index(out, html);
     }
-    xml_writer_open_element(out, "main", html->alone ? "alone" : "several");
+    xml_writer_open(out, "main", html->alone ? "alone" : "several");
     write_raw_html(out, (const char *)xmlBufferContent(html->body));
-    xml_writer_close_element(out);
+    xml_writer_close(out);
     write_raw_html(out, "\n");
     ok = xmlTextWriterEndDocument(out) >= 0 && xmlTextWriterFlush(out) >= 0 && ok;
     xmlFreeTextWriter(out);

@@ -1,39 +1,37 @@
 /* Writes one JSON document for all scenarios. Times are whole ms of virtual time. */
 #include "report.h"
 
-static json_t *node_name_to_json_or_null(const struct run_summary *summary, int node)
+static json_t *node_to_json(const struct run_summary *summary, int node)
 {
-    const char *name = run_summary_get_node_name(summary, node);
+    const char *name = run_summary_node_name(summary, node);
 
     return name[0] != '\0' ? json_string(name) : json_null();
 }
 
-static void set_json_string_unless_empty(json_t *object, const char *key, const char *text)
+static void set_optional_string(json_t *object, const char *key, const char *text)
 {
     if (text[0] != '\0') {
         json_object_set_new(object, key, json_string(text));
     }
 }
 
-static const char *get_log_level_name(enum world_level level)
+static const char *get_level_name(enum world_level level)
 {
     static const char *const names[] = {"debug", "info", "warning", "alert"};
 
     return names[(unsigned)level < 4 ? (unsigned)level : 1];
 }
 
-static json_t *timeline_entry_to_json(
-    const struct run_summary *summary, const struct run_entry *entry)
+static json_t *entry_to_json(const struct run_summary *summary, const struct run_entry *entry)
 {
     json_t *object = json_pack(
         "{s:I,s:s,s:o,s:s,s:s}", "at_ms", (json_int_t)entry->at_ms, "kind",
-        run_timeline_kind_name(entry->kind), "node",
-        node_name_to_json_or_null(summary, entry->node), "text", entry->text, "level",
-        get_log_level_name(entry->level));
+        run_timeline_kind_name(entry->kind), "node", node_to_json(summary, entry->node), "text",
+        entry->text, "level", get_level_name(entry->level));
 
-    set_json_string_unless_empty(object, "name", entry->name);
-    set_json_string_unless_empty(object, "command", entry->command);
-    set_json_string_unless_empty(object, "peer", run_summary_get_node_name(summary, entry->peer));
+    set_optional_string(object, "name", entry->name);
+    set_optional_string(object, "command", entry->command);
+    set_optional_string(object, "peer", run_summary_node_name(summary, entry->peer));
     if (entry->kind == RUN_STATE) {
         json_object_set_new(object, "from", json_string(fsm_state_name(entry->from)));
         json_object_set_new(object, "to", json_string(fsm_state_name(entry->to)));
@@ -45,28 +43,27 @@ static json_t *timeline_entry_to_json(
     }
     if ((entry->kind == RUN_STEP && !entry->begins) || entry->kind == RUN_PROBE ||
         entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY) {
-        set_json_string_unless_empty(object, "outcome", group_outcome_name(entry->outcome));
+        set_optional_string(object, "outcome", group_outcome_name(entry->outcome));
     }
     return object;
 }
 
-static json_t *node_state_period_to_json(
-    const struct run_summary *summary, const struct run_span *span)
+static json_t *span_to_json(const struct run_summary *summary, const struct run_span *span)
 {
     return json_pack(
-        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", node_name_to_json_or_null(summary, span->node),
-        "from_ms", (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
+        "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", node_to_json(summary, span->node), "from_ms",
+        (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
         fsm_state_name(span->state), "owns_group", span->owns, "serves", span->serves);
 }
 
-static json_t *expectation_result_to_json(const struct run_verdict *verdict)
+static json_t *expectation_to_json(const struct run_verdict *verdict)
 {
     json_t *object = json_pack(
         "{s:o,s:s,s:b}", "line",
         verdict->expect != NULL ? json_integer(verdict->expect->line) : json_null(), "text",
         verdict->text, "passed", verdict->passed);
 
-    set_json_string_unless_empty(object, "why", verdict->why);
+    set_optional_string(object, "why", verdict->why);
     return object;
 }
 
@@ -99,7 +96,7 @@ json_t *report_json_new(void)
     return json_pack("{s:i,s:i,s:[]}", "passed", 0, "failed", 0, "scenarios");
 }
 
-void report_json_add_scenario(json_t *document, const struct run_summary *summary)
+void report_json_add(json_t *document, const struct run_summary *summary)
 {
     const char *count = summary->passed ? "passed" : "failed";
     json_t *object, *nodes = json_array(), *timeline = json_array(), *spans = json_array();
@@ -110,13 +107,13 @@ void report_json_add_scenario(json_t *document, const struct run_summary *summar
         json_array_append_new(nodes, json_string(summary->node[i]));
     }
     for (i = 0; i < summary->n_entries; i++) {
-        json_array_append_new(timeline, timeline_entry_to_json(summary, &summary->entry[i]));
+        json_array_append_new(timeline, entry_to_json(summary, &summary->entry[i]));
     }
     for (i = 0; i < summary->n_spans; i++) {
-        json_array_append_new(spans, node_state_period_to_json(summary, &summary->span[i]));
+        json_array_append_new(spans, span_to_json(summary, &summary->span[i]));
     }
     for (i = 0; i < summary->n_verdicts; i++) {
-        json_array_append_new(verdicts, expectation_result_to_json(&summary->verdict[i]));
+        json_array_append_new(verdicts, expectation_to_json(&summary->verdict[i]));
     }
     object = json_pack(
         "{s:s,s:s,s:s,s:I,s:b,s:I,s:o,s:o,s:o,s:o,s:o,s:o}", "name", summary->name, "file",
@@ -124,7 +121,7 @@ void report_json_add_scenario(json_t *document, const struct run_summary *summar
         summary->passed, "end_ms", (json_int_t)summary->end_ms, "nodes", nodes, "statistics",
         statistics_to_json(&summary->statistics), "verdicts", verdicts, "timeline", timeline,
         "spans", spans, "outages", intervals_to_json(summary->outage, summary->n_outages));
-    set_json_string_unless_empty(object, "why", summary->why);
+    set_optional_string(object, "why", summary->why);
     json_object_set_new(document, count, json_integer(json_int_at(document, count) + 1));
     json_array_append_new(json_object_get(document, "scenarios"), object);
 }

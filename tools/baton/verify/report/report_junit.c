@@ -42,7 +42,7 @@ static void set_time_attribute(xmlTextWriter *out, int64_t ms)
 }
 
 /* Converts "tests/scenario/lunch.lua" to "tests.scenario.lunch", which viewers show as a tree. */
-static void file_path_to_class_name(const char *file, char *name, size_t size)
+static void format_class_name(const char *file, char *name, size_t size)
 {
     size_t len;
     char *at;
@@ -62,11 +62,11 @@ static void file_path_to_class_name(const char *file, char *name, size_t size)
     }
 }
 
-static void open_junit_testcase_element(
+static void open_test_case(
     xmlTextWriter *out, const struct run_summary *summary, const char *name, const char *class,
     int line)
 {
-    xml_writer_open_element(out, "testcase", NULL);
+    xml_writer_open(out, "testcase", NULL);
     xml_writer_set_attribute(out, "name", "%s", name);
     xml_writer_set_attribute(out, "classname", "%s", class);
     xml_writer_set_attribute(out, "file", "%s", summary->file);
@@ -76,15 +76,15 @@ static void open_junit_testcase_element(
     set_time_attribute(out, summary->end_ms);
 }
 
-static void write_expectation_test_case(
+static void write_expectation(
     xmlTextWriter *out, const struct run_summary *summary, const struct run_verdict *verdict,
     const char *class)
 {
     int line = verdict->expect != NULL ? verdict->expect->line : 0;
 
-    open_junit_testcase_element(out, summary, verdict->text, class, line);
+    open_test_case(out, summary, verdict->text, class, line);
     if (!verdict->passed) {
-        xml_writer_open_element(out, "failure", NULL);
+        xml_writer_open(out, "failure", NULL);
         xml_writer_set_attribute(out, "message", "%s", verdict->why);
         xml_writer_set_attribute(
             out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
@@ -101,7 +101,7 @@ static void write_expectation_test_case(
 }
 
 /* Returns the error text `why` without its "file:line: " prefix. */
-static const char *skip_file_and_line_prefix(const char *why)
+static const char *skip_location(const char *why)
 {
     const char *at = why;
 
@@ -117,13 +117,12 @@ static const char *skip_file_and_line_prefix(const char *why)
 }
 
 /* Writes a test case for the scenario as a whole. */
-static void write_scenario_test_case(
-    xmlTextWriter *out, const struct run_summary *summary, const char *class)
+static void write_scenario(xmlTextWriter *out, const struct run_summary *summary, const char *class)
 {
-    open_junit_testcase_element(out, summary, "runs to its end", class, 0);
+    open_test_case(out, summary, "runs to its end", class, 0);
     if (!summary->passed) {
-        xml_writer_open_element(out, summary->stopped ? "error" : "failure", NULL);
-        xml_writer_set_attribute(out, "message", "%s", skip_file_and_line_prefix(summary->why));
+        xml_writer_open(out, summary->stopped ? "error" : "failure", NULL);
+        xml_writer_set_attribute(out, "message", "%s", skip_location(summary->why));
         xml_writer_set_attribute(out, "type", "%s", summary->stopped ? "error" : "scenario");
         xml_writer_add_text(out, "%s", summary->why);
         xmlTextWriterEndElement(out);
@@ -131,7 +130,7 @@ static void write_scenario_test_case(
     xmlTextWriterEndElement(out);
 }
 
-void report_junit_add_scenario(struct report_junit *junit, const struct run_summary *summary)
+void report_junit_add(struct report_junit *junit, const struct run_summary *summary)
 {
     xmlTextWriter *out = junit->out;
     int broken = summary->n_verdicts - summary->n_ok, i;
@@ -140,9 +139,9 @@ void report_junit_add_scenario(struct report_junit *junit, const struct run_summ
     int failures = broken + (whole && !summary->passed && !summary->stopped), tests;
     char class[512];
 
-    file_path_to_class_name(summary->file, class, sizeof class);
+    format_class_name(summary->file, class, sizeof class);
     tests = summary->n_verdicts + whole;
-    xml_writer_open_element(out, "testsuite", NULL);
+    xml_writer_open(out, "testsuite", NULL);
     xml_writer_set_attribute(out, "name", "%s", summary->name);
     xml_writer_set_attribute(out, "file", "%s", summary->file);
     xml_writer_set_attribute(out, "tests", "%d", tests);
@@ -151,10 +150,10 @@ void report_junit_add_scenario(struct report_junit *junit, const struct run_summ
     xml_writer_set_attribute(out, "skipped", "0");
     set_time_attribute(out, summary->end_ms);
     for (i = 0; i < summary->n_verdicts; i++) {
-        write_expectation_test_case(out, summary, &summary->verdict[i], class);
+        write_expectation(out, summary, &summary->verdict[i], class);
     }
     if (whole) {
-        write_scenario_test_case(out, summary, class);
+        write_scenario(out, summary, class);
     }
     junit->tests += tests;
     junit->failures += failures;
@@ -163,13 +162,13 @@ void report_junit_add_scenario(struct report_junit *junit, const struct run_summ
     xmlTextWriterEndElement(out);
 }
 
-const char *report_junit_build_document(struct report_junit *junit, size_t *len)
+const char *report_junit_build(struct report_junit *junit, size_t *len)
 {
     xmlTextWriter *out = xmlNewTextWriterMemory(junit->all, 0);
     bool ok = xmlTextWriterFlush(junit->out) >= 0;
 
     xmlTextWriterStartDocument(out, NULL, "UTF-8", NULL);
-    xml_writer_open_element(out, "testsuites", NULL);
+    xml_writer_open(out, "testsuites", NULL);
     xml_writer_set_attribute(out, "name", "baton simulate");
     xml_writer_set_attribute(out, "tests", "%d", junit->tests);
     xml_writer_set_attribute(out, "failures", "%d", junit->failures);

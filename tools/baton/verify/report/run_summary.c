@@ -55,7 +55,7 @@ static const char *copy_sanitised_text(struct run_summary *summary, const char *
     return made->text;
 }
 
-const char *run_summary_get_node_name(const struct run_summary *summary, int node)
+const char *run_summary_node_name(const struct run_summary *summary, int node)
 {
     return node >= 0 && node < summary->n_nodes ? summary->node[node] : "";
 }
@@ -91,8 +91,7 @@ const char *report_format_duration(int64_t ms, char *text, size_t size)
     return date_format_duration(ms, text, size);
 }
 
-static void append_or_extend_interval(
-    struct time_interval **list, int *n, int64_t from_ms, int64_t to_ms)
+static void add_interval(struct time_interval **list, int *n, int64_t from_ms, int64_t to_ms)
 {
     if (*n > 0 && (*list)[*n - 1].to_ms == from_ms) { /* merge with the adjacent interval */
         (*list)[*n - 1].to_ms = to_ms;
@@ -117,13 +116,12 @@ static void find_outages(struct run_summary *summary)
         if (entry->begins && since_ms < 0) {
             since_ms = entry->at_ms;
         } else if (!entry->begins && since_ms >= 0) {
-            append_or_extend_interval(
-                &summary->outage, &summary->n_outages, since_ms, entry->at_ms);
+            add_interval(&summary->outage, &summary->n_outages, since_ms, entry->at_ms);
             since_ms = -1;
         }
     }
     if (since_ms >= 0 && since_ms < summary->end_ms) {
-        append_or_extend_interval(&summary->outage, &summary->n_outages, since_ms, summary->end_ms);
+        add_interval(&summary->outage, &summary->n_outages, since_ms, summary->end_ms);
     }
 }
 
@@ -132,7 +130,7 @@ struct edge {
     int by;
 };
 
-static int compare_interval_endpoints(const void *left, const void *right)
+static int compare_endpoints(const void *left, const void *right)
 {
     const struct edge *a = left, *b = right;
 
@@ -157,28 +155,27 @@ static void find_split_brains(struct run_summary *summary)
             edge[n++] = (struct edge){span->to_ms, -1};
         }
     }
-    qsort(edge, (size_t)n, sizeof *edge, compare_interval_endpoints);
+    qsort(edge, (size_t)n, sizeof *edge, compare_endpoints);
     for (i = 0; i < n; i++) {
         running += edge[i].by;
         if (running == 2 && edge[i].by > 0) {
             since_ms = edge[i].at_ms;
         } else if (running == 1 && edge[i].by < 0) {
-            append_or_extend_interval(
-                &summary->split_brain, &summary->n_split_brains, since_ms, edge[i].at_ms);
+            add_interval(&summary->split_brain, &summary->n_split_brains, since_ms, edge[i].at_ms);
         }
     }
     free(edge);
 }
 
-static void copy_timeline_and_find_outages(struct run_summary *summary, struct run *run)
+static void load_timeline(struct run_summary *summary, struct run *run)
 {
     const struct run_entry *entry;
     const struct run_verdict *verdict;
     int i;
 
-    summary->n_entries = run_get_timeline_entries(run, &entry);
-    summary->n_spans = run_get_timeline_spans(run, &summary->span);
-    summary->n_verdicts = run_get_expectation_results(run, &verdict);
+    summary->n_entries = run_get_entries(run, &entry);
+    summary->n_spans = run_get_spans(run, &summary->span);
+    summary->n_verdicts = run_get_verdicts(run, &verdict);
     summary->entry = calloc((size_t)summary->n_entries + 1, sizeof *summary->entry);
     summary->verdict = calloc((size_t)summary->n_verdicts + 1, sizeof *summary->verdict);
     for (i = 0; i < summary->n_entries; i++) {
@@ -201,11 +198,11 @@ static void copy_timeline_and_find_outages(struct run_summary *summary, struct r
     find_split_brains(summary);
 }
 
-void run_summary_build_from_run(
+void run_summary_init(
     struct run_summary *summary, struct run *run, enum baton_err result,
     const struct baton_error *error)
 {
-    const struct run_setup *setup = run_get_creation_options(run);
+    const struct run_setup *setup = run_get_setup(run);
     const struct site *site = setup->site;
     int i;
 
@@ -213,7 +210,7 @@ void run_summary_build_from_run(
     summary->group = site->group;
     summary->seed = (int64_t)setup->seed;
     summary->end_ms = run_now_ms(run);
-    summary->peers = run_get_creation_options(run)->peers != NULL;
+    summary->peers = run_get_setup(run)->peers != NULL;
     summary->statistics = run_get_statistics(run);
     summary->passed = result == BATON_OK;
     summary->stopped = result != BATON_OK && result != BATON_REFUSED;
@@ -225,7 +222,7 @@ void run_summary_build_from_run(
     summary->file = copy_sanitised_text(summary, setup->scenario->file);
     summary->name = copy_sanitised_text(summary, setup->scenario->name);
     sanitise_text(summary->why);
-    copy_timeline_and_find_outages(summary, run);
+    load_timeline(summary, run);
 }
 
 void run_summary_fini(struct run_summary *summary)
@@ -242,7 +239,7 @@ void run_summary_fini(struct run_summary *summary)
     free(summary->split_brain);
 }
 
-bool run_summary_has_outage_at(const struct run_summary *summary, int64_t at_ms)
+bool run_summary_in_outage(const struct run_summary *summary, int64_t at_ms)
 {
     int i;
 
@@ -254,30 +251,27 @@ bool run_summary_has_outage_at(const struct run_summary *summary, int64_t at_ms)
     return false;
 }
 
-static bool is_command_timeline_entry(const struct run_entry *entry)
+static bool is_command(const struct run_entry *entry)
 {
     return entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY || entry->kind == RUN_HOOK;
 }
 
-const char *run_summary_get_entry_node(
-    const struct run_summary *summary, const struct run_entry *entry)
+const char *run_summary_entry_node(const struct run_summary *summary, const struct run_entry *entry)
 {
     if (entry->peer != GROUP_NOBODY) {
-        return run_summary_get_node_name(
-            summary, entry->peer); /* the node whose batond logged it */
+        return run_summary_node_name(summary, entry->peer); /* the node whose batond logged it */
     }
-    return is_command_timeline_entry(entry) && entry->node == GROUP_NOBODY
+    return is_command(entry) && entry->node == GROUP_NOBODY
                ? "controller"
-               : run_summary_get_node_name(summary, entry->node);
+               : run_summary_node_name(summary, entry->node);
 }
 
-const char *run_summary_get_entry_text(
-    const struct run_summary *summary, const struct run_entry *entry)
+const char *run_summary_entry_text(const struct run_summary *summary, const struct run_entry *entry)
 {
-    const char *where = run_summary_get_entry_node(summary, entry);
+    const char *where = run_summary_entry_node(summary, entry);
     size_t len = strlen(where);
 
-    return is_command_timeline_entry(entry) && strncmp(entry->text, where, len) == 0 &&
+    return is_command(entry) && strncmp(entry->text, where, len) == 0 &&
                    strncmp(entry->text + len, ": ", 2) == 0
                ? entry->text + len + 2
                : entry->text;
