@@ -89,8 +89,7 @@ const char *site_element_attribute(const struct site_element *element, const cha
 
 int site_count_floating_ips(const struct site *site);
 
-/* Returns floating address `i` of the group; `i` must be less than site_count_floating_ips().
- */
+/* Returns floating address `i` of the group; `i` must be less than site_count_floating_ips(). */
 struct site_floating_ip site_get_floating_ip(const struct site *site, int i);
 
 #define SITE_ADDRESSES_TEXT_MAX (SITE_ADDRESSES_MAX * 50)

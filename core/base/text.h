@@ -23,6 +23,7 @@ struct text_buffer {
     size_t len; /* untruncated length, as snprintf returns it; may exceed `size` */
 };
 
+/* Appends formatted text to the buffer, and truncates what does not fit. */
 void text_append(struct text_buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -158,6 +158,7 @@ static enum baton_err fail_unknown_group(
         names);
 }
 
+/* Selects the named group, or the first enabled group if `group` is NULL. */
 static enum baton_err select_group(
     struct simulation *simulation, const char *group, struct baton_error *error)
 {

@@ -25,8 +25,7 @@ void read_daemon_user(const xmlDoc *doc);
 /* Fills `config` from the XML document and conf.d as far as possible; adds errors to `report`. */
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 
-/* Adds the groups and secrets of one file in conf.d; conf_d_read calls this for each
- * file. */
+/* Adds the groups and secrets of one file in conf.d; conf_d_read calls this for each file. */
 void read_included_document(
     const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 void conf_d_read(struct config *config, struct report *report);

@@ -133,6 +133,7 @@ bool smartermail_read_config(const char *file, struct config_failover *out, stru
     return parse_settings(xml_parse_file(file, report), file, out, report);
 }
 
+/* Returns the length of a path without its trailing slashes. */
 static size_t trimmed_length(const char *path, size_t len, const char *slashes)
 {
     while (len > 0 && strchr(slashes, path[len - 1]) != NULL) {

@@ -88,8 +88,7 @@ void curl_transfer_fini(struct curl_transfer *transfer);
 enum world_outcome curl_transfer_classify(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size);
 
-/* Returns true if the transfer's TCP connection is established; see
- * tcp_client_monitor. */
+/* Returns true if the transfer's TCP connection is established; see tcp_client_monitor. */
 bool curl_transfer_is_connected(const struct curl_transfer *transfer);
 
 #endif

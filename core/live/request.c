@@ -72,6 +72,7 @@ static bool is_overdue(const struct live_request *request, char *why, size_t siz
     return true;
 }
 
+/* Calls the request's callback, and frees the request. */
 static void deliver_result(struct live_request *request, const struct world_result *result)
 {
     struct world_result full = *result;

@@ -16,7 +16,7 @@ void util_set_timer_ms(struct event *timer, int64_t delay_ms);
  * `stack_size` of 0 selects the default. Returns 0 or an errno. */
 int util_start_thread(pthread_t *thread, size_t stack_size, void *(*run)(void *), void *arg);
 
-char *util_strdup(const char *text);
+char *util_strdup(const char *text); /* returns NULL for NULL */
 
 /* Appends `data` and a NUL to the `*len` bytes of `*text`, which is NULL or was allocated by this
  * function. The caller frees `*text`. */

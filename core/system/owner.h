@@ -12,8 +12,7 @@
 
 #include "system/trust.h"
 
-/* The saved user identity that owner_restore switches back to. All zero: nothing to
- * restore. */
+/* The saved user identity that owner_restore switches back to. All zero: nothing to restore. */
 struct owner_saved {
     bool entered;
     gid_t gid;
@@ -26,8 +25,7 @@ struct owner_saved {
  * and sets errno on failure; the path must not be used then. */
 bool owner_impersonate(const char *path, enum trust_scope scope, struct owner_saved *saved);
 
-/* Switches the thread back to root. Preserves errno; safe after a failed
- * owner_impersonate. */
+/* Switches the thread back to root. Preserves errno; safe after a failed owner_impersonate. */
 void owner_restore(struct owner_saved *saved);
 
 /* Opens `path` for reading as its owner. Uses O_NONBLOCK, so that a FIFO does not block. */

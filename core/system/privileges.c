@@ -101,6 +101,7 @@ static void set_oom_score(const char *value)
     }
 }
 
+/* Switches to `user`, keeping only the network capabilities. */
 static enum baton_err switch_user(const struct passwd *user, struct baton_error *error)
 {
     int failed;

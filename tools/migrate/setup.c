@@ -90,6 +90,7 @@ enum baton_err setup_check_unmanaged(const struct setup *setup, struct baton_err
                : check_socket(setup, named, error);
 }
 
+/* Selects the named group. The name is optional if there is only one group. */
 static enum baton_err select_group(struct setup *setup, struct baton_error *error)
 {
     const char *name = args_group_name(setup->args);

@@ -270,6 +270,7 @@ static enum next execute_step(struct setup *setup, struct setup_unit *unit, cons
     return next;
 }
 
+/* Executes a step, unless its status check shows that the step is already done. */
 static enum next run_automatic_step(
     struct setup *setup, struct setup_unit *unit, enum record_state before)
 {

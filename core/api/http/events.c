@@ -187,6 +187,7 @@ static void send_chunk(struct stream *stream, struct evbuffer *what)
     }
 }
 
+/* Appends the event if the stream subscribes to the event's group. */
 static void append_event(
     const struct stream *stream, const struct sse_event *sse, struct evbuffer *to)
 {

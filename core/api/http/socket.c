@@ -50,6 +50,7 @@ int api_socket_count_clients(const struct api_socket *socket)
     return count;
 }
 
+/* Admits the newest connection, or rejects it if there are too many clients. */
 static void admit_connection(struct api_socket *socket)
 {
     static const char busy[] =

@@ -117,6 +117,7 @@ static bool propose_move(
     return false;
 }
 
+/* Evaluates the guards for each node except the owner, and proposes the moves that they allow. */
 static void evaluate_guards(struct controller *c)
 {
     const struct policy_table *table = policy_definition(c->policy);

@@ -174,6 +174,7 @@ static void emit_notice(
     }
 }
 
+/* Queues a record for the journal, and reports the kinds of record that users see. */
 static void emit_record(
     struct controller *c, const struct group_record *record, const struct group_record *ended)
 {

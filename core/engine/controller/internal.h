@@ -375,9 +375,8 @@ static inline bool controller_probes_all(const struct controller *c)
     return c->end_node - c->first_node == c->group->n_nodes;
 }
 
-/* controller.c: controller_dispatch passes an event to the group and executes the
- * effects, controller_evaluate runs the follow-up work, and controller_handle_event
- * does both. */
+/* controller.c: controller_dispatch passes an event to the group and executes the effects,
+ * controller_evaluate runs the follow-up work, and controller_handle_event does both. */
 enum baton_err controller_dispatch(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 void controller_evaluate(struct controller *c);
@@ -415,6 +414,7 @@ void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 /* evaluate.c: the array of guard results is allocated at startup, and again after each policy
  * reload. */
 void evaluate_init(struct controller *c);
+/* Evaluates the health of all nodes, then the remediations, then the guards of moves. */
 void evaluate_policy(struct controller *c);
 /* Reports a policy error in a probe or verdict to the group, and logs it with a rate limit. */
 void evaluate_report_error(struct controller *c, int node, const char *why);
@@ -471,6 +471,8 @@ enum group_answer drill_fence_result(const struct controller *c);
 const char *drill_fence_describe(const struct controller *c);
 
 /* drill_schedule.c */
+
+/* Starts the scheduled drill if it is due; otherwise sets the timer. */
 void drill_schedule_poll(struct controller *c);
 
 /* outage_probe.c: the measurements remain valid after outage_probe_stop. */
@@ -528,12 +530,15 @@ void snapshot_report_owner(struct controller *c);
 void snapshot_apply_pause(struct controller *c);
 
 /* publish.c */
+
+/* Writes this node's state to etcd if it has changed. */
 void publish_update(struct controller *c);
 void publish_verify(struct controller *c); /* called after each lease renewal */
 void publish_invalidate(struct controller *c);
 
 /* guardian_control.c */
 void guardian_control_query(struct controller *c);
+/* Arms baton-guardian, extends its deadline or disarms it, as the node's state requires. */
 void guardian_control_update(struct controller *c);
 bool guardian_control_is_armed(const struct controller *c);
 /* Returns true if the service may be running here, and baton-guardian (if used) is armed. */
@@ -543,10 +548,12 @@ void guardian_control_load_stop_list(struct controller *c); /* at startup, and a
 
 /* peer_consent.c */
 void peer_consent_schedule(struct controller *c);
+/* Waits for a peer's request to keep serving without etcd. */
 void peer_consent_listen(struct controller *c);
 
 /* grant.c */
 void grant_start(struct controller *c, struct running_step *step);
+/* Continues a grant after baton-guardian has replied. `failed` is the error, or NULL. */
 void grant_resume(struct controller *c, const char *failed);
 bool grant_is_pending(const struct controller *c);
 void grant_cancel(struct controller *c);
@@ -555,10 +562,13 @@ void grant_cancel(struct controller *c);
  * Requests and replies are part of the node state that publish.c writes to etcd. */
 void prepare_start(struct controller *c, struct running_step *step, int target);
 void prepare_cancel(struct controller *c);
+/* Reads the owner's takeover request, or the target's reply, from the snapshot. */
 void prepare_handle_snapshot(struct controller *c, const struct store_snapshot *snapshot);
 void prepare_reply(struct controller *c);
 
 /* forward.c */
+
+/* Writes an operator's command to etcd if peers must execute it; otherwise executes it here. */
 enum baton_err forward_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
 void forward_handle_snapshot(

@@ -99,6 +99,7 @@ static int find_check(const struct readiness *checks, const struct readiness_ite
     return i;
 }
 
+/* Reports a changed result once it is confirmed. */
 static void on_check_result(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {

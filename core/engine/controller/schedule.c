@@ -271,6 +271,7 @@ static void on_slow_probe_done(void *arg, uint64_t request, const struct world_r
     }
 }
 
+/* Tracks a probe's latency, and retries a slow probe with a longer timeout. */
 static void track_latency(struct schedule_slot *slot, const struct world_result *result)
 {
     struct controller *c = slot->controller;
@@ -314,6 +315,7 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     on_task_done(arg, &seen);
 }
 
+/* Starts the slot's probe or status check. */
 static void start_probe(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;

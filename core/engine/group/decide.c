@@ -282,7 +282,7 @@ void decide_run(struct group *g, struct group_effects *fx)
     }
     while (g->operation.row != NULL ? step_advance(g, fx) : execute_next_decision(g, fx)) {
         if (g->operation.row == NULL) {
-            g->ownership->follow(g, fx);
+            g->ownership->sync_owner(g, fx);
         }
     }
     g->repair.why = NULL;

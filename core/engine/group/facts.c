@@ -272,7 +272,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->paused = facts_is_paused(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||
                   g->blocked == GROUP_BLOCKED_EPOCH;
-    g->ownership->describe(g, intent, now);
+    g->ownership->gather_facts(g, intent, now);
     if (g->shadow) {
         shadow_infer_stopped(g, now);
     }

@@ -113,6 +113,7 @@ static void apply_health_verdict(struct group *g, const struct group_event *ev)
     node_update_health(g, ev->u.verdict.node);
 }
 
+/* Probes all nodes again after this machine was suspended. */
 static void handle_stall(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
@@ -207,7 +208,7 @@ static enum baton_err dispatch_event(
     case GROUP_EV_MEMBER:
     case GROUP_EV_CONSENT:
     case GROUP_EV_PREPARE:
-        return g->ownership->read_event(g, ev, fx, error);
+        return g->ownership->handle_event(g, ev, fx, error);
     }
     return BATON_OK;
 }
@@ -232,7 +233,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
     override_update(g, fx);
     alert_expire_move(g, fx);
     maintenance_advance(g, fx);
-    g->ownership->follow(g, fx);
+    g->ownership->sync_owner(g, fx);
     if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&
         g->ownership->is_settled(g, fx)) {
         g->phase = GROUP_RUNNING;
@@ -285,7 +286,7 @@ static int64_t min_time_ms(int64_t a, int64_t b)
 
 int64_t group_next_wakeup_ms(const struct group *group)
 {
-    int64_t at = min_time_ms(group->ownership->wake_ms(group), step_next_wakeup_ms(group));
+    int64_t at = min_time_ms(group->ownership->next_wakeup_ms(group), step_next_wakeup_ms(group));
 
     if (group->move_ended) {
         return group->now_ms;

@@ -92,8 +92,8 @@ void group_set_endpoint(struct group *group, int node, const struct site *site);
 /* Checks whether the policy may be reloaded. Returns BATON_REFUSED during an operation. */
 enum baton_err group_check_reload(const struct group *group, struct baton_error *error);
 
-/* Replaces the rules with those of a reloaded policy, if group_check_reload allows it. The
- * nodes stay the same, and probes that keep their name keep their state. */
+/* Replaces the rules with those of a reloaded policy, if group_check_reload allows it. The nodes
+ * stay the same, and probes that keep their name keep their state. */
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error);
 

@@ -104,7 +104,9 @@ void belief_set_resource_state(
 void belief_invalidate_shutdown(struct group *g, int node);
 /* Invalidates the node's last status, and the results of status checks that are in flight. */
 void belief_invalidate_status(struct group *g, int node, const char *why);
+/* Marks the node as stopped if its last status proves that. */
 void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node);
+/* Discards what is known about the node when a pause ends. */
 void belief_invalidate_node(struct group *g, struct group_effects *fx, int node);
 void belief_copy_from_peer(struct group *g, int node, const struct group_member *member);
 /* Adapts the node's resource list to new `rules`. Call it before the group's rules are replaced. */
@@ -152,6 +154,7 @@ bool intent_involves_node(const struct group *g, int node);
 /* alert.c */
 void alert_restore(struct group *g, const struct group_setup *setup);
 void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
+/* Cancels the move that an alarm requested, if the owner has changed. */
 void alert_track_owner(struct group *g);
 void alert_expire_move(struct group *g, struct group_effects *fx);
 void alert_cancel_move(struct group *g);
@@ -163,6 +166,7 @@ void override_pin_node(struct group *g, struct group_effects *fx, int node);
 void override_restore(struct group *g, const struct group_memory *memory);
 void override_remap_probes(struct group *g, const struct group_rules *rules);
 bool override_is_owner_pinned(const struct group *g);
+/* Unpins the forced node once it is healthy or no longer the owner. */
 void override_update(struct group *g, struct group_effects *fx);
 
 /* facts.c */
@@ -180,6 +184,8 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
 int64_t facts_next_wakeup_ms(const struct group *g);
 
 /* decide.c */
+
+/* Runs the operations that the decision table selects, until the group has to wait. */
 void decide_run(struct group *g, struct group_effects *fx);
 
 /* rules.c */
@@ -249,6 +255,7 @@ enum baton_err admission_check_group(
 enum baton_err commands_propose_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
+/* Queues the policy's remediation if it is allowed and safe. */
 enum baton_err commands_propose_repair(
     struct group *g, const struct group_event *ev, struct baton_error *error);
 enum baton_err commands_execute(
@@ -268,9 +275,11 @@ void shadow_reset_reports(struct group *g);
  * maintenance, maintenance_request only changes the end time. */
 enum baton_err maintenance_check_request(
     const struct group *g, int node, int64_t until_ms, struct baton_error *error);
+/* Begins the maintenance. On the owner it is deferred until the service has moved. */
 void maintenance_request(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why);
 void maintenance_resolve_request(struct group *g, struct group_effects *fx, int node);
+/* Ends each maintenance that has expired, and sends the reminders that are due. */
 void maintenance_advance(struct group *g, struct group_effects *fx);
 int64_t maintenance_next_wakeup_ms(const struct group *g);
 void maintenance_restore(struct group *g, const struct group_memory *memory, int node);
@@ -296,6 +305,8 @@ bool fencing_token_is_unverified(const struct group *g, int node);
 void fencing_token_invalidate(struct group *g, int node);
 
 /* check.c */
+
+/* Freezes the group if its state, or an effect from index `first` on, breaks an invariant. */
 void group_check_invariants(struct group *g, struct group_effects *fx, int first);
 
 #endif

@@ -403,6 +403,7 @@ static void handle_status_result(struct group *g, struct group_effects *fx, cons
     }
 }
 
+/* Marks the fenced node as stopped, and ends the operation. */
 static void finish_fence(struct group *g, struct group_effects *fx, const char *why)
 {
     int node = g->operation.node;

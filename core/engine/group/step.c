@@ -213,6 +213,7 @@ static void end_attempt(
     add_record(g, fx, GROUP_REC_STEP_END, detail)->outcome = (int)outcome;
 }
 
+/* Adds the effect that runs or cancels the current step. */
 static void add_effect(struct group *g, struct group_effects *fx, enum group_effect_kind kind)
 {
     const struct group_step_state *step = &g->operation.step;

@@ -45,8 +45,8 @@ enum baton_err lease_check_times(const struct lease_times *times, struct baton_e
 /* Return when batond or the guardian must stop the service, given the last renewal's send time. */
 int64_t lease_stop_deadline_ms(const struct lease_times *times, int64_t sent_ms);
 int64_t lease_guardian_deadline_ms(const struct lease_times *times, int64_t sent_ms);
-/* Inverses of lease_stop_deadline_ms and lease_guardian_deadline_ms: return the time at
- * which the renewal for the given deadline was sent. */
+/* Inverses of lease_stop_deadline_ms and lease_guardian_deadline_ms: return the time at which the
+ * renewal for the given deadline was sent. */
 int64_t lease_renewal_from_stop(const struct lease_times *times, int64_t stop_at_ms);
 int64_t lease_renewal_from_guardian(const struct lease_times *times, int64_t guard_at_ms);
 

@@ -21,8 +21,8 @@
  *   memo.c                  caches verdicts while the facts that they read are unchanged
  *
  * Functions marked MAY_THROW may exit by longjmp. They are called only inside
- * host_resume or host_call_protected, and hold no C resource when they call Lua.
- * Stack effects are written as in the Lua manual: [-popped, +pushed]. */
+ * host_resume or host_call_protected, and hold no C resource when they call Lua. Stack effects are
+ * written as in the Lua manual: [-popped, +pushed]. */
 #ifndef BATON_ENGINE_POLICY_HOST_H
 #define BATON_ENGINE_POLICY_HOST_H
 
@@ -298,6 +298,7 @@ static inline struct policy *host_get_policy(lua_State *L)
 
 /* ---- limits.c ---------------------------------------------------------------------- */
 
+/* Implements lua_Alloc, and enforces the policy's memory limit. */
 void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
 /* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
 void limits_install_hook(lua_State *L);

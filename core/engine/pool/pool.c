@@ -126,6 +126,7 @@ static void compare_groups(struct pool *pool, const char *other)
     snprintf(pool->other, sizeof pool->other, "%s", other);
 }
 
+/* Parses the list of registered controllers, and assigns each group to one of them. */
 static void assign_groups(struct pool *pool, const char *names)
 {
     char other[GROUP_NAME_MAX] = "";
@@ -554,6 +555,7 @@ static bool are_all_groups_saved(const struct pool *pool)
     return i == pool->setup.n_groups;
 }
 
+/* Revokes the lease once the state of all groups is saved, or that wait has timed out. */
 static void on_shutdown_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;

@@ -200,6 +200,7 @@ static void report_error(struct address *address)
         strerror(address->error), address->error == EPERM ? " (needs CAP_NET_ADMIN)" : "");
 }
 
+/* Returns true if the address is present and has not failed duplicate address detection. */
 static bool is_usable(const struct address *address)
 {
     for (int i = 0; i < address->n_found; i++) {

@@ -39,7 +39,7 @@ typedef void store_done_fn(
 struct store_call *store_call_start(
     struct store *store, const char *path, char *body, bool refusal_is_final, store_done_fn *done,
     void *arg);
-void store_call_cancel(struct store_call *call); /* accepts NULL */
+void store_call_cancel(struct store_call *call); /* frees the call; accepts NULL */
 /* Formats the message for an etcd timeout, with the last error of `call`, which may be NULL. */
 void store_call_format_timeout(
     const struct store_call *call, int64_t timeout_ms, char *text, size_t size);

@@ -23,6 +23,7 @@ struct store_survey {
     struct etcd_report report;
 };
 
+/* Ends the survey if this query was the last one running. */
 static void finish_query(struct store_survey *survey)
 {
     if (--survey->n_running == 0) {

@@ -70,8 +70,7 @@ struct child *child_start(
  * `done` is not called, and the caller must not use `child` again. Accepts NULL. */
 void child_kill(struct child *child);
 
-/* Like child_kill, but only closes the pipes and lets the child exit by itself. Accepts
- * NULL. */
+/* Like child_kill, but only closes the pipes and lets the child exit by itself. Accepts NULL. */
 void child_detach(struct child *child);
 
 /* Queues data for stdin (needs keep_stdin). Returns false if stdin is closed or the buffer full. */

@@ -64,8 +64,7 @@ static void set_variable(char **env, char *assignment)
     *env = assignment;
 }
 
-/* Builds the program's environment, including secrets. The caller frees it with
- * secrets_free. */
+/* Builds the program's environment, including secrets. The caller frees it with secrets_free. */
 static char **build_environment(const struct world_request *wanted, char *const *secrets)
 {
     const struct world_pair *pair = wanted->u.exec.env;

@@ -70,6 +70,7 @@ static struct job *pop_completed_job(struct journal *j, bool history)
     return job;
 }
 
+/* Calls the job's callback, and frees the job. */
 static void deliver_job(struct job *job)
 {
     const struct baton_error *failed = job->err != BATON_OK ? &job->error : NULL;

@@ -77,6 +77,7 @@ static void bind_record(sqlite3_stmt *stmt, const struct store_record *r)
     bind_number(stmt, 20, r->value[1], -1);
 }
 
+/* Inserts a record, unless the journal already contains it. */
 static enum baton_err write_record(
     struct store *store, const struct store_record *r, struct baton_error *error)
 {
@@ -141,6 +142,7 @@ static enum baton_err write_probe(
     return err;
 }
 
+/* Commits if `err` is BATON_OK; otherwise rolls back. */
 static enum baton_err end_transaction(
     struct store *store, enum baton_err err, struct baton_error *error)
 {

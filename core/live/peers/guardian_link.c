@@ -48,6 +48,7 @@ struct guardian_link {
     char why[256]; /* current error, or ""; logged only when it changes */
 };
 
+/* Stores and logs an error, unless it repeats the previous one. */
 __attribute__((format(printf, 2, 3))) static void report_error(
     struct guardian_link *link, const char *format, ...)
 {

@@ -33,8 +33,7 @@
 struct live;
 struct peer_listener;
 
-/* Receives a peer's request, valid only during the call. May run within
- * peer_listener_wait. */
+/* Receives a peer's request, valid only during the call. May run within peer_listener_wait. */
 typedef void peer_request_fn(void *arg, const struct world_question *question);
 
 struct peer_wait { /* a wait for a peer's next request; part of the caller's struct */

@@ -42,6 +42,7 @@ static enum world_outcome classify_login_failure(const struct ssh_login *login)
     return login->stage == SSH_LOGIN_STARTING ? WORLD_UNKNOWN : WORLD_FAIL;
 }
 
+/* Reports success although the login failed, because sshd has answered. */
 static void report_sshd_alive(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;

@@ -133,6 +133,7 @@ static void continue_deletion(
     }
 }
 
+/* Terminates the shell's command first, if there is one; otherwise deletes the shell. */
 static void request_deletion(struct winrm_shell *shell)
 {
     bool signals = shell->command[0] != '\0' && shell->action < WSMAN_SIGNAL;

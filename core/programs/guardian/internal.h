@@ -122,7 +122,7 @@ pid_t stop_command_spawn(
 const char *watchdog_configure(
     struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
 int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms);
-void watchdog_feed(struct guardian *g, int64_t now_ms);
+void watchdog_feed(struct guardian *g, int64_t now_ms); /* does nothing until a feed is due */
 /* Closes the watchdog device; if no group is armed, disables it first ("magic close"). */
 void watchdog_close(struct guardian *g);
 

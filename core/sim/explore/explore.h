@@ -6,8 +6,8 @@
  *
  * A run starts with one node serving; a start with none or two counts as a fault. Faults are
  * injected at *injection points*: directly after each decision point
- * (run_count_decisions), and when the run has settled. A run has *settled* when no
- * move is in progress, no probe is changing its status, and each probe with an interval of up to
+ * (run_count_decisions), and when the run has settled. A run has *settled* when no move is in
+ * progress, no probe is changing its status, and each probe with an interval of up to
  * EXPLORE_PATIENCE_MS has run again. Anything slower (a failback after ten minutes, a probe once a
  * minute) is not waited for. Once the run has settled, or EXPLORE_FAULT_MAX_MS after the last
  * fault, all remaining faults are repaired. The group must then serve again within the bound, or be

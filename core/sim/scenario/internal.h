@@ -279,6 +279,7 @@ void build_declare_resources(struct run *run, const struct policy *policy);
 /* inject.c */
 int64_t inject_next_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
 enum baton_err inject_next_action(struct run *run, struct baton_error *error);
+/* Schedules the scenario's actions that wait for this step to begin or end. */
 void inject_at_step(struct run *run, const char *name, int node, bool begins);
 
 /* trace.c */

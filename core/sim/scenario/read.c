@@ -55,6 +55,7 @@ static int current_line(lua_State *L)
     return 0;
 }
 
+/* Implements lua_Alloc, with a limit of MEMORY_MAX bytes. */
 static void *allocate(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct reader *reader = arg;
@@ -113,6 +114,7 @@ static int language_wrap(lua_State *L)
 /* Stores a value in the table on top of the stack: under `name`, or appended if `name` is NULL. */
 #define STORE(push, name, value) (push(L, value), store_value(L, name))
 
+/* Pops a value into the table below it: as field `name`, or as the next item if that is NULL. */
 static void store_value(lua_State *L, const char *name)
 {
     if (name != NULL) {

@@ -1,8 +1,8 @@
 /* One run of a group in the simulated world, and its timeline.
  *
  * A run uses the daemon's own controller, group and policy code; only the `struct world` is
- * simulated. `baton simulate` calls run_scenario; the explorer calls run_next_event for
- * each event. */
+ * simulated. `baton simulate` calls run_scenario; the explorer calls run_next_event for each
+ * event. */
 #ifndef BATON_SIM_SCENARIO_RUN_H
 #define BATON_SIM_SCENARIO_RUN_H
 

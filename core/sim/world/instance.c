@@ -330,6 +330,7 @@ void sim_abort_journal_writes(struct sim *sim, int place)
     }
 }
 
+/* Commits a pending journal write if `keep` is set and the disk has room; otherwise drops it. */
 static void end_journal_write(struct sim_instance *instance, struct event *event, bool keep)
 {
     struct sim *sim = instance->sim;

@@ -294,8 +294,8 @@ struct sim_resource *model_ensure_resource(struct sim *sim, int node, const char
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up);
 void model_power_off_node(struct sim *sim, int node);
 void model_boot_node(struct sim *sim, int node);
-/* model_replace_machine gives the node's name to a freshly booted machine;
- * model_restore_machine gives it back to the old one. */
+/* model_replace_machine gives the node's name to a freshly booted machine; model_restore_machine
+ * gives it back to the old one. */
 void model_replace_machine(struct sim *sim, int node);
 void model_restore_machine(struct sim *sim, int node);
 /* Maps SIM_CONTROLLER to the node on which the controller runs, if any; else returns `place`. */
@@ -565,6 +565,7 @@ void sim_guardian_on_boot(struct sim *sim, int node);
 /* True if the time at which the guardian must stop the service has passed while its node hangs. */
 bool sim_guardian_is_overdue(const struct sim *sim, int node);
 
+/* Reads or writes a node's fencing token. */
 void sim_handle_token_request(struct sim *sim, struct event *event);
 
 /* ---- fault/ ---- */

@@ -70,6 +70,7 @@ void replica_update_connections(struct sim *sim)
     }
 }
 
+/* Records a violation if the promoted copy is stale. */
 static void check_promotion(struct sim *sim, int node, const struct sim_resource *resource)
 {
     if ((resource->copy & STALE) != 0 && sim->unsafe.at_ms < 0) {

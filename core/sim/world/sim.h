@@ -28,9 +28,9 @@
  * its services run (hung ones too: they may resume). The *client* is served if it gets a timely
  * response at every address; any other time counts as outage.
  *
- * In peer mode each node has a daemon with its own world (`sim_daemon_world`), whose
- * requests originate from that node and whose clock drifts with the node's. Each daemon can hang or
- * be killed separately. The lease store is a place with an exact clock; a call to it may also take
+ * In peer mode each node has a daemon with its own world (`sim_daemon_world`), whose requests
+ * originate from that node and whose clock drifts with the node's. Each daemon can hang or be
+ * killed separately. The lease store is a place with an exact clock; a call to it may also take
  * effect although its response is lost. Requests between peers use the links between their nodes.
  * Each node keeps a fencing token, which survives every fault except the loss of the token.
  *

@@ -218,6 +218,7 @@ static bool has_failed_silently(const struct sim *sim, int node)
            (at->watcher.died_unseen || (at->watcher.kills && !reports));
 }
 
+/* Handles a request to revoke or confirm another node's lease. */
 static void handle_remote_request(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
@@ -258,6 +259,7 @@ static void arm_watcher(struct sim *sim, struct event *event, const struct watch
     }
 }
 
+/* Handles a request to arm, renew or disarm the node's own watcher. */
 static void handle_local_request(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {

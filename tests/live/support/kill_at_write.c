@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+/* Kills the process at sync number $KILL_AT_WRITE. */
 static void count_sync(void)
 {
     static atomic_int writes;

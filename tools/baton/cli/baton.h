@@ -198,7 +198,7 @@ const char *format_step_name(const json_t *step, char *text, size_t size);
 /* Prints a step's attempt number, its duration if `timed`, and the reason why it failed. */
 void print_step_result(FILE *out, const json_t *step, bool timed);
 void print_json(const json_t *json);
-void print_owned_json(json_t *json);
+void print_owned_json(json_t *json);      /* releases `json` */
 void print_json_line(const json_t *json); /* prints JSON on one line, and flushes stdout */
 /* Prints an error to stderr, or with --json as an object to stdout. Returns `code`. */
 int print_error(const struct args *args, int code, const char *word, const char *format, ...)
@@ -237,8 +237,7 @@ struct wrap {
     size_t size;
 };
 
-/* Returns a stream whose text wrap_close prints word-wrapped; plain stdout if not a
- * terminal. */
+/* Returns a stream whose text wrap_close prints word-wrapped; plain stdout if not a terminal. */
 FILE *wrap_open(struct wrap *fold);
 void wrap_close(struct wrap *fold);
 void wrap_text(FILE *out, const char *text, int columns);

@@ -40,8 +40,7 @@ struct context {
  * caller must call context_fini even after a failure. */
 enum baton_err context_load(
     struct context *context, const char *file, const char *name, struct baton_error *error);
-/* Like context_load, but loads no group. This is enough to send requests to the
- * nodes. */
+/* Like context_load, but loads no group. This is enough to send requests to the nodes. */
 enum baton_err context_init(struct context *context, const char *file, struct baton_error *error);
 void context_fini(struct context *context);
 struct group *context_set_empty_state(struct policy *policy, struct world *world);

@@ -376,6 +376,7 @@ static bool reload_batond(struct wizard *wizard, const struct args *args)
     return ok;
 }
 
+/* Reloads batond, or starts it if it is not running. */
 static bool activate_config(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;

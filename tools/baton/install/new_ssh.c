@@ -204,6 +204,7 @@ bool new_prepare_askpass(struct wizard *wizard)
     return wizard->password != NULL;
 }
 
+/* Takes ownership of `option`. */
 static void add_option(struct ssh_args *words, char *option)
 {
     ssh_args_add_option(words, option);

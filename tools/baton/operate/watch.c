@@ -129,6 +129,7 @@ static bool ensure_connected(struct watch *watch)
     return watch->client != NULL;
 }
 
+/* Requests new data from batond if an update is due and none is pending. */
 static void request_update(struct watch *watch, int64_t now_ms)
 {
     bool due = now_ms - watch->requested_ms >= (watch->changed ? REDRAW_MS / 10 : REDRAW_MS);

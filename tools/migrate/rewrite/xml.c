@@ -249,6 +249,7 @@ static void notify_markup(struct xml *xml)
     }
 }
 
+/* Parses the text after "<!", which must begin a comment or a CDATA section. */
 static bool parse_declaration_start(struct rewrite *rewrite, uint32_t c)
 {
     static const char *const words[] = {"--", "[CDATA["};

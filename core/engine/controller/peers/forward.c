@@ -40,6 +40,7 @@ static void report_write_failure(struct controller *c, const struct world_result
     report_result(c, true, text);
 }
 
+/* Handles etcd's reply to a pause, a resume or the removal of a server. */
 static void on_change_written(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;

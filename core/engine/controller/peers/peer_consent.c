@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+/* Lets this node serve longer without etcd, if all peers have consented. */
 static void extend_deadline(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
@@ -142,6 +143,7 @@ static void on_listen_timer(void *arg, uint64_t request, const struct world_resu
     peer_consent_listen(arg);
 }
 
+/* Decides whether the requesting peer may keep serving without etcd. */
 static enum baton_err decide_consent(
     struct controller *c, const struct world_question *question, struct baton_error *error)
 {

@@ -246,6 +246,7 @@ static void on_write_reply(void *arg, uint64_t request, const struct world_resul
     publish_update(c);
 }
 
+/* Publishes this node's state again if etcd has lost it. */
 static void on_verify_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;

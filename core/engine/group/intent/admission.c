@@ -10,7 +10,7 @@ int admission_find_target(const struct group *g, int except)
     for (i = 0; i < g->n_nodes; i++) {
         if (i != except && g->node[i].healthy == GROUP_YES) {
             if (i == g->owner || g->owner == GROUP_NOBODY ||
-                g->ownership->admit(g, i, false, NULL) == BATON_OK) {
+                g->ownership->check_target(g, i, false, NULL) == BATON_OK) {
                 return i;
             }
             declined = declined == GROUP_NOBODY ? i : declined;
@@ -69,7 +69,7 @@ enum baton_err admission_check_intent(
     struct situation now;
     int node;
 
-    if (g->ownership->admit(g, intent.target, intent.by_operator, error) != BATON_OK) {
+    if (g->ownership->check_target(g, intent.target, intent.by_operator, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     facts_gather(g, &intent, &now);
@@ -230,7 +230,7 @@ enum baton_err group_check_takeover(
     unsigned facts = node_conditions(group, node) | FSM_IDLE;
     bool last;
 
-    if (group->ownership->decides(group, node, error) != BATON_OK ||
+    if (group->ownership->check_authority(group, node, error) != BATON_OK ||
         group_check_move(group, false, error) != BATON_OK) {
         return BATON_REFUSED;
     }

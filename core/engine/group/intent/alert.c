@@ -249,7 +249,7 @@ static void request_move(
         set_alert_answer(
             to, GROUP_ALERT_REFUSED, "the group is blocked (%s): %.180s",
             group_blocked_name(g->blocked), g->blocked_why);
-    } else if (g->ownership->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
+    } else if (g->ownership->check_authority(g, GROUP_NOBODY, &error) != BATON_OK) {
         set_alert_answer(
             to, GROUP_ALERT_NOTHING, "%.150s: send alarms to the batond of every node", error.text);
     } else {
@@ -261,6 +261,7 @@ static void request_move(
     }
 }
 
+/* Requests a failover if the alarm calls for one. `to` receives the answer. */
 static void request_failover(
     struct group *g, const struct group_alert *alert, bool repeated, struct group_alert_answer *to)
 {
@@ -290,6 +291,7 @@ static void request_failover(
     }
 }
 
+/* Requests a failback if the all-clear calls for one. `to` receives the answer. */
 static void request_failback(
     struct group *g, const struct group_event *ev, struct group_alert_answer *to)
 {

@@ -124,7 +124,7 @@ static enum baton_err execute_move(
         if (node == GROUP_NOBODY && g->owner == GROUP_NOBODY) {
             node = admission_find_target(g, g->owner);
         }
-        err = g->ownership->decides(g, node, error);
+        err = g->ownership->check_authority(g, node, error);
     }
     if (g->shadow) {
         return baton_fail(

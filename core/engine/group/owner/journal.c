@@ -10,6 +10,7 @@ static enum baton_err journal_handle_event(
     return baton_fail(error, BATON_REFUSED, "this group does not use etcd");
 }
 
+/* Does nothing: only this controller changes the owner. */
 static void journal_sync_owner(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
@@ -90,6 +91,7 @@ static void journal_gather_facts(
     }
 }
 
+/* A single controller decides on every move. */
 static enum baton_err journal_check_authority(
     const struct group *g, int node, struct baton_error *error)
 {
@@ -97,6 +99,7 @@ static enum baton_err journal_check_authority(
     return BATON_OK;
 }
 
+/* Refuses a target that can't store the fencing token. */
 static enum baton_err journal_check_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
@@ -197,13 +200,13 @@ static enum baton_err journal_resume(
 }
 
 static const struct ownership by_journal = {
-    .read_event = journal_handle_event,
-    .follow = journal_sync_owner,
+    .handle_event = journal_handle_event,
+    .sync_owner = journal_sync_owner,
     .is_settled = journal_is_settled,
-    .describe = journal_gather_facts,
-    .wake_ms = journal_next_wakeup_ms,
-    .decides = journal_check_authority,
-    .admit = journal_check_target,
+    .gather_facts = journal_gather_facts,
+    .next_wakeup_ms = journal_next_wakeup_ms,
+    .check_authority = journal_check_authority,
+    .check_target = journal_check_target,
     .grant_at_once = journal_grant_at_once,
     .begin_step = journal_begin_step,
     .end_step = journal_end_step,

@@ -119,6 +119,7 @@ static void handle_ownership_loss(struct group *g, struct group_effects *fx)
     operation_abort(g, fx, why);
 }
 
+/* Warns if this node serves without owning the group. */
 static void check_unowned_service(struct group *g, struct group_effects *fx)
 {
     struct group_node *n = local_node(g);
@@ -277,6 +278,7 @@ static int64_t peer_next_wakeup_ms(const struct group *g)
     return at;
 }
 
+/* Returns true once etcd has replied, and the local node's status is known or overdue. */
 static bool peer_is_settled(const struct group *g, struct group_effects *fx)
 {
     (void)fx;
@@ -284,6 +286,7 @@ static bool peer_is_settled(const struct group *g, struct group_effects *fx)
            (local_node(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
+/* Always returns false, because only etcd can grant ownership. */
 static bool peer_grant_at_once(struct group *g, struct group_effects *fx)
 {
     (void)g, (void)fx;
@@ -309,13 +312,13 @@ static enum baton_err peer_resume(
 }
 
 static const struct ownership by_lease = {
-    .read_event = peer_handle_event,
-    .follow = peer_sync_owner,
+    .handle_event = peer_handle_event,
+    .sync_owner = peer_sync_owner,
     .is_settled = peer_is_settled,
-    .describe = peer_gather_facts,
-    .wake_ms = peer_next_wakeup_ms,
-    .decides = peer_check_authority,
-    .admit = peer_check_target,
+    .gather_facts = peer_gather_facts,
+    .next_wakeup_ms = peer_next_wakeup_ms,
+    .check_authority = peer_check_authority,
+    .check_target = peer_check_target,
     .grant_at_once = peer_grant_at_once,
     .begin_step = peer_begin_step,
     .end_step = peer_end_step,

@@ -11,22 +11,22 @@
 
 struct ownership {
     /* Handles an event from etcd or from a peer. */
-    enum baton_err (*read_event)(
+    enum baton_err (*handle_event)(
         struct group *g, const struct group_event *ev, struct group_effects *fx,
         struct baton_error *error);
     /* Updates the group's owner, and the time limit for a stop without a lease. Idempotent. */
-    void (*follow)(struct group *g, struct group_effects *fx);
+    void (*sync_owner)(struct group *g, struct group_effects *fx);
     /* Returns true once enough is known after start-up to make decisions. */
     bool (*is_settled)(const struct group *g, struct group_effects *fx);
     /* Adds the facts about ownership to the input of the decision table. */
-    void (*describe)(
+    void (*gather_facts)(
         const struct group *g, const struct group_intent *intent, struct situation *now);
-    int64_t (*wake_ms)(const struct group *g);
+    int64_t (*next_wakeup_ms)(const struct group *g);
 
     /* Checks whether this daemon decides on a move to `node` (GROUP_NOBODY: to any node). */
-    enum baton_err (*decides)(const struct group *g, int node, struct baton_error *error);
+    enum baton_err (*check_authority)(const struct group *g, int node, struct baton_error *error);
     /* Checks whether `node` can become the owner now. */
-    enum baton_err (*admit)(
+    enum baton_err (*check_target)(
         const struct group *g, int node, bool by_operator, struct baton_error *error);
 
     /* Grants ownership immediately. Returns false if that needs an asynchronous request to etcd. */

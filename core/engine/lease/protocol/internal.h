@@ -151,6 +151,7 @@ void lease_op_fini(struct lease_op *op);
 
 /* ---- transaction.c: each function returns a new call ---- */
 
+/* Builds a request that grants, renews or revokes a lease. */
 struct kv_call *transaction_new_lease(enum kv_call_kind kind, int64_t lease, int64_t ttl_ms);
 struct kv_call *transaction_new_watch(const struct lease_op *op);
 struct kv_call *lease_op_build_request(const struct lease_op *op);

@@ -208,6 +208,7 @@ static enum lease_next handle_acquire_reply(struct pool_op *op, const struct key
     return enter_stage(op, POOL_STAGE_CHANGE);
 }
 
+/* Handles etcd's reply to saving or releasing a group. */
 static enum lease_next handle_write_reply(struct pool_op *op, const struct keys *keys)
 {
     bool ours = keys->controller != NULL && keys->lease == op->lease;

@@ -82,6 +82,7 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
         lint, place, "%.*s; this error would block the group", (int)strcspn(text, "\n"), text);
 }
 
+/* Warns of each probe that a policy function uses as a boolean. */
 static void check_probe_use(struct lint *lint, enum host_verdict kind, int index, int node)
 {
     struct host_condition found;
@@ -118,6 +119,7 @@ static void record_health_result(struct lint *lint, int node, const struct polic
     }
 }
 
+/* Warns if the health function returns nil or nothing where an answer is expected. */
 static void check_health_results(struct lint *lint)
 {
     struct host_location place = {
@@ -360,6 +362,7 @@ static bool treats_timeout_as_stopped(struct lint *lint, int *line)
     return false;
 }
 
+/* Warns if the status check reports "stopped" without proof. */
 static void check_status_script(struct lint *lint)
 {
     struct policy *policy = lint->policy;

@@ -57,6 +57,7 @@ static void check_probe(struct lint *lint, int i)
     }
 }
 
+/* Warns if a remediation's attempts do not fit into its time window. */
 static void check_attempts(struct lint *lint, int i)
 {
     const struct group_remediation_rules *rules = &lint->policy->table.rules.remediation[i];

@@ -272,6 +272,7 @@ static void apply_journal_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+/* Applies a fault of Baton's own parts on a node: the daemon, the guardian or the fencing token. */
 static void apply_baton_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
@@ -304,6 +305,7 @@ static void apply_address_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+/* Applies a fault of the fence, the hooks or etcd. */
 static void apply_global_fault(struct sim *sim, enum sim_fault_kind kind)
 {
     switch (kind) {
