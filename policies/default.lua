@@ -1,7 +1,7 @@
 --- For: any service that must run on exactly one server. This is the policy of a group that configures none. It runs
 --- the resources in <resources> on a node that meets the <require> elements; see baton.xml(5).
 ---
---- To change a setting, put <set name="…" value="…"/> into the group's <policy>; lua/defaults.lua lists the settings.
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>; lua/policy/defaults.lua lists them.
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 

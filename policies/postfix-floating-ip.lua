@@ -9,7 +9,7 @@
 --- With restarts=0, a crashed service fails over in well under a second.
 ---
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
---- (lua/defaults.lua) and those below.
+--- (lua/policy/defaults.lua) and those below.
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 

@@ -5,7 +5,7 @@
 --- SmarterMail runs only on the active node, so its unit must not start at boot (systemctl disable smartermail).
 ---
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
---- (lua/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
+--- (lua/policy/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 

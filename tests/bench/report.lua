@@ -4,7 +4,7 @@
 -- RESULTS and BEFORE have tab-separated lines: "run BENCH WHEN", "row BENCH WHAT VALUE GOAL", and
 -- "runs BENCH SITUATION PROGRAM UNIT VALUE VALUE …".
 
-local quote = require "json".quote -- of lua/
+local quote = require "json".quote -- of lua/util
 
 local json_file, html_file = arg[3], arg[4]
 

@@ -9,7 +9,7 @@ minihost.root = root
 
 --- Returns the path of a module's file, relative to the root of the tree.
 function minihost.find(name)
-    local path = "@/?.lua;@/resources/?.lua;@/fences/?.lua;@/os/?.lua;@/smartermail/?.lua;@/migrate/?.lua"
+    local path = ("policy;resources;fences;runtime;checks;util;os;smartermail;migrate"):gsub("%l+", "@/%0/?.lua")
     return assert(package.searchpath(name, (path:gsub("@", { ["@"] = root .. "/lua" })))):sub(#root + 2)
 end
 

@@ -114,7 +114,7 @@ static void assess_probes(
     }
 }
 
-/* Checks the probes of lua/defaults.lua that test the network paths and the node's own disk. A
+/* Checks the probes of defaults.lua that test the network paths and the node's own disk. A
  * failure is only a doubt: clients may use another path, and the service may not need that disk. */
 static void assess_infrastructure(const struct group *g, struct controller_service *service)
 {

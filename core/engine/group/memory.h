@@ -18,7 +18,7 @@
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* the maintenance has an end time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* a maintenance reminder was sent */
 
-/* Names the journal record that saves the resources' start commands (lua/start_record.lua). */
+/* Names the journal record that saves the resources' start commands (start_record.lua). */
 #define GROUP_NOTE_START_RECORD "start-record"
 
 void group_memory_init(struct group_memory *memory);

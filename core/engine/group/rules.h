@@ -161,7 +161,7 @@ struct group_start_failure {
 
 /* The state of a group that survives a restart (memory.h). Times are ms since 1970; 0: never. */
 struct group_memory {
-    /* The commands with which the resources were started (lua/start_record.lua), or NULL. The group
+    /* The commands with which the resources were started (start_record.lua), or NULL. The group
      * ignores this field. The code that loaded the struct frees it with memory_free. */
     char *start_record;
 

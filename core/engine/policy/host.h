@@ -449,7 +449,7 @@ void request_push_result(lua_State *L, const struct world_result *result);
 
 /* Returns where the configuration file sets policy parameter `index`; NULL if set elsewhere. */
 const struct site_origin *setting_origin(const struct site *site, int index);
-/* Formats the error and returns true if `co` failed because lua/settings.lua rejected a setting.
+/* Formats the error and returns true if `co` failed because settings.lua rejected a setting.
  * Allocates no Lua memory. [-0, +0] */
 bool setting_format_error(lua_State *co, struct text_buffer *sentence);
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Indexes into the error table that lua/settings.lua throws for an invalid setting. */
+/* Indexes into the error table that lua/policy/settings.lua throws for an invalid setting. */
 enum {
     REFUSAL_NAME = 1,
     REFUSAL_TEXT,

@@ -1,4 +1,4 @@
-/* C functions with which lua/start_record.lua saves the commands that started the resources. */
+/* C functions with which start_record.lua saves the commands that started the resources. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/policy/host.h"

@@ -283,7 +283,7 @@ static int require_probe(lua_State *L, int index, const char *name)
     return i;
 }
 
-/* Flags the probes that lua/defaults.lua lists in `own` (probes of the service itself) and in
+/* Flags the probes that defaults.lua lists in `own` (probes of the service itself) and in
  * `needed` (probes of shared prerequisites). */
 static void flag_probe_roles(lua_State *L, int index)
 {
@@ -352,7 +352,7 @@ void table_read_policy(lua_State *L)
     }
     policy->table_line = line > 0 ? line : 1;
     table_check_no_metatable(L, index, "policy");
-    if (!table_get_bool(L, index, "completed", false)) { /* set by policy() in lua/prelude.lua */
+    if (!table_get_bool(L, index, "completed", false)) { /* set by policy() in prelude.lua */
         table_raise_error(L, index, "the file must return policy { … }, not a plain table");
     }
     read_settings(L, index);

@@ -1,5 +1,5 @@
 /* Builds the output of a status check: one numbered line for each item of "status:ITEM,ITEM", as
- * the scripts of lua/resource.lua print them. An item is a resource, "port:25" or "node". */
+ * the scripts of resource.lua print them. An item is a resource, "port:25" or "node". */
 #include "base/memory.h"
 #include "internal.h"
 

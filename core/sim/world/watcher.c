@@ -163,7 +163,7 @@ void watcher_handle_timer(struct sim *sim, int node)
 
 /* ---- Requests ---- */
 
-/* a parsed self-fencing command; see lua/fences/watcher.lua */
+/* a parsed self-fencing command; see lua/runtime/watcher.lua */
 struct watcher_request {
     const char *verb;
     int node;
