@@ -17,6 +17,8 @@ install(CODE "set(lua \"${CMAKE_INSTALL_DATADIR}/baton/lua\")" CODE [[
 # So that an editor completes the policies of /etc/baton: a link there, .luarc.json, leads to it.
 configure_file(luarc.json.in luarc.json @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/luarc.json DESTINATION ${CMAKE_INSTALL_DATADIR}/baton)
-# Ready hooks, all switched off: copied to /etc/baton/hooks by whoever wants them.
+# The supplied hooks. Links in /etc/baton/hooks may point into hooks/lib, so that path must not change.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/hooks DESTINATION ${CMAKE_INSTALL_DATADIR}/baton
-        USE_SOURCE_PERMISSIONS)
+        USE_SOURCE_PERMISSIONS PATTERN examples EXCLUDE)
+# The examples are documentation, so that no package depends on Python or PowerShell.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/hooks/examples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/hooks)
