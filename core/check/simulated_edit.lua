@@ -5,7 +5,7 @@ local edits, renames = ...
 local resource_list = require "resource_list"
 local new = resource_list.new
 
-local function alter_resource_name_and_commands(r)
+local function edit_resource(r)
     r.name = renames > 0 and ("%s-%d"):format(r.name:sub(1, 56), renames) or r.name
     r.sim_name = ("%s#%d"):format(r.sim_name, edits)
     for _, verb in ipairs { "start", "kill", "stop" } do
@@ -23,7 +23,7 @@ function resource_list.new(...)
             is_data = is_data and type(r[verb]) == "table" and r[verb].command
         end
         if is_data then
-            alter_resource_name_and_commands(r)
+            edit_resource(r)
         end
     end
     return list

@@ -10,7 +10,7 @@ local limits = {}
 -- ---- Addresses ---------------------------------------------------------------------------------
 
 -- Returns the bytes of an IPv4 or IPv6 address, or nil if the text is neither.
-local function parse_ip_to_bytes(text)
+local function parse_address(text)
     local bytes = { text:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$" }
     if #bytes == 4 then
         return { tonumber(bytes[1]), tonumber(bytes[2]), tonumber(bytes[3]), tonumber(bytes[4]) }
@@ -39,11 +39,11 @@ end
 ---@param address string
 ---@param list string  such as "127.0.0.0/8 [::1]/128, 192.0.2.7"
 ---@return boolean? listed  nil: unknown, because the list has a host name, file or table that may cover the address
-function limits.is_ip_in_network_list(address, list)
-    local own, listed = parse_ip_to_bytes(address), false
+function limits.is_in_networks(address, list)
+    local own, listed = parse_address(address), false
     for entry in list:gsub("[%[%]]", ""):gmatch "[^%s,]+" do
         local text, bits = entry:match "^([^/]*)/?(%d*)$"
-        local network = text and parse_ip_to_bytes(text)
+        local network = text and parse_address(text)
         if not network or not own then
             listed = nil
         elseif is_in_network(own, network, tonumber(bits) or 128) then
@@ -74,14 +74,14 @@ local function read_postfix_settings(node)
 end
 
 -- Returns a problem and advice if a Postfix rate limit is too low for `per_second` SMTP probes.
-local function check_postfix_rates_allow_probes(node, found, per_second)
+local function check_postfix_rates(node, found, per_second)
     local count, unit = (found.anvil_rate_time_unit or "60s"):match "^(%d+)(%a?)$"
     local seconds = (tonumber(count) or 60) * (UNITS[unit] or 1)
     local needed = math.ceil(per_second * seconds) + 1 -- plus the idle connection that detects a crash
     local exceptions = found.smtpd_client_event_limit_exceptions or ""
     for _, name in ipairs(RATES) do
         local limit = tonumber(found[name]) or 0
-        if limit > 0 and limit < needed and limits.is_ip_in_network_list(found.client, exceptions) == false then
+        if limit > 0 and limit < needed and limits.is_in_networks(found.client, exceptions) == false then
             return ("Postfix's %s is %d in %d s, but the health probes need %d"):format(name, limit, seconds, needed),
                 ("on %s: add %s to smtpd_client_event_limit_exceptions in main.cf, then postfix reload")
                     :format(node.name, found.client)
@@ -98,10 +98,10 @@ for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | 
     echo "jail $jail" $(fail2ban-client get "$jail" ignoreip | sed -n 's/^[|`]- //p')
 done]]
 
-local function check_fail2ban_allows_probes(node, found)
+local function check_fail2ban(node, found)
     local result = found.fail2ban and node:exec { command = remote.shell(READ_JAILS), timeout = 30 }
     for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
-        if limits.is_ip_in_network_list(found.client, ignored) == false then
+        if limits.is_in_networks(found.client, ignored) == false then
             return ("fail2ban's jail %s bans clients that don't log in, such as the IMAP and POP3 probes"):format(jail),
                 ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
                     :format(node.name, found.client)
@@ -111,7 +111,7 @@ end
 
 -- ---- The checks --------------------------------------------------------------------------------
 
-local function make_mail_limits_check(smtp_per_second, has_mailbox_probe)
+local function make_mail_check(smtp_per_second, has_mailbox_probe)
     return {
         name = "limits", title = "the server's rate limits allow the probes", timeout = 60,
         run = function(node)
@@ -124,17 +124,17 @@ local function make_mail_limits_check(smtp_per_second, has_mailbox_probe)
             end
             local problem, advice
             if found.client and smtp_per_second > 0 then
-                problem, advice = check_postfix_rates_allow_probes(node, found, smtp_per_second)
+                problem, advice = check_postfix_rates(node, found, smtp_per_second)
             end
             if found.client and has_mailbox_probe and not problem then
-                problem, advice = check_fail2ban_allows_probes(node, found)
+                problem, advice = check_fail2ban(node, found)
             end
             return not problem, problem or "neither Postfix nor fail2ban blocks the probes", advice
         end,
     }
 end
 
-local function make_sshd_lockout_warning_check(name)
+local function make_sshd_check(name)
     return {
         name = "sshd-probe", title = "no probe connects to sshd without logging in", on = "group",
         advice = "in the policy, use probe.ssh instead",
@@ -146,7 +146,7 @@ local function make_sshd_lockout_warning_check(name)
 end
 
 --- Returns the preflight checks of server limits that apply to the policy's probes.
-function limits.make_rate_limit_checks(spec)
+function limits.make_checks(spec)
     local smtp_per_second, has_mailbox_probe, of_sshd, by_ssh = 0, false, nil, false
     for name, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
         local kind = type(made) == "table" and made.kind
@@ -160,9 +160,9 @@ function limits.make_rate_limit_checks(spec)
     for _, node in ipairs(group.nodes) do
         by_ssh = by_ssh or node.transport == "ssh"
     end
-    local list = { of_sshd and make_sshd_lockout_warning_check(of_sshd) }
+    local list = { of_sshd and make_sshd_check(of_sshd) }
     if by_ssh and (smtp_per_second > 0 or has_mailbox_probe) then
-        list[#list + 1] = make_mail_limits_check(smtp_per_second, has_mailbox_probe)
+        list[#list + 1] = make_mail_check(smtp_per_second, has_mailbox_probe)
     end
     return list
 end

@@ -40,7 +40,7 @@ end
 
 -- Returns a text of everything that the group's commands depend on. Sent as a command's input, it makes a restricted
 -- ssh key refuse the command if the key's list of commands is out of date (baton-security(7)).
-local function serialize_config_for_ssh_key_check(tools)
+local function serialize_config(tools)
     local parts = { tools.digest or 0, group.share }
     for name, value in pairs(param) do
         parts[#parts + 1] = ("%s=%s"):format(name, value)
@@ -60,7 +60,7 @@ local function make_login_check(tools)
                 return windows_login.check_login(node)
             end
             local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true,
-                input = serialize_config_for_ssh_key_check(tools) }
+                input = serialize_config(tools) }
             if result.ok then
                 return true, ("a command ran in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
             end
@@ -74,7 +74,7 @@ local login = { name = "login", title = "the WinRM or ssh port is open", run = w
 local ADVICE = script_file "preflight/advice.sh"
 
 -- Returns advice with the command that sets the clock or installs a package on this node's system, or `fallback`.
-local function fetch_repair_advice_from_node(node, subject, fallback)
+local function fetch_advice(node, subject, fallback)
     local result = node:exec { command = remote.shell(ADVICE, subject), timeout = 5 }
     return ("on %s: %s"):format(node.name, result.ok and result.out:match "^[%w &-]+" or fallback)
 end
@@ -83,7 +83,7 @@ local function format_clock_advice(node)
     if remote.is_windows(node) then
         return ("on %s: w32tm /resync /force; w32tm /query /status shows its time source"):format(node.name)
     end
-    return fetch_repair_advice_from_node(node, "clock", "install a time service, such as chrony")
+    return fetch_advice(node, "clock", "install a time service, such as chrony")
 end
 
 -- Returns the clock check. The limit is max_skew of the policy's clock probe, if there is one.
@@ -132,11 +132,11 @@ end
 
 -- Returns true if a login session can access the share. Windows does not delegate credentials to a third machine by
 -- default; a policy that is configured for that case has no share probe.
-local function can_login_session_reach_share(spec)
+local function can_reach_share(spec)
     return not tables.find(group.nodes, remote.is_windows) or find_share_probe(spec) ~= nil
 end
 
-local function make_share_writable_check(spec, tools)
+local function make_share_check(spec, tools)
     local item = find_share_probe(spec)
     local share_test = probe.share { timeout = 20, mounted = item and item.mounted }
     return {
@@ -167,7 +167,7 @@ if ($said -cne $token) { exit 3 }]]
 local WIN_DROP = WIN_PATH .. "[IO.File]::Delete($path)"
 
 -- Checks that the node can read the share's test file. Retries once: an NFS client may have cached the directory.
-local function can_read_share_test_file(node, token)
+local function can_read_token(node, token)
     local ok, detail
     for attempt = 1, 2 do
         local result = cross_platform.run(node, 20, GET, WIN_GET, group.share, token)
@@ -179,11 +179,11 @@ local function can_read_share_test_file(node, token)
     end
 end
 
-local function check_all_see_share_test_file(first, token)
+local function check_token_visible(first, token)
     local others, unsure = {}, {}
     for i = 2, #group.nodes do
         local node = group.nodes[i]
-        local ok, detail = can_read_share_test_file(node, token)
+        local ok, detail = can_read_token(node, token)
         if ok == false then
             others[#others + 1] = node.name
         elseif ok == nil then
@@ -209,7 +209,7 @@ local same_share = {
         if not written.ok then
             return nil, ("%s can't write to the share: %s"):format(first.name, remote.format_error(written)), advice
         end
-        local ok, detail = check_all_see_share_test_file(first, token)
+        local ok, detail = check_token_visible(first, token)
         local removed = cross_platform.run(first, 20, DROP, WIN_DROP, group.share, token)
         if not removed.ok then
             detail = ("%s; can't remove .baton-token-%s: %s"):format(detail, token, remote.format_error(removed))
@@ -259,8 +259,7 @@ local announced = {
                 local ok, detail = remote.to_yes_no(node:exec { command = remote.shell(ANNOUNCER, tool), timeout = 20 },
                     NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
                 if not ok then
-                    return ok, detail, ok == false and fetch_repair_advice_from_node(node, "perl", "install perl")
-                        or nil
+                    return ok, detail, ok == false and fetch_advice(node, "perl", "install perl") or nil
                 end
                 checked[tool] = true
             end
@@ -274,7 +273,7 @@ local function parse_ipv4(ip)
     return a and tonumber(a) << 24 | tonumber(b) << 16 | tonumber(c) << 8 | tonumber(d)
 end
 
-local function parse_ip_address_list(text)
+local function parse_addresses(text)
     local listing = {}
     for name, ip, digits, rest in text:gmatch "%d+: (%S+)%s+inet ([%d.]+)/(%d+)([^\n]*)" do
         listing[#listing + 1] = { interface = name, ip = ip, number = parse_ipv4(ip), length = tonumber(digits),
@@ -285,7 +284,7 @@ end
 
 -- Returns the problem and the advice if the address `floating` would be the source in the network of another
 -- address on its interface. Linux takes the source from the narrowest network, and there from the first address.
-local function find_source_address_problem(node, floating, listing)
+local function find_source_problem(node, floating, listing)
     local length, number = tonumber(floating.cidr:match "/(%d+)" or 32), parse_ipv4(floating.ip)
     local is_first = false
     for _, other in ipairs(listing) do
@@ -313,10 +312,10 @@ local source = {
         if not result.ok then
             return remote.to_unknown(result)
         end
-        local listing = parse_ip_address_list(result.out)
+        local listing = parse_addresses(result.out)
         for _, one in ipairs(group.addresses) do
             if parse_ipv4(one.ip) then
-                local problem, advice = find_source_address_problem(node, one, listing)
+                local problem, advice = find_source_problem(node, one, listing)
                 if problem then
                     return false, problem .. ", so it becomes the source of outgoing connections", advice
                 end
@@ -356,14 +355,14 @@ local can_take = {
 local IS_ENABLED = script_file "preflight/is_enabled.sh"
 
 -- Returns the check that no unit is enabled at boot: after a reboot it would run on a standby until Baton stops it.
-local function make_no_autostart_check(units)
+local function make_autostart_check(units)
     return {
         name = "autostart", title = "the service does not start by itself",
         run = function(node)
             local enabled = {}
             for _, unit in ipairs(units) do
                 local result = node:exec { command = remote.shell(IS_ENABLED, unit), timeout = 25 }
-                if cross_platform.exit_code_means_no(result) then
+                if cross_platform.is_answer_no(result) then
                     enabled[#enabled + 1] = unit
                 elseif not result.ok then
                     return nil, remote.format_error(result)
@@ -388,7 +387,7 @@ local MAY_KILL   = UNIT_STATE .. script_file "preflight/may_kill.sh"
 local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
 
 -- Returns a check that the systemd units start no processes outside their cgroups, which a stop would leave running.
-local function make_no_escaping_process_check(spec)
+local function make_cgroup_check(spec)
     local units, required, owner_of_port = {}, {}, {}
     for _, r in pairs(spec.resources.required or {}) do
         required[#required + 1], owner_of_port[r.port or 0] = r.unit, r.name
@@ -421,7 +420,7 @@ local function make_no_escaping_process_check(spec)
 end
 
 -- Returns a check that /etc/baton/units lists all of the group's systemd units, so that the guardian may kill them.
-local function make_guardian_may_kill_check(spec)
+local function make_guardian_check(spec)
     local units = {}
     for _, r in ipairs(spec.resources or {}) do
         units[#units + 1] = r.kind == "unit" and r.unit or nil
@@ -444,7 +443,7 @@ end
 -- ---- The daemon's probes -----------------------------------------------------------------------
 
 -- Repeats a status check that times out, because the daemon tolerates that too, and the other checks load the node.
-local function fetch_status_with_retries(list, node)
+local function fetch_status(list, node)
     local fetch = resource.make_status_checker(list)
     local statuses, why, terminated
     for _ = 1, 3 do
@@ -458,8 +457,8 @@ local function fetch_status_with_retries(list, node)
 end
 
 -- Returns whether all services, and whether all addresses, run on the node; nil and an error if it does not answer.
-local function query_services_and_ips_running(list, node)
-    local statuses, why = fetch_status_with_retries(list, node)
+local function query_running(list, node)
+    local statuses, why = fetch_status(list, node)
     local running, has_exclusive = { service = true, address = true }, false
     for i, r in ipairs(statuses and list or {}) do
         local kind = r.address and "address" or "service"
@@ -472,7 +471,7 @@ end
 
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
 -- effects: a fence's probe renews a lease, and `announced` sends ARP.
-local function should_preflight_run_probe(list, name, p, running)
+local function should_run_probe(list, name, p, running)
     if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or name == "announced"
         or (list.fence_probes or {})[name] then
         return false
@@ -484,7 +483,7 @@ local function should_preflight_run_probe(list, name, p, running)
 end
 
 -- Runs a probe as the daemon does: with its timeout, and failing only after several consecutive failures.
-local function run_probe_with_retries(list, p, node)
+local function run_probe(list, p, node)
     local passed, detail
     for try = 1, math.min(p.fall or 2, 3) do
         if try > 1 then
@@ -507,14 +506,14 @@ local function is_optional_probe(list, name)
     return tables.contains({ "alive", "clients", "gateway", "uplink", table.unpack(list.warn_only) }, name)
 end
 
-local function run_probes_concurrently(list, node, names)
+local function run_probes(list, node, names)
     local results, workers, taken = {}, {}, 0
     for i = 1, math.min(#names, 4) do
         workers[i] = function()
             while names[taken + 1] do
                 taken = taken + 1
                 local name = names[taken]
-                results[name] = run_probe_with_retries(list, list.probes[name], node)
+                results[name] = run_probe(list, list.probes[name], node)
             end
         end
     end
@@ -522,16 +521,16 @@ local function run_probes_concurrently(list, node, names)
     return results
 end
 
-local function run_probes_and_summarize(list, node)
-    local running, why = query_services_and_ips_running(list, node)
+local function check_probes(list, node)
+    local running, why = query_running(list, node)
     if not running then
         return nil, "can't get the status: " .. why
     end
     local names, passed, failed, unknown, ignored = {}, {}, {}, {}, {}
     for name, p in pairs(list.probes) do
-        names[#names + 1] = should_preflight_run_probe(list, name, p, running) and name or nil
+        names[#names + 1] = should_run_probe(list, name, p, running) and name or nil
     end
-    for name, result in pairs(names[1] and run_probes_concurrently(list, node, names) or {}) do
+    for name, result in pairs(names[1] and run_probes(list, node, names) or {}) do
         local into = result[1] and passed or is_optional_probe(list, name) and ignored
             or result[1] == false and failed or unknown
         into[#into + 1] = result[1] and name or ("%s: %s"):format(name, result[2] or "no reason is given")
@@ -549,9 +548,9 @@ local function run_probes_and_summarize(list, node)
         .. (running.service and "" or "; the service does not run here, so its probes were not tried")
 end
 
-local function make_probes_pass_check(list)
+local function make_probes_check(list)
     return { name = "probes", title = "the daemon's probes pass", timeout = 240, preflight_only = true,
-        run = function(node) return run_probes_and_summarize(list, node) end }
+        run = function(node) return check_probes(list, node) end }
 end
 
 --- Returns the built-in checks that apply to a policy.
@@ -576,7 +575,7 @@ function preflight.make_checks(spec, tools)
     if #group.addresses > 0 and group.interface and has_linux_node then
         list[#list + 1] = check(can_take)
     end
-    for _, item in ipairs(limits.make_rate_limit_checks(spec)) do
+    for _, item in ipairs(limits.make_checks(spec)) do
         list[#list + 1] = check(item)
     end
     local names = {}
@@ -588,17 +587,17 @@ function preflight.make_checks(spec, tools)
     end
     local units = list_systemd_units(spec)
     if #units > 0 then
-        list[#list + 1] = check(make_no_autostart_check(units))
+        list[#list + 1] = check(make_autostart_check(units))
     end
-    list[#list + 1] = make_no_escaping_process_check(spec) or nil
-    list[#list + 1] = group.peers and make_guardian_may_kill_check(spec) or nil
-    if group.share and can_login_session_reach_share(spec) then
-        list[#list + 1] = check(make_share_writable_check(spec, tools))
+    list[#list + 1] = make_cgroup_check(spec) or nil
+    list[#list + 1] = group.peers and make_guardian_check(spec) or nil
+    if group.share and can_reach_share(spec) then
+        list[#list + 1] = check(make_share_check(spec, tools))
         if #group.nodes > 1 and not remote.is_peer_mode() then
             list[#list + 1] = check(same_share)
         end
     end
-    list[#list + 1] = check(make_probes_pass_check(tools.list))
+    list[#list + 1] = check(make_probes_check(tools.list))
     return list
 end
 

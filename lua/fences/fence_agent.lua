@@ -15,7 +15,7 @@ local REFUSED = {
 }
 REFUSED.passwd = REFUSED.password
 
-local function validate_agent_parameter(element, name, value)
+local function validate_parameter(element, name, value)
     local reason = REFUSED[name:gsub("%-", "_")]
     if reason then
         fence_levels.raise_xml_error(element, "remove the <set> %s: %s", name, reason)
@@ -25,7 +25,7 @@ local function validate_agent_parameter(element, name, value)
 end
 
 -- Returns the fence agent, its parameters and its secret for one node.
-local function read_node_agent_settings(element, options, node)
+local function read_settings(element, options, node)
     local settings, own = fence_levels.read_node_settings(element, node)
     local agent, password = settings.agent or options.agent, settings.secret or options.secret
     settings.agent, settings.secret, own.agent, own.secret = nil, nil, nil, nil
@@ -37,11 +37,11 @@ local function read_node_agent_settings(element, options, node)
     end
     local lines = {}
     for name, value in pairs(settings) do
-        validate_agent_parameter(element, name, value)
+        validate_parameter(element, name, value)
         lines[#lines + 1] = ("%s=%s\n"):format(name, value)
     end
     return { agent = agent, input = table.concat(lines),
-        secrets = password and { BATON_FENCE_SECRET = fence_levels.check_secret_exists(element, password) } }
+        secrets = password and { BATON_FENCE_SECRET = fence_levels.check_secret(element, password) } }
 end
 
 function fence_agent.from_xml(element, list)
@@ -49,7 +49,7 @@ function fence_agent.from_xml(element, list)
         secret = "string", secret_parameter = "string", timeout = "number" })
     local targets, owners = {}, {}
     for _, node in ipairs(group.nodes) do
-        local target = read_node_agent_settings(element, options, node)
+        local target = read_settings(element, options, node)
         local key = target.agent .. "\n" .. target.input
         if owners[key] then
             fence_levels.raise_xml_error(element, "%s and %s have the same parameters: correct one",

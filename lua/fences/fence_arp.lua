@@ -9,12 +9,12 @@ local tables       = require "tables"
 
 local fence_arp = {}
 
-local function find_non_address_resource(resources)
+local function find_service(resources)
     return tables.find(resources, function(r) return r.kind ~= "address" end)
 end
 
 function fence_arp.from_xml(element, list)
-    local other = find_non_address_resource(list)
+    local other = find_service(list)
     fence_levels.read_attributes(element, {})
     if other then
         fence_levels.raise_xml_error(element,
@@ -25,16 +25,16 @@ function fence_arp.from_xml(element, list)
     elseif next(element.settings) then
         fence_levels.raise_xml_error(element, "this fence takes no <set>")
     end
-    local function await_arp_silence(node)
-        local left = find_non_address_resource(list:resources_maybe_started_on(node, true))
+    local function await_silence(node)
+        local left = find_service(list:list_started(node, true))
         if left then
             return false, left.name .. " of an earlier configuration may still run on the node"
         end
-        return neighbours.confirm_no_arp_replies(list, node)
+        return neighbours.confirm_silence(list, node)
     end
-    return { action { name = "ARP silence", deadline = neighbours.max_silence_wait_seconds(list),
-        run = await_arp_silence },
-        checks = { neighbours.make_arp_preflight_check(list) } }
+    return { action { name = "ARP silence", deadline = neighbours.get_timeout(list),
+        run = await_silence },
+        checks = { neighbours.make_check(list) } }
 end
 
 return fence_arp

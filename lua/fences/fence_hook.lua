@@ -7,7 +7,7 @@ local fence_hook = {}
 
 -- The programs in fence-status.d exit with 0 if the node is off. Any other result may mean on or an error, and the
 -- fence works without them, so the check fails only if they report a running node as off.
-local function make_fence_status_hook_check(element, level)
+local function make_status_check(element, level)
     return check { name = "fence-" .. element.number, title = "the fence hook does not report a running server as off",
         advice = "correct the programs in fence-status.d; see baton-hooks(7)",
         run = function(node)
@@ -25,7 +25,7 @@ function fence_hook.from_xml(element)
         fence_levels.raise_xml_error(element, "this fence takes no <set>")
     end
     local level = hook "fence"
-    return { level, checks = { make_fence_status_hook_check(element, level) } }
+    return { level, checks = { make_status_check(element, level) } }
 end
 
 return fence_hook

@@ -10,7 +10,7 @@ local POWER   = script_file "hyper_v/power.ps1"
 local TIMEOUT = 60 -- seconds; the first request must log in and load the Hyper-V module in a third of this time
 
 -- Returns the host and the name of the node's virtual machine.
-local function read_vm_host_and_name(element, node)
+local function read_machine(element, node)
     local settings, first = fence_levels.read_node_settings(element, node), next(element.hosts)
     for name in pairs(settings) do
         if name ~= "host" and name ~= "vm" then
@@ -30,10 +30,10 @@ local function read_vm_host_and_name(element, node)
 end
 
 -- Returns each node's virtual machine, by node name. Rejects duplicates: fencing one node would turn off the other.
-local function read_vm_of_each_node(element)
+local function read_machines(element)
     local vms, owners = {}, {}
     for _, node in ipairs(group.nodes) do
-        local host, name = read_vm_host_and_name(element, node)
+        local host, name = read_machine(element, node)
         local key = host .. "/" .. name:lower()
         if owners[key] then
             fence_levels.raise_xml_error(element, "%s and %s are both the virtual machine %q on %s: correct one",
@@ -46,13 +46,13 @@ end
 
 function fence_hyper_v.from_xml(element, list)
     local options = fence_levels.read_attributes(element, { power_on = "boolean", timeout = "integer" })
-    local vms = read_vm_of_each_node(element)
-    local function make_vm_power_request(node, verb)
+    local vms = read_machines(element)
+    local function make_power_request(node, verb)
         local vm = vms[node.name]
         return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
     end
     return power_switch.make_fence(element, list,
-        power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_vm_power_request))
+        power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_power_request))
 end
 
 return fence_hyper_v

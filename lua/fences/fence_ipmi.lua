@@ -8,7 +8,7 @@ local fence_ipmi = {}
 local SCRIPT  = script_file "fence/ipmi.sh"
 local TIMEOUT = 20 -- seconds
 
-local function read_node_bmc_settings(element, options, node)
+local function read_settings(element, options, node)
     local target = { address = false, port = options.port or 623, user = options.user or false,
         secret = options.secret or false, interface = options.interface or "lanplus" }
     for name, value in pairs((fence_levels.read_node_settings(element, node))) do
@@ -25,7 +25,7 @@ local function read_node_bmc_settings(element, options, node)
     elseif not (target.user and target.secret) then
         fence_levels.raise_xml_error(element, "the attribute %s is missing", target.user and "secret" or "user")
     end
-    fence_levels.check_secret_exists(element, target.secret)
+    fence_levels.check_secret(element, target.secret)
     return target
 end
 
@@ -34,7 +34,7 @@ function fence_ipmi.from_xml(element, list)
         secret = "string", port = "integer", interface = "string", timeout = "number" })
     local targets, owners = {}, {}
     for _, node in ipairs(group.nodes) do
-        local target = read_node_bmc_settings(element, options, node)
+        local target = read_settings(element, options, node)
         local key = ("%s port %s"):format(target.address, target.port)
         if owners[key] then
             fence_levels.raise_xml_error(element, "%s and %s have the same management controller, %s: correct one",

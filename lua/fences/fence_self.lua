@@ -10,30 +10,30 @@ local fence_self = {}
 local LEASE, LEASE_MIN, LEASE_MAX = 20, 5, 600 -- seconds
 local TIMEOUT = 30 -- seconds for one preflight request
 
-local function revoke_preflight_test_lease(other, lease, grant)
-    local report, why, result = watcher.send_lease_command(other, TIMEOUT, "revoke", lease, grant + 1, grant)
+local function revoke_test_lease(other, lease, grant)
+    local report, why, result = watcher.send_command(other, TIMEOUT, "revoke", lease, grant + 1, grant)
     if report or result.ok then
-        report, why, result = watcher.send_lease_command(other, TIMEOUT, "confirm", lease, grant + 1, grant)
+        report, why, result = watcher.send_command(other, TIMEOUT, "confirm", lease, grant + 1, grant)
     end
     return report, why and ("%s can't revoke a self-fencing grant: %s"):format(other.name, why), result
 end
 
 -- Tests the self-fencing protocol with a dummy lease, which can't reset the node. Every self-fencing request is sent
 -- once, so that `baton restrict` can record them all.
-local function test_self_fencing_protocol(lease, node, other)
+local function test_protocol(lease, node, other)
     local grant = watcher.NO_NUMBER + random(watcher.NO_NUMBER)
-    local _, why, result = watcher.send_lease_command(node, TIMEOUT, "arm", lease, grant)
+    local _, why, result = watcher.send_command(node, TIMEOUT, "arm", lease, grant)
     if not result.ok then
         return remote.to_outcome(result), why
     end
     local server = result.out:match "^trial (%S+)"
     local revoked
     if node.transport == "ssh" then
-        watcher.send_lease_command(other, TIMEOUT, "drill", lease, grant + 1, grant)
+        watcher.send_command(other, TIMEOUT, "drill", lease, grant + 1, grant)
     end
-    watcher.send_lease_command(node, TIMEOUT, "renew", lease, grant, watcher.NO_NUMBER)
-    revoked, why, result = revoke_preflight_test_lease(other, lease, grant)
-    local report, failure = watcher.send_lease_command(node, TIMEOUT, "disarm", lease, grant)
+    watcher.send_command(node, TIMEOUT, "renew", lease, grant, watcher.NO_NUMBER)
+    revoked, why, result = revoke_test_lease(other, lease, grant)
+    local report, failure = watcher.send_command(node, TIMEOUT, "disarm", lease, grant)
     if not revoked then
         return remote.to_outcome(result) and false, why
     elseif not report then
@@ -49,7 +49,7 @@ end
 
 -- Returns the self-fencing preflight result for the node that runs the controller. That node never resets itself,
 -- because no controller would be left to start the service elsewhere.
-local function check_controller_is_not_preferred(node)
+local function check_controller_node(node)
     for _, other in ipairs(group.nodes) do
         if other.priority < node.priority then
             return true, "no self-fencing on the controller's machine: if it dies while active, there is no failover"
@@ -59,27 +59,27 @@ local function check_controller_is_not_preferred(node)
         'run batond on the standby, or swap the priorities; see "Two machines" in baton-fencing(7)'
 end
 
-local function make_self_fencing_check(fence)
+local function make_check(fence)
     return check { name = "self-fencing", title = "the server can fence itself", timeout = 6 * TIMEOUT,
         advice = 'see "Self-fencing" in baton-fencing(7)',
         run = function(node)
             if node.is_controller then
-                return check_controller_is_not_preferred(node)
+                return check_controller_node(node)
             end
             for _, other in ipairs(group.nodes) do
                 if other ~= node then
-                    local works, why = test_self_fencing_protocol(fence:new_lease(node), node, other)
+                    local works, why = test_protocol(fence:new_lease(node), node, other)
                     if not works then
                         return works, why
                     end
                 end
             end
-            local problem, advice = watcher.explain_why_stop_needs_batond(fence.list)
+            local problem, advice = watcher.explain_unstoppable(fence.list)
             if problem then
                 return false, problem, advice
             end
             return true, ("a failover waits %.0f s for the server's lease to end")
-                :format(self_fence.lease_expiry_wait_seconds(fence))
+                :format(self_fence.get_expiry_seconds(fence))
         end }
 end
 
@@ -99,16 +99,16 @@ end
 
 function fence_self.from_xml(element, list)
     local fence = self_fence.new(list, read_lease_seconds(element, list))
-    local function make_periodic_lease_task(method, timeout)
+    local function make_lease_task(method, timeout)
         return probe.custom { every = math.min(fence.seconds / 10, 1), timeout = timeout, fall = 1, rise = 1,
             pure = true, run = function(node) return method(fence, node) end }
     end
     list.self_fence = fence
-    fence.level = action { name = "self-fencing", deadline = 2 * self_fence.lease_expiry_wait_seconds(fence) + 60,
+    fence.level = action { name = "self-fencing", deadline = 2 * self_fence.get_expiry_seconds(fence) + 60,
         run = function(node) return fence:fence_node(node) end }
-    return { fence.level, checks = { make_self_fencing_check(fence) }, warn_only = { "watcher", "watcher_lease" },
-        probes = { watcher = make_periodic_lease_task(fence.arm_or_disarm_node, 40),
-            watcher_lease = make_periodic_lease_task(fence.renew_lease_if_due, fence.seconds) } }
+    return { fence.level, checks = { make_check(fence) }, warn_only = { "watcher", "watcher_lease" },
+        probes = { watcher = make_lease_task(fence.update_arming, 40),
+            watcher_lease = make_lease_task(fence.maintain_lease, fence.seconds) } }
 end
 
 return fence_self

@@ -22,18 +22,18 @@ local IS_UNMOUNTED = script_file "file_server/is_unmounted.sh"
 
 -- Returns true if no floating address answers the controller's ping or TCP connections. Windows nodes can't probe by
 -- ARP.
-local function are_floating_ips_unreachable(list)
+local function are_addresses_unreachable(list)
     local hosts, results, jobs = {}, {}, {}
-    local function queue_ping_or_tcp_request(request, fields)
+    local function queue_request(request, fields)
         local i = #jobs + 1
         fields.timeout = SILENT_TIMEOUT
         hosts[i], jobs[i] = fields.host, function() results[i] = request(fields) end
     end
     for _, place in ipairs(group.addresses) do
-        queue_ping_or_tcp_request(ping, { host = place.ip })
+        queue_request(ping, { host = place.ip })
         for _, r in ipairs(list) do
             if r.port then
-                queue_ping_or_tcp_request(tcp, { host = place.ip, port = r.port })
+                queue_request(tcp, { host = place.ip, port = r.port })
             end
         end
     end
@@ -56,7 +56,7 @@ local function stop_nlb_node(level, node)
 end
 
 -- Returns a function that ensures that no client can still reach a node, and that function's timeout.
-local function make_check_that_node_has_no_clients(list)
+local function make_client_check(list)
     local nlb_level, has_address
     for _, r in ipairs(list) do
         nlb_level = r.kind == "nlb" and fence.nlb { interface = r.interface, deadline = NLB_TIMEOUT } or nlb_level
@@ -68,42 +68,41 @@ local function make_check_that_node_has_no_clients(list)
             if nlb_level and deadline(NLB_TIMEOUT, stop_nlb_node, nlb_level, node) then
                 return true
             end
-            return are_floating_ips_unreachable(list)
+            return are_addresses_unreachable(list)
         end, NLB_TIMEOUT + SILENT_TIMEOUT + 1
     elseif has_address then
-        return function(node) return neighbours.confirm_no_arp_replies(list, node) end,
-            neighbours.max_silence_wait_seconds(list)
+        return function(node) return neighbours.confirm_silence(list, node) end, neighbours.get_timeout(list)
     end
     return function() return true end, 0
 end
 
 -- Restoring access --------------------------------------------------------------------------------------------
 
-local function save_share_access_boot_id(list, node)
-    list:get_start_record():set_share_access_boot_id(node, list.seen[node].boot)
+local function save_boot_id(list, node)
+    list:get_start_record():set_boot_id(node, list.seen[node].boot)
 end
 
 -- Returns true if the node has rebooted since it last had share access, or runs Windows. Linux keeps cached writes even
 -- after a stop, and would flush them over the new active node's files. SMB on Windows writes through.
-local function has_rebooted_since_share_access(list, node)
+local function has_rebooted(list, node)
     local boot, last = list.seen[node].boot, list:get_start_record().share_boots[node.name]
     return remote.is_windows(node) or boot ~= nil and last ~= nil and boot ~= last
 end
 
 -- The share access probe queries the file server, so it notices if an administrator has removed the firewall rule.
-local function make_share_access_probe(list, server)
+local function make_access_probe(list, server)
     return probe.custom { every = 6 * list.settings.every, timeout = server.timeout + 1, fall = 1, rise = 1,
         run = function(node)
-            local result = file_server.run_fence_script(server, node, "ask")
+            local result = file_server.run_script(server, node, "ask")
             if result.ok or not list:get_start_record().share_boots[node.name] then
-                save_share_access_boot_id(list, node)
+                save_boot_id(list, node)
             end
             return remote.to_yes_no(result, NO, { yes = "the node has access", no = "the node is cut off the share"
-                .. (has_rebooted_since_share_access(list, node) and "" or " until it has rebooted: reset it") })
+                .. (has_rebooted(list, node) and "" or " until it has rebooted: reset it") })
         end }
 end
 
-local function restore_share_access(list, server, node)
+local function restore_access(list, server, node)
     for _, r in ipairs(list) do
         local runs, detail = resource.is_running(r, node)
         if r.exclusive and runs ~= false then
@@ -117,23 +116,23 @@ local function restore_share_access(list, server, node)
                 or remote.format_error(result)
         end
     end
-    local result = file_server.run_fence_script(server, node, "give")
+    local result = file_server.run_script(server, node, "give")
     return result.ok, not result.ok and remote.format_error(result) or nil
 end
 
 local function make_unfence_remediation(list, server)
     return { on = "any", attempts = 2, within = 60, requirement = true,
         when = function(node)
-            return node.share_access.failed and node.running == false and has_rebooted_since_share_access(list, node),
+            return node.share_access.failed and node.running == false and has_rebooted(list, node),
                 "the node is stopped, and cut off the share"
         end,
         run = action { name = "restore share access", deadline = 2 * server.timeout,
-            run = function(node) return restore_share_access(list, server, node) end } }
+            run = function(node) return restore_access(list, server, node) end } }
 end
 
 -- Reading the <fence> element ---------------------------------------------------------------------------------
 
-local function read_node_ips_to_block(element, node)
+local function read_node_addresses(element, node)
     local settings, own = fence_levels.read_node_settings(element, node)
     local addresses = {}
     for name in pairs(settings) do
@@ -155,7 +154,7 @@ local function read_node_ips_to_block(element, node)
     return table.concat(addresses, " ")
 end
 
-local function read_file_server_settings(element, list)
+local function read_settings(element, list)
     local server = fence_levels.read_attributes(element,
         { server = "string!", system = "string", ssh_config = "string", timeout = "number" })
     if server.system and server.system ~= "linux" and server.system ~= "windows" then
@@ -173,19 +172,19 @@ local function read_file_server_settings(element, list)
     end
     server.timeout, server.addresses = math.max(server.timeout or TIMEOUT, 1), {}
     for _, node in ipairs(group.nodes) do
-        server.addresses[node] = read_node_ips_to_block(element, node)
+        server.addresses[node] = read_node_addresses(element, node)
     end
     return server
 end
 
 function fence_share.from_xml(element, list)
-    local server = read_file_server_settings(element, list)
-    local has_no_clients, client_timeout = make_check_that_node_has_no_clients(list)
+    local server = read_settings(element, list)
+    local has_no_clients, client_timeout = make_client_check(list)
     list.has_share_fence = true
     for _, r in ipairs(list) do -- Stop addresses first: the stop of a service that has lost its share may hang.
         r.stops_first = r.stops_first or r.address
     end
-    local function block_share_access(node)
+    local function block_access(node)
         if node.is_controller then
             return false, "this fence would lock the controller out of the file server"
         end
@@ -193,17 +192,16 @@ function fence_share.from_xml(element, list)
         if not is_alone then
             return false, "the node may still have clients: " .. why
         end
-        save_share_access_boot_id(list, node)
-        local result = file_server.run_fence_script(server, node, "cut")
+        save_boot_id(list, node)
+        local result = file_server.run_script(server, node, "cut")
         return result.ok, result.ok and "the node is cut off the share" or remote.format_error(result)
     end
     return { action { name = "cut off the share", deadline = client_timeout + server.timeout + 1,
-        run = block_share_access },
-        probes = { share_access = make_share_access_probe(list, server) },
+        run = block_access },
+        probes = { share_access = make_access_probe(list, server) },
         remediation = { make_unfence_remediation(list, server) },
-        checks = { file_server.make_fence_preflight_check(server),
-            not remote.is_windows(group.nodes[1]) and group.floating and neighbours.make_arp_preflight_check(list)
-                or nil } }
+        checks = { file_server.make_check(server),
+            not remote.is_windows(group.nodes[1]) and group.floating and neighbours.make_check(list) or nil } }
 end
 
 return fence_share

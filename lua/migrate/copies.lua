@@ -13,7 +13,7 @@
 --   describe_copy(node, copy)       describes the copy in one line, for a dry run
 --   is_source_unchanged(node, copy) checks that the source has not changed since its final copy, the one with `last`;
 --                                   the detail is the first changed file
---   measure_backups_of_replaced_files(node, folder)
+--   measure_replaced_files(node, folder)
 --                                   returns the number and size of the files in .baton-replaced; "" if there are none;
 --                                   nil and why on an error
 --   remove_replaced_files(node, folder)
@@ -73,7 +73,7 @@ end
 ---@param share string  the share's path; nothing is removed if its lock file is missing, as when it is not mounted
 ---@return boolean? done
 ---@return string? why
-function copies.remove_state_on_both_sides(node, copy, share)
+function copies.remove_state(node, copy, share)
     -- Remove the target's state files first: after an interruption, those left only on the source do no harm.
     for _, folder in ipairs { copy.to, copy.from } do
         local done, why = remote.to_outcome(copies.get_backend(node).remove_state_files(node, folder, share), folder)

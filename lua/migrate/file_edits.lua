@@ -15,37 +15,37 @@ local function get_backend(node)
     return remote.is_windows(node) and windows_file_edits or linux_file_edits
 end
 
--- Replaces a file by the chunks that `next_output_chunk` returns. `get_hashes` then returns the required hashes of the
+-- Replaces a file by the chunks that `next_chunk` returns. `get_hashes` then returns the required hashes of the
 -- new and the old file. An error leaves the file unchanged. If `copied` is true, no backup is kept.
-local function write_file_in_chunks(node, path, next_output_chunk, get_hashes, copied)
+local function write_chunks(node, path, next_chunk, get_hashes, copied)
     local backend = get_backend(node)
     local result, new = backend.create_temp_file(node, path)
     if not result.ok then
         return false, files.format_error(node, path, result)
     end
-    local function remove_temp_file_and_fail(reason)
+    local function abort_write(reason)
         backend.remove_file(node, new)
         return false, reason
     end
     while true do
-        local piece, failed = next_output_chunk()
+        local piece, failed = next_chunk()
         if failed then
-            return remove_temp_file_and_fail(failed)
+            return abort_write(failed)
         elseif not piece then
             break
         end
         result = #piece > 0 and backend.append(node, new, piece) or result
         if not result.ok then
-            return remove_temp_file_and_fail(files.format_error(node, path, result))
+            return abort_write(files.format_error(node, path, result))
         end
     end
     local sums, failed = get_hashes()
     if not sums then
-        return remove_temp_file_and_fail(failed)
+        return abort_write(failed)
     end
     result = backend.replace_file(node, path, new, sums.new, sums.old, copied)
     if not result.ok then
-        return remove_temp_file_and_fail(files.format_error(node, path, result))
+        return abort_write(files.format_error(node, path, result))
     end
     return true
 end
@@ -67,8 +67,8 @@ function file_edits.write(node, path, text, copied)
     if not rest then
         return false, ("%s: %s: the new content is not valid: %s"):format(node.name, path, failed or counts)
     end
-    local at, piece = 1, files.get_transfer_chunk_size(node)
-    return write_file_in_chunks(node, path, function()
+    local at, piece = 1, files.get_chunk_size(node)
+    return write_chunks(node, path, function()
         if at > #text then
             return nil
         end
@@ -91,11 +91,11 @@ end
 
 -- Streams a file through a rewriter. Returns two functions: one returns the next rewritten piece (nil at the end; nil
 -- and the reason on an error), and the other returns the counts afterwards.
-local function open_path_rewriter(node, path, rules)
+local function open_rewriter(node, path, rules)
     local converter = rewriter { rules = rules, drives = remote.is_windows(node) and "windows" or "linux" }
     local at, size, counts = 0, nil, nil
 
-    local function rewrite_next_file_chunk()
+    local function rewrite_chunk()
         local piece, value = files.read_chunk(node, path, at)
         if not piece then
             return nil, value
@@ -114,14 +114,14 @@ local function open_path_rewriter(node, path, rules)
         return rest
     end
 
-    local function next_output_chunk()
+    local function next_chunk()
         if not size or at < size then
-            return rewrite_next_file_chunk()
+            return rewrite_chunk()
         elseif not counts then
             return flush_rewriter()
         end
     end
-    return next_output_chunk, function() return counts end
+    return next_chunk, function() return counts end
 end
 
 --- Counts the path prefixes that `rewrite_paths` would replace, without changing the file. Waits for the node.
@@ -131,9 +131,9 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.preview_rewrite(node, path, rules)
-    local next_output_chunk, counts = open_path_rewriter(node, path, rules)
+    local next_chunk, counts = open_rewriter(node, path, rules)
     while true do
-        local piece, failed = next_output_chunk()
+        local piece, failed = next_chunk()
         if failed then
             return nil, failed
         elseif not piece then
@@ -151,8 +151,8 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.rewrite_paths(node, path, rules, copied)
-    local next_output_chunk, counts = open_path_rewriter(node, path, rules)
-    local done, failed = write_file_in_chunks(node, path, next_output_chunk, function()
+    local next_chunk, counts = open_rewriter(node, path, rules)
+    local done, failed = write_chunks(node, path, next_chunk, function()
         local value = counts()
         if value.replaced == 0 then
             return nil, "nothing to rewrite"

@@ -22,7 +22,7 @@ local function escape_find_pattern(name)
 end
 
 -- Returns the arguments of `find` that exclude the files that are not copied.
-local function make_find_exclusion_args(copy)
+local function make_exclusions(copy)
     local words = {}
     for _, name in ipairs(copy.skip or {}) do
         table.move({ "-path", escape_find_pattern(name), "-prune", "-o" }, 1, 4, #words + 1, words)
@@ -38,7 +38,7 @@ local function make_find_exclusion_args(copy)
 end
 
 -- Returns rsync's first error. Its last line is only a summary.
-local function extract_first_rsync_error(result)
+local function extract_rsync_error(result)
     local line = ("\n" .. (result.err or "")):match "\nrsync: ([^\r\n]+)"
     if line and line:find "Permission denied" then
         line = line .. "; if a folder is read-only for its owner, run on both sides: chmod u+w FOLDER"
@@ -48,7 +48,7 @@ end
 
 -- Returns true if rsync has failed only because files shrank or vanished while they were read. It reads a shrunken file
 -- again, but still exits with 23.
-local function failed_only_by_source_change(result)
+local function is_source_change(result)
     if result.truncated or not result.failed or result.code ~= 23 then
         return false
     end
@@ -74,11 +74,11 @@ function linux_copies.run(node, copy)
     local result = node:exec {
         command = remote.shell(AS_OWNER, COPY, from, to, copy.back and from or to,
             from .. (copy.back and "/.baton-proof" or "/.baton-pair"), copy.last and "last" or "live",
-            table.unpack(make_find_exclusion_args(copy))),
+            table.unpack(make_exclusions(copy))),
         progress = "rsync", timeout = copy.timeout, output_max = OUTPUT_MAX,
     }
-    if not result.ok and (copy.last or not failed_only_by_source_change(result)) then
-        return remote.to_outcome(result, ""), extract_first_rsync_error(result)
+    if not result.ok and (copy.last or not is_source_change(result)) then
+        return remote.to_outcome(result, ""), extract_rsync_error(result)
     end
     local copied = { changed = not result.ok }
     copied.aside, copied.folder = result.err:match "@aside (%d+) ([^\n]+)"
@@ -90,7 +90,7 @@ local CHANGED = script_file "linux_copies/changed.sh"
 
 function linux_copies.is_source_unchanged(node, copy)
     local command = remote.shell_as_owner(CHANGED, copy.from, copy.back and copy.from or copy.to,
-        table.unpack(make_find_exclusion_args(copy)))
+        table.unpack(make_exclusions(copy)))
     local result = node:exec { command = command, timeout = 600 }
     return remote.to_yes_no(result, { [3] = true },
         { yes = "nothing has changed", no = result.out:match "[^\n]+" or "all" })
@@ -111,7 +111,7 @@ local REPLACED = [[
 cd -- "$1/.baton-replaced" 2>/dev/null || exit 3
 echo "$(find . ! -type d -print0 | tr -dc '\0' | wc -c) files, $(du -sh . | cut -f1)"]]
 
-function linux_copies.measure_backups_of_replaced_files(node, folder)
+function linux_copies.measure_replaced_files(node, folder)
     local result = node:exec { command = remote.shell(REPLACED, folder), timeout = 600 }
     if result.failed and result.code == 3 then
         return ""

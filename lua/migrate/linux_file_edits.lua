@@ -15,13 +15,13 @@ local DROP = 'exec rm -f -- "$1"'
 local RESTORE = script_file "linux_file_edits/restore.sh"
 local SETTLE = script_file "linux_file_edits/settle.sh"
 
-local function run_script_as_file_owner(node, timeout, script, ...)
+local function run_as_owner(node, timeout, script, ...)
     return node:exec { command = remote.shell_as_owner(script, ...), timeout = timeout }
 end
 
 --- Creates an empty temporary file beside `path`. Returns the result and the temporary file's path.
 function linux_file_edits.create_temp_file(node, path)
-    local result = run_script_as_file_owner(node, 30, BEGIN, path)
+    local result = run_as_owner(node, 30, BEGIN, path)
     return result, result.out
 end
 
@@ -30,19 +30,19 @@ function linux_file_edits.append(node, new, bytes)
 end
 
 function linux_file_edits.replace_file(node, path, new, sum, old, copied)
-    return run_script_as_file_owner(node, 3600, FINISH, path, new, sum, old or "", copied and "" or BACKUP, NONE)
+    return run_as_owner(node, 3600, FINISH, path, new, sum, old or "", copied and "" or BACKUP, NONE)
 end
 
 function linux_file_edits.remove_file(node, new)
-    return run_script_as_file_owner(node, 30, DROP, new)
+    return run_as_owner(node, 30, DROP, new)
 end
 
 function linux_file_edits.restore_backup(node, path)
-    return run_script_as_file_owner(node, 60, RESTORE, path, BACKUP, NONE)
+    return run_as_owner(node, 60, RESTORE, path, BACKUP, NONE)
 end
 
 function linux_file_edits.archive_backup(node, path)
-    return run_script_as_file_owner(node, 60, SETTLE, path, BACKUP, NONE)
+    return run_as_owner(node, 60, SETTLE, path, BACKUP, NONE)
 end
 
 return linux_file_edits

@@ -9,7 +9,7 @@ local setup = {}
 local WANTED = { start = "running", stop = "stopped" }
 
 -- Returns true if the resource is in the state that `verb` ("start" or "stop") leads to; nil if its state is unknown.
-local function is_in_target_state(r, verb, node)
+local function is_in_state(r, verb, node)
     local state, detail = resource.status(r, node)
     if state == nil or state == "unknown" then
         return nil, "can't say: " .. detail
@@ -19,8 +19,8 @@ end
 
 -- Starts or stops a resource unless it is in that state already, and waits for the result. Unlike a move, a set-up also
 -- waits for the stop of a non-exclusive resource, because its files are copied next.
-local function start_or_stop_resource(r, verb, node)
-    local done, why = is_in_target_state(r, verb, node)
+local function change_state(r, verb, node)
+    local done, why = is_in_state(r, verb, node)
     if done then
         return true, why
     end
@@ -32,7 +32,7 @@ local function start_or_stop_resource(r, verb, node)
         return done, why
     end
     while true do
-        done, why = is_in_target_state(r, verb, node)
+        done, why = is_in_state(r, verb, node)
         if done then
             return true, why
         elseif now() > ends then
@@ -43,10 +43,10 @@ local function start_or_stop_resource(r, verb, node)
 end
 
 -- Starts or stops the resources in order, until one fails. With the set `only`, all other resources are skipped.
-local function start_or_stop_all(resources, verb, node, only)
+local function change_states(resources, verb, node, only)
     for _, r in ipairs(resources) do
         if not only or only[r] then
-            local done, why = start_or_stop_resource(r, verb, node)
+            local done, why = change_state(r, verb, node)
             if not done then
                 return done, why
             end
@@ -58,7 +58,7 @@ end
 --- Returns the resources in stop order.
 ---@param resources Resource[]  in start order
 ---@return Resource[]
-function setup.sort_into_stop_order(resources)
+function setup.sort_for_stop(resources)
     local list = {}
     for _, first in ipairs { true, false } do
         for i = #resources, 1, -1 do
@@ -69,10 +69,10 @@ function setup.sort_into_stop_order(resources)
 end
 
 -- Returns the indexes of the resources that still need `verb` ("start" or "stop"); nil if a state is unknown.
-local function list_resources_to_start_or_stop(resources, verb, node)
+local function list_pending_resources(resources, verb, node)
     local left = {}
     for i, r in ipairs(resources) do
-        local there, why = is_in_target_state(r, verb, node)
+        local there, why = is_in_state(r, verb, node)
         if there == nil then
             return nil, ("%s: %s %s: %s"):format(node.name, verb, r.name, why)
         elseif not there then
@@ -82,8 +82,9 @@ local function list_resources_to_start_or_stop(resources, verb, node)
     return left
 end
 
-local function check_all_started_or_stopped(resources, verb, node, words)
-    local left, why = list_resources_to_start_or_stop(resources, verb, node)
+-- Checks that all resources are started or stopped, as `verb` requires.
+local function check_states(resources, verb, node, words)
+    local left, why = list_pending_resources(resources, verb, node)
     if not left then
         return nil, why
     end
@@ -91,8 +92,8 @@ local function check_all_started_or_stopped(resources, verb, node, words)
 end
 
 -- Describes the pending starts or stops for a dry run. If none is pending, lists all: an earlier step will change them.
-local function describe_planned_starts_or_stops(resources, verb, node)
-    local left, why = list_resources_to_start_or_stop(resources, verb, node)
+local function describe_changes(resources, verb, node)
+    local left, why = list_pending_resources(resources, verb, node)
     if not left then
         error(why, 0)
     end
@@ -105,16 +106,16 @@ local function describe_planned_starts_or_stops(resources, verb, node)
 end
 
 -- Returns true if another node runs all resources. Stops the resources on each other node that runs only some.
-local function stop_others_unless_one_serves(spec, node)
+local function stop_other_nodes(spec, node)
     for _, other in ipairs(group.nodes) do
         if other.name ~= node.name then
-            local left, why = list_resources_to_start_or_stop(spec.start, "start", other)
+            local left, why = list_pending_resources(spec.start, "start", other)
             if not left then
                 return nil, why
             elseif #left == 0 then
                 return true, other.name .. " serves"
             end
-            local done, failed = start_or_stop_all(spec.stop, "stop", other)
+            local done, failed = change_states(spec.stop, "stop", other)
             if not done then
                 return nil, failed
             end
@@ -156,7 +157,7 @@ function setup.make_stop_step(spec)
                     return yes, why
                 end
             end
-            local ran, why = list_resources_to_start_or_stop(resources, "stop", node)
+            local ran, why = list_pending_resources(resources, "stop", node)
             if not ran then
                 return nil, why
             end
@@ -165,11 +166,11 @@ function setup.make_stop_step(spec)
                 or ("%d of %d resources left"):format(#ran, #resources), memo
         end,
         plan = function(node)
-            return describe_planned_starts_or_stops(resources, "stop", node)
+            return describe_changes(resources, "stop", node)
         end,
         run = function(node, ran)
             ran = ran and ran:gsub(" begun", "")
-            local done, failed = start_or_stop_all(resources, "stop", node)
+            local done, failed = change_states(resources, "stop", node)
             return done, done and "stopped" or failed, ran
         end,
         undo = function(node, memo)
@@ -181,15 +182,15 @@ function setup.make_stop_step(spec)
                 stopped[resources[tonumber(i)]] = true
             end
             if (memo or ""):find "%d" then
-                local served, by = stop_others_unless_one_serves(spec, node)
+                local served, by = stop_other_nodes(spec, node)
                 if served ~= false then
                     return served, by
                 end
             end
             -- An interrupted stop may still be in progress, and would stop the resources that are started now.
-            local done, why = start_or_stop_all((memo or ""):find "begun" and resources or {}, "stop", node, stopped)
+            local done, why = change_states((memo or ""):find "begun" and resources or {}, "stop", node, stopped)
             if done then
-                done, why = start_or_stop_all(spec.start, "start", node, stopped)
+                done, why = change_states(spec.start, "start", node, stopped)
             end
             if not done then
                 return done, why
@@ -207,7 +208,7 @@ end
 function setup.is_stopped_elsewhere(resources, node)
     for _, other in ipairs(group.nodes) do
         if not node or other.name ~= node.name then
-            local left, why = list_resources_to_start_or_stop(resources, "stop", other)
+            local left, why = list_pending_resources(resources, "stop", other)
             if not left then
                 return nil, why
             elseif #left > 0 then
@@ -221,13 +222,13 @@ end
 --- Stops all resources on all nodes. Stops nothing if the state of any node is unknown.
 function setup.stop_everywhere(resources)
     for _, node in ipairs(group.nodes) do
-        local left, why = list_resources_to_start_or_stop(resources, "stop", node)
+        local left, why = list_pending_resources(resources, "stop", node)
         if not left then
             return nil, why
         end
     end
     for _, node in ipairs(group.nodes) do
-        local done, why = start_or_stop_all(resources, "stop", node)
+        local done, why = change_states(resources, "stop", node)
         if not done then
             return done, ("%s: %s"):format(node.name, why)
         end
@@ -237,7 +238,7 @@ end
 
 --- Starts all resources on a node, and waits until they run.
 function setup.start_all(resources, node)
-    return start_or_stop_all(resources, "start", node)
+    return change_states(resources, "start", node)
 end
 
 -- The value that a failed start step saves. Its retry must first stop the service, which then runs on the old node.
@@ -248,7 +249,7 @@ local TRIED = "tried"
 ---@return Step
 function setup.make_start_step(spec)
     local node = spec.node
-    local function start_service_on_one_node(again)
+    local function start_service(again)
         local start_veto = spec.start_veto and spec.start_veto()
         if start_veto then
             return false, start_veto
@@ -266,12 +267,12 @@ function setup.make_start_step(spec)
         end
         if is_stopped == false then -- the service was started on another node in the meantime
             for _, r in ipairs(spec.stop) do
-                start_or_stop_resource(r, "stop", node)
+                change_state(r, "stop", node)
             end
             return is_stopped, why
         elseif not done and again then
             for _, r in ipairs(spec.stop) do
-                start_or_stop_resource(r, "stop", node)
+                change_state(r, "stop", node)
             end
             setup.start_all(spec.start, spec.back)
         end
@@ -287,13 +288,13 @@ function setup.make_start_step(spec)
                     return yes, why
                 end
             end
-            return check_all_started_or_stopped(spec.start, "start", node, node.name .. " serves")
+            return check_states(spec.start, "start", node, node.name .. " serves")
         end,
         plan = function()
-            return describe_planned_starts_or_stops(spec.start, "start", node)
+            return describe_changes(spec.start, "start", node)
         end,
         run = function(_, memo)
-            local done, why = start_service_on_one_node(spec.back and memo == TRIED)
+            local done, why = start_service(spec.back and memo == TRIED)
             return done, why, not done and spec.back and TRIED or nil
         end,
     }

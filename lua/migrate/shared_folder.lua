@@ -67,7 +67,7 @@ local LACKS = script_file "shared_folder/lacks.sh"
 local WIN_LACKS = script_file "shared_folder/lacks.ps1"
 
 -- Like cross_platform.run, but on Linux the script runs as the owner of the folder.
-local function run_as_folder_owner(node, timeout, linux, windows, folder, ...)
+local function run_as_owner(node, timeout, linux, windows, folder, ...)
     if remote.is_windows(node) then
         return powershell.run(node, { timeout = timeout }, windows, folder, ...)
     end
@@ -76,7 +76,7 @@ end
 
 -- The cached text that this process writes to the share's lock file: machine, user and start time.
 local own_lock
-local function get_own_lock_file_text()
+local function get_lock_text()
     if not own_lock then
         local result = exec { command = { "sh", "-c", PRINT_LOCK, group.name }, timeout = 10 }
         if not result.ok then
@@ -93,13 +93,13 @@ end
 ---@return boolean? is_locked  this migration has locked the share; nil if unknown, or if another migration has
 ---@return string detail
 ---@return boolean? is_foreign  true if another migration has locked the share
-function shared_folder.is_locked_by_us(node, share)
-    local mine, why = get_own_lock_file_text()
+function shared_folder.holds_lock(node, share)
+    local mine, why = get_lock_text()
     if not mine then
         return nil, why
     end
-    local result = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
-    if cross_platform.exit_code_means_no(result) then
+    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
+    if cross_platform.is_answer_no(result) then
         return false, ("%s on %s is no longer the same share: %s is missing from it. Is it mounted?"):format(share,
             node.name, LOCK_FILE)
     elseif not result.ok then
@@ -116,11 +116,11 @@ end
 
 --- Checks that no other server sees a different migration lock file, as it would in an unmounted mount point where an
 --- earlier run has left one. Servers that don't answer are ignored.
-function shared_folder.all_nodes_see_same_lock(node, share)
-    local here = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
+function shared_folder.is_lock_visible(node, share)
+    local here = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
     for _, other in ipairs(here.ok and group.nodes or {}) do
         local there = other.name ~= node.name
-            and run_as_folder_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
+            and run_as_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
         if there and there.ok and there.out ~= here.out then
             return false, ("%s is not the same folder on %s and on %s: is the share mounted on both?"):format(share,
                 node.name, other.name)
@@ -132,44 +132,44 @@ end
 --- On the first node, writes the share's migration lock file. On the others, checks that they see it and can write.
 function shared_folder.lock_share(node, share, first)
     local is_first = node.name == first.name
-    local is_locked, why = shared_folder.is_locked_by_us(node, share)
+    local is_locked, why = shared_folder.holds_lock(node, share)
     if is_locked == nil then
         return is_locked, why
     elseif not is_locked and not is_first then
         return false, ("%s does not see what %s wrote to %s: is it the same share, and mounted?"):format(node.name,
             first.name, share)
     end
-    local done, failed = remote.to_outcome(run_as_folder_owner(node, 50, WRITE_LOCK, WIN_WRITE_LOCK, share, LOCK_FILE,
-        is_first and get_own_lock_file_text() or ""), ("%s: write to %s"):format(node.name, share))
+    local done, failed = remote.to_outcome(run_as_owner(node, 50, WRITE_LOCK, WIN_WRITE_LOCK, share, LOCK_FILE,
+        is_first and get_lock_text() or ""), ("%s: write to %s"):format(node.name, share))
     if not done then
         return done, failed
     elseif is_locked then
-        return shared_folder.all_nodes_see_same_lock(node, share)
+        return shared_folder.is_lock_visible(node, share)
     end
-    return shared_folder.is_locked_by_us(node, share) -- another migration may have locked the share concurrently
+    return shared_folder.holds_lock(node, share) -- another migration may have locked the share concurrently
 end
 
 --- Checks that an earlier copy has left its file list in the folder. An empty mount point has none.
-function shared_folder.has_earlier_copy_manifest(node, folder)
-    return remote.to_yes_no(run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
+function shared_folder.has_manifest(node, folder)
+    return remote.to_yes_no(run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
         { [3] = true },
         { yes = "the folder has an earlier copy's .baton-files list", no = "no copy was made to the folder" })
 end
 
 --- Removes this migration's lock file from the share. Waits for the node.
 function shared_folder.unlock_share(node, share)
-    local is_locked, why, is_foreign = shared_folder.is_locked_by_us(node, share)
+    local is_locked, why, is_foreign = shared_folder.holds_lock(node, share)
     if is_locked == false or is_foreign then
         return true, is_foreign and "another migration's lock on the share is kept" or "the lock file is already gone"
     elseif not is_locked then
         return is_locked, why
     end
-    return remote.to_outcome(run_as_folder_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, LOCK_FILE),
+    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, LOCK_FILE),
         "write to " .. share)
 end
 
 --- Checks that the folder exists and, on Linux, has the same owner as `like`. Waits for the node.
-function shared_folder.exists_with_same_owner(node, folder, like)
+function shared_folder.has_same_owner(node, folder, like)
     local words = { yes = folder .. " exists", no = "the folder is missing, or has another owner" }
     return remote.to_yes_no(cross_platform.run(node, 60, IS_FOLDER, WIN_IS_FOLDER, folder, like), { [3] = true }, words)
 end
@@ -188,9 +188,9 @@ function shared_folder.create_directory(node, folder, rights)
 end
 
 --- Removes the folder if it is empty. Waits for the node.
-function shared_folder.remove_if_empty(node, folder)
-    local result = run_as_folder_owner(node, 60, DROP, WIN_DROP, folder)
-    if cross_platform.exit_code_means_no(result) then
+function shared_folder.remove_empty_directory(node, folder)
+    local result = run_as_owner(node, 60, DROP, WIN_DROP, folder)
+    if cross_platform.is_answer_no(result) then
         return true, "the folder is not empty, and is kept"
     end
     return remote.to_outcome(result, "remove " .. folder)
@@ -205,21 +205,21 @@ local WIN_WAITS = script_file "shared_folder/waits.ps1"
 ---@param queue string  the name of the queue's folder at the top of the share
 ---@return boolean? is_free
 ---@return string detail  the first queued mail file from before the migration
-function shared_folder.has_no_old_queued_mail(node, share, queue)
-    local result = run_as_folder_owner(node, 120, WAITS, WIN_WAITS, share, queue)
+function shared_folder.is_queue_drained(node, share, queue)
+    local result = run_as_owner(node, 120, WAITS, WIN_WAITS, share, queue)
     return remote.to_yes_no(result, { [3] = true }, { yes = "no mail was queued before the migration",
         no = result.out:match "[^\r\n]+" or "something" })
 end
 
 --- Creates the file .baton-in-use with the date, unless it exists. It records that the service uses the share.
 function shared_folder.mark_in_use(node, folder)
-    return remote.to_outcome(run_as_folder_owner(node, 60, MARK_IN_USE, WIN_MARK_IN_USE, folder, IN_USE),
+    return remote.to_outcome(run_as_owner(node, 60, MARK_IN_USE, WIN_MARK_IN_USE, folder, IN_USE),
         "write to " .. folder)
 end
 
 --- Removes the file .baton-in-use, which records that the service uses the share. Waits for the node.
 function shared_folder.unmark_in_use(node, folder)
-    return remote.to_outcome(run_as_folder_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, folder, IN_USE),
+    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, folder, IN_USE),
         "write to " .. folder)
 end
 
@@ -228,9 +228,9 @@ end
 ---@param folder string
 ---@return boolean? was_used
 ---@return string detail  the date since which the service has used the share
-function shared_folder.has_in_use_marker(node, folder)
-    local result = run_as_folder_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, IN_USE)
-    if cross_platform.exit_code_means_no(result) then
+function shared_folder.is_in_use(node, folder)
+    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, IN_USE)
+    if cross_platform.is_answer_no(result) then
         return false, "the service has not used the share yet"
     elseif not result.ok then
         return nil, "can't say: " .. remote.format_error(result)
@@ -244,7 +244,7 @@ end
 ---@param other string
 ---@return string? name  the first file or folder that is missing on the share; "" if none; nil on an error
 ---@return string? why
-function shared_folder.find_first_missing_file(node, share, other)
+function shared_folder.find_missing_file(node, share, other)
     local result = cross_platform.run(node, 300, LACKS, WIN_LACKS, share, other)
     return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.format_error(result)
 end
@@ -271,7 +271,7 @@ end
 ---@return boolean?
 ---@return string detail
 function shared_folder.has_files(node, folder, words)
-    return remote.to_yes_no(run_as_folder_owner(node, 60, HAS_FILES, WIN_HAS_FILES, folder), { [3] = true }, words)
+    return remote.to_yes_no(run_as_owner(node, 60, HAS_FILES, WIN_HAS_FILES, folder), { [3] = true }, words)
 end
 
 return shared_folder

@@ -54,7 +54,7 @@ local SHORT_COPY_SECONDS = 60 -- seconds; if the first copy is faster, a second 
 ---@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found that it does not use the share
 ---   yet
 
-local function share_has_system_files(ctx, node)
+local function has_system_files(ctx, node)
     return shared_folder.has_files(node, ctx.service, { yes = ctx.service .. " has the system files",
         no = ctx.service .. " has no SmarterMail system files yet" })
 end
@@ -62,11 +62,11 @@ end
 -- Checks that the share is still mounted and has this migration's lock file. If the lock file is missing but an earlier
 -- copy has left its file list there, locks the share again.
 local function verify_share_mounted(ctx, node)
-    local ok, why = shared_folder.is_locked_by_us(node, ctx.share)
+    local ok, why = shared_folder.holds_lock(node, ctx.share)
     if ok == false then
-        local known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.share)
+        local known, read_error = shared_folder.has_manifest(node, ctx.share)
         if not known then
-            known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.service)
+            known, read_error = shared_folder.has_manifest(node, ctx.service)
         end
         if known then
             return shared_folder.lock_share(node, ctx.share, node)
@@ -79,20 +79,20 @@ end
 
 -- Runs `copy`, and verifies the share before and after. A copy must neither fill the disk below an empty mount point,
 -- nor interfere with another migration.
-local function run_on_verified_share(ctx, node, copy)
+local function run_copy(ctx, node, copy)
     local ok, why = verify_share_mounted(ctx, node)
     if ok then
-        ok, why = shared_folder.all_nodes_see_same_lock(node, ctx.share)
+        ok, why = shared_folder.is_lock_visible(node, ctx.share)
     end
     if not ok then
         return ok, why
     end
     local done, detail = copy()
     if done then
-        ok, why = shared_folder.is_locked_by_us(node, ctx.share)
+        ok, why = shared_folder.holds_lock(node, ctx.share)
     end
     if done and ok then
-        ok, why = shared_folder.all_nodes_see_same_lock(node, ctx.share)
+        ok, why = shared_folder.is_lock_visible(node, ctx.share)
     end
     if not ok then
         return ok, why
@@ -101,7 +101,7 @@ local function run_on_verified_share(ctx, node, copy)
 end
 
 -- Returns "same" if two paths name the same folder, "nested" if one contains the other, and otherwise nil.
-local function are_folders_same_or_nested(node, one, other)
+local function do_folders_overlap(node, one, other)
     one, other = files.normalize_path(node, one) .. "/", files.normalize_path(node, other) .. "/"
     if one == other then
         return "same"
@@ -112,7 +112,7 @@ end
 -- ---- Paths in system files ------------------------------------------------------------------------
 
 -- Calls `each` for every system file that contains paths. Stops at the first failure, and returns it.
-local function for_each_system_file(node, folder, each)
+local function visit_system_files(node, folder, each)
     local list, why = smartermail_files.list_system_files(node, folder)
     if not list then
         return nil, why
@@ -127,9 +127,9 @@ local function for_each_system_file(node, folder, each)
 end
 
 -- Returns one line for each system file in `folder` that still has old paths.
-local function list_files_with_old_paths(ctx, node, folder)
+local function list_unrewritten_files(ctx, node, folder)
     local lines = {}
-    local done, why = for_each_system_file(node, folder, function(path)
+    local done, why = visit_system_files(node, folder, function(path)
         local counts, failed = edits.preview_rewrite(node, path, ctx.rules)
         if counts and counts.replaced > 0 then
             lines[#lines + 1] = ("%s: %s: %d %s → %s"):format(node.name, path, counts.replaced,
@@ -143,7 +143,7 @@ end
 -- ---- The switch to the share -----------------------------------------------------------------------
 
 -- Reads a node's failoverConfig.xml. Returns its text, lines that describe the required changes, and those settings.
-local function read_and_diff_failover_xml(ctx, node)
+local function diff_failover_xml(ctx, node)
     local path = ctx.failover_file
     local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
@@ -157,7 +157,7 @@ local function read_and_diff_failover_xml(ctx, node)
 end
 
 -- Returns the JsonFailover of `node`, by default the primary; false if the settings are XML; nil on an error.
-local function read_json_failover_settings(ctx, node)
+local function read_failover_json(ctx, node)
     if ctx.is_xml then
         return false
     end
@@ -167,16 +167,16 @@ local function read_json_failover_settings(ctx, node)
 end
 
 -- Returns true if the primary is configured to use the share, even if the share is unreachable now.
-local function is_switched_to_share(ctx)
-    local found, why = read_json_failover_settings(ctx)
+local function is_switched(ctx)
+    local found, why = read_failover_json(ctx)
     if found and not found.uses_share then
-        local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
+        local used, since = shared_folder.is_in_use(ctx.primary, ctx.service)
         ctx.is_unswitched = used == false or used == nil and ctx.is_unswitched
         return used, since
     elseif found ~= false then
         return found and true, why
     end
-    local text, lines, changes = read_and_diff_failover_xml(ctx, ctx.primary)
+    local text, lines, changes = diff_failover_xml(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
@@ -195,8 +195,8 @@ end
 
 -- Returns nil and an error if the share was in use, but the primary's settings have been switched back by hand. Both
 -- disks may then have new mail. Otherwise returns false.
-local function check_share_switch_not_reverted(ctx)
-    local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
+local function check_switch_intact(ctx)
+    local used, since = shared_folder.is_in_use(ctx.primary, ctx.service)
     if not used then
         return used, since
     end
@@ -209,14 +209,14 @@ end
 -- Returns true if the primary's service uses the data on the share. Nothing may be copied to the share then.
 local function uses_share(ctx)
     if not ctx.in_use then
-        local ok, why = is_switched_to_share(ctx)
+        local ok, why = is_switched(ctx)
         if ok == false then
-            local left, detail = check_share_switch_not_reverted(ctx)
+            local left, detail = check_switch_intact(ctx)
             return left, left == false and why or detail
         elseif not ok then
             return ok, why
         end
-        ok, why = share_has_system_files(ctx, ctx.primary)
+        ok, why = has_system_files(ctx, ctx.primary)
         local is_copied, read_error = not ctx.mail, nil
         if ok and ctx.mail then
             is_copied, read_error = was_mail_copied(ctx)
@@ -226,7 +226,7 @@ local function uses_share(ctx)
         end
         local left, failed = {}, nil
         if not is_copied then
-            left, failed = list_files_with_old_paths(ctx, ctx.primary, ctx.service)
+            left, failed = list_unrewritten_files(ctx, ctx.primary, ctx.service)
         end
         if left == nil then
             return nil, failed
@@ -248,8 +248,8 @@ local function is_running_from_share(ctx)
 end
 
 -- Copies data to the share, unless SmarterMail already uses it. That is checked once the share is known to be mounted.
-local function copy_to_share_unless_in_use(ctx, node, copy)
-    return run_on_verified_share(ctx, node, function()
+local function copy_to_share(ctx, node, copy)
+    return run_copy(ctx, node, function()
         local used, why = uses_share(ctx)
         if used ~= false then
             return used, why
@@ -259,8 +259,8 @@ local function copy_to_share_unless_in_use(ctx, node, copy)
 end
 
 -- Returns the new text of failoverConfig.xml for all servers, based on the primary's file; nil on an error.
-local function build_failover_config_xml(ctx)
-    local text, lines, changes = read_and_diff_failover_xml(ctx, ctx.primary)
+local function build_failover_xml(ctx)
+    local text, lines, changes = diff_failover_xml(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
@@ -271,7 +271,7 @@ end
 -- Restores failoverConfig.xml. If it was edited after Baton wrote it, only Baton's three settings are restored.
 local function restore_failover_file(ctx, node, sum)
     local path = ctx.failover_file
-    if read_json_failover_settings(ctx) then
+    if read_failover_json(ctx) then
         return true, "the file was not changed"
     end
     local text, why = smartermail_files.read_failover_file(node, path)
@@ -305,16 +305,16 @@ local function restore_failover_file(ctx, node, sum)
 end
 
 -- Returns a step that writes failoverConfig.xml with `write`. If the settings are JSON, `by_hand` runs instead.
-local function make_failover_config_step(ctx, fields, write, by_hand)
+local function make_config_step(ctx, fields, write, by_hand)
     local path = ctx.failover_file
     fields.status = function(node)
-        local found, unread = read_json_failover_settings(ctx)
+        local found, unread = read_failover_json(ctx)
         if found and by_hand then
-            return is_switched_to_share(ctx)
+            return is_switched(ctx)
         elseif found ~= false then
             return found and true, unread or "this version has JSON settings"
         end
-        local wanted, why = build_failover_config_xml(ctx)
+        local wanted, why = build_failover_xml(ctx)
         local text, failed = smartermail_files.read_failover_file(node, path)
         if not wanted or not text then
             return nil, failed or why
@@ -323,10 +323,10 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
             edits.hash_text(wanted)
     end
     fields.plan = function(node)
-        if read_json_failover_settings(ctx) then
+        if read_failover_json(ctx) then
             return { "from now on, no data is copied to the share" }
         end
-        local text, lines = read_and_diff_failover_xml(ctx, node)
+        local text, lines = diff_failover_xml(ctx, node)
         if not text then
             error(lines, 0)
         end
@@ -336,10 +336,10 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
         return lines
     end
     fields.run = function(node)
-        if read_json_failover_settings(ctx) then
+        if read_failover_json(ctx) then
             return by_hand(node)
         end
-        local text, why = build_failover_config_xml(ctx)
+        local text, why = build_failover_xml(ctx)
         if not text then
             return nil, why
         end
@@ -353,18 +353,18 @@ local function make_failover_config_step(ctx, fields, write, by_hand)
 end
 
 -- Returns the step that writes failoverConfig.xml on the standbys. They come first, because their service is stopped.
-local function make_standby_failover_xml_step(ctx)
-    return make_failover_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
+local function make_standby_step(ctx)
+    return make_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
         title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name })
 end
 
-local function make_system_files_copy_spec(ctx, back)
+local function define_system_copy(ctx, back)
     local own, shared = ctx.spec.service_folder, ctx.service
     return { from = back and shared or own, to = back and own or shared, back = back, only = SYSTEM_FILES,
         skip = { "failoverConfig.xml" }, last = true, timeout = ctx.spec.copy_deadline }
 end
 
-local function make_mail_copy_spec(ctx, fields)
+local function define_mail_copy(ctx, fields)
     local own, share = ctx.spec.mail_folder, ctx.share
     return { from = fields.back and share or own, to = fields.back and own or share, back = fields.back,
         last = fields.last, skip = { "Service" }, timeout = ctx.spec.copy_deadline }
@@ -372,11 +372,11 @@ end
 
 -- Returns the rules that rewrite paths from the share back to the mail folder, and the counts of the original file.
 -- Paths that pointed to the share before the migration are kept.
-local function make_reverse_path_rules(ctx, node, original)
+local function make_reverse_rules(ctx, node, original)
     local rules = { { from = ctx.share, to = ctx.spec.mail_folder } }
     local was = edits.preview_rewrite(node, original, {})
     for _, path in ipairs(was and was.drives or {}) do
-        if #rules < KEPT_PATHS_MAX and are_folders_same_or_nested(node, path, ctx.share) == "nested" then
+        if #rules < KEPT_PATHS_MAX and do_folders_overlap(node, path, ctx.share) == "nested" then
             rules[#rules + 1] = { from = path, to = path }
         end
     end
@@ -385,12 +385,12 @@ end
 
 -- Rewrites the paths in the system files that were copied back to the local disk; a small unchanged file is restored
 -- byte for byte. The files on the share are not changed, because the service may have to continue from there.
-local function rewrite_paths_back_to_local_disk(ctx, node)
+local function restore_local_paths(ctx, node)
     local own, shared = ctx.spec.service_folder, ctx.service
-    return for_each_system_file(node, own, function(path)
+    return visit_system_files(node, own, function(path)
         local on_share = files.join(node, shared, path:sub(#files.join(node, own, "") + 1))
         local original = on_share .. ".before-baton"
-        local rules, was = make_reverse_path_rules(ctx, node, original)
+        local rules, was = make_reverse_rules(ctx, node, original)
         local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
         local is, why = edits.preview_rewrite(node, path, rules)
         if is and was then
@@ -411,10 +411,10 @@ end
 
 -- Restores the system files on the share once it is unused: from their backups, or, if they have changed since the
 -- migration, by rewriting their paths back.
-local function undo_path_rewrites_on_share(ctx, node)
-    return for_each_system_file(node, ctx.service, function(path)
+local function undo_rewrites(ctx, node)
+    return visit_system_files(node, ctx.service, function(path)
         local original = path .. ".before-baton"
-        local rules, was = make_reverse_path_rules(ctx, node, original)
+        local rules, was = make_reverse_rules(ctx, node, original)
         local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
         local is, why = edits.preview_rewrite(node, path, rules)
         if is and then_was and then_was.sha256_out == is.sha256_in then
@@ -428,30 +428,30 @@ end
 
 -- Copies the mail data and the system files back to the local disk. Returns the list of copies and a summary; nil or
 -- false and the reason on an error.
-local function copy_back_to_disk(ctx, node)
+local function copy_to_disk(ctx, node)
     local words, made = {}, {}
-    local function copy_back_and_record(what)
-        local done, detail = run_on_verified_share(ctx, node, function() return copies.run(node, what) end)
+    local function copy_back(what)
+        local done, detail = run_copy(ctx, node, function() return copies.run(node, what) end)
         words[#words + 1], made[#made + 1] = detail, what
         return done, detail
     end
-    if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
-        local done, why = copy_back_and_record(make_mail_copy_spec(ctx, { back = true, last = true }))
+    if ctx.mail and not do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
+        local done, why = copy_back(define_mail_copy(ctx, { back = true, last = true }))
         if not done then
             return done, why
         end
     end
-    local found = read_json_failover_settings(ctx) -- Keep the local JSON failover settings: the copy overwrites them.
+    local found = read_failover_json(ctx) -- Keep the local JSON failover settings: the copy overwrites them.
     local text, why = "", nil
     if found then
         text, why = smartermail_files.read_failover_file(node, found.path)
     end
     local done = text
     if done then
-        done, why = copy_back_and_record(make_system_files_copy_spec(ctx, true))
+        done, why = copy_back(define_system_copy(ctx, true))
     end
     if done and ctx.mail then
-        done, why = rewrite_paths_back_to_local_disk(ctx, node)
+        done, why = restore_local_paths(ctx, node)
     end
     if done and found then
         done, why = edits.write(node, found.path, text, true)
@@ -473,16 +473,16 @@ end
 
 -- Checks that the local disk has no mail that is newer than the share's. With JSON settings, SmarterMail may have
 -- stayed on the local disk although the share is marked as in use.
-local function check_no_new_mail_on_local_disk(ctx, node)
+local function check_local_mail(ctx, node)
     local own = ctx.spec.mail_folder
     local newer, why = shared_folder.list_newer_files(node, own, ctx.share, "Service")
     if not newer then
         return nil, why
     end
     -- A copy's file list in the local folder means that an earlier undo has begun, and made the local changes itself.
-    local unused = not newer[1] and shared_folder.has_earlier_copy_manifest(node, own)
+    local unused = not newer[1] and shared_folder.has_manifest(node, own)
     if not newer[1] and not unused then
-        unused, why = copies.get_backend(node).is_source_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
+        unused, why = copies.get_backend(node).is_source_unchanged(node, define_mail_copy(ctx, { last = true }))
     end
     return unused, unused == nil and why or ("SmarterMail has written to %s since the last copy (%s), so nothing is "
         .. "copied back. If it never used the share, delete %s and run this again")
@@ -491,12 +491,12 @@ end
 
 -- Moves SmarterMail from the share back to the local disk: copies newer data back, and restores the failover settings
 -- last. After a failure it is restarted from the share; with JSON settings, which Baton can't write, it stays stopped.
-local function undo_switch_to_share(ctx, node, sum)
+local function undo_switch(ctx, node, sum)
     local path = ctx.failover_file
-    local ok, why = is_switched_to_share(ctx)
+    local ok, why = is_switched(ctx)
     ctx.in_use = nil
     if ok == false then
-        ok, why = shared_folder.has_in_use_marker(node, ctx.service)
+        ok, why = shared_folder.is_in_use(node, ctx.service)
     end
     if not ok then
         if ok == nil then
@@ -504,7 +504,7 @@ local function undo_switch_to_share(ctx, node, sum)
         end
         return restore_failover_file(ctx, node, sum)
     end
-    local found = read_json_failover_settings(ctx)
+    local found = read_failover_json(ctx)
     if found and found.uses_share then
         return false, ("turn failover off in %s on each server, without restarting SmarterMail; then run this again")
             :format(found.path)
@@ -517,12 +517,12 @@ local function undo_switch_to_share(ctx, node, sum)
         return nil, read_error
     elseif not ctx.mail and is_copied then
         return false, "the mail was also moved to the share: undo that first with baton migrate --undo"
-    elseif ctx.mail and is_copied and are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
+    elseif ctx.mail and is_copied and do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
         return false, ("mail_folder is %s, the share to which the mail was moved: set it to the previous folder, and "
             .. "run this again"):format(ctx.share)
     end
     if found and ctx.mail and is_copied then
-        ok, why = check_no_new_mail_on_local_disk(ctx, node)
+        ok, why = check_local_mail(ctx, node)
         if not ok then
             return ok, why
         end
@@ -535,7 +535,7 @@ local function undo_switch_to_share(ctx, node, sum)
     done, why = setup.stop_everywhere(ctx.spec.stop)
     local stopped, made, words = done, nil, why
     if done then
-        made, words = copy_back_to_disk(ctx, node)
+        made, words = copy_to_disk(ctx, node)
         done, why = made and true or made, words
     end
     if done then
@@ -553,7 +553,7 @@ local function undo_switch_to_share(ctx, node, sum)
     if done then
         done, why = setup.start_all(ctx.spec.start, node)
         if done and ctx.mail then
-            undo_path_rewrites_on_share(ctx, node) -- prepares the next migration; a failure is harmless
+            undo_rewrites(ctx, node) -- prepares the next migration; a failure is harmless
         end
         return done, done and words or why
     end
@@ -577,15 +577,15 @@ end
 -- have left new mail on the local disk; the step then fails, and the next run copies that mail. A service that starts
 -- while the file is written may have read either version, so it is stopped, and the switch is reverted if the local
 -- disk has changed.
-local function make_switch_to_share_step(ctx)
-    local function check_no_writes_since_copy(node)
-        local copied = { make_system_files_copy_spec(ctx) }
-        if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
-            copied[2] = make_mail_copy_spec(ctx, { last = true })
+local function make_switch_step(ctx)
+    local function check_copies_current(node)
+        local copied = { define_system_copy(ctx) }
+        if ctx.mail and not do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
+            copied[2] = define_mail_copy(ctx, { last = true })
         end
         return check_sources_unchanged(node, copied)
     end
-    local function write_config_to_use_share(node, path, text)
+    local function write_config(node, path, text)
         local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
         if done then
             done, why = edits.write(node, path, text)
@@ -596,17 +596,17 @@ local function make_switch_to_share_step(ctx)
         if not done then
             return done, why
         end
-        done, why = check_no_writes_since_copy(node)
+        done, why = check_copies_current(node)
         local back, failed = true, nil
         if not done then
             back, failed = edits.restore_backup(node, path)
         end
         return done, back and why or ("%s; and %s can't be restored: %s"):format(why, path, failed)
     end
-    local function mark_switched_to_share(node)
+    local function mark_switched(node)
         local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
         if done then
-            done, why = check_no_writes_since_copy(node)
+            done, why = check_copies_current(node)
         end
         if done then
             ctx.is_unswitched = nil
@@ -614,20 +614,20 @@ local function make_switch_to_share_step(ctx)
         end
         return done, done and "from now on, no data is copied to the share" or why
     end
-    return make_failover_config_step(ctx, { name = "failover-config", title = "switch SmarterMail to the share",
+    return make_config_step(ctx, { name = "failover-config", title = "switch SmarterMail to the share",
         on = "primary", deadline = 2 * ctx.spec.copy_deadline + 300,
         undo = function(node, sum)
-            return undo_switch_to_share(ctx, node, sum)
-        end }, write_config_to_use_share, mark_switched_to_share)
+            return undo_switch(ctx, node, sum)
+        end }, write_config, mark_switched)
 end
 
 -- Returns the step that creates .baton-in-use on the share. If the failover settings are later switched back by hand,
 -- that file keeps the old local mail from being copied over newer mail. Undoing the switch removes it.
-local function make_mark_share_in_use_step(ctx)
+local function make_marker_step(ctx)
     return step {
         name = "in-use", title = "record that SmarterMail now uses the share", on = "primary", deadline = 120,
         status = function(node)
-            local used, since = shared_folder.has_in_use_marker(node, ctx.service)
+            local used, since = shared_folder.is_in_use(node, ctx.service)
             return used, used and "since " .. since or since
         end,
         plan = function(node)
@@ -641,7 +641,7 @@ end
 
 -- Returns the name of another node that has the current data: one that runs SmarterMail while the primary does not, or
 -- runs it from the share. Returns "" if there is none, and nil and the reason on an error.
-local function find_other_node_with_data(ctx)
+local function find_data_node(ctx)
     local used, why = uses_share(ctx)
     if used ~= false then
         return used and "" or nil, why
@@ -655,11 +655,11 @@ local function find_other_node_with_data(ctx)
         if there == nil then
             return nil, ("%s: %s"):format(node.name, detail or "can't say")
         elseif there then
-            local text, lines, changes = read_and_diff_failover_xml(ctx, node)
+            local text, lines, changes = diff_failover_xml(ctx, node)
             if not text then
                 return nil, lines
             elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath
-                or (read_json_failover_settings(ctx, node) or {}).uses_share then
+                or (read_failover_json(ctx, node) or {}).uses_share then
                 return node.name
             end
         end
@@ -667,20 +667,20 @@ local function find_other_node_with_data(ctx)
     return here ~= nil and "" or nil, read_error
 end
 
-local function make_primary_has_data_check_step(ctx)
+local function make_primary_data_step(ctx)
     local primary = ctx.primary
     return step {
         name = "who-serves", title = primary.name .. " has the data to be copied to the share", on = "primary",
         deadline = 300,
         status = function()
-            local name, why = find_other_node_with_data(ctx)
+            local name, why = find_data_node(ctx)
             return name and name == "", name == "" and "no other server serves" or why or name .. " serves"
         end,
         plan = function()
             return { "this step changes nothing" }
         end,
         run = function()
-            local name, why = find_other_node_with_data(ctx)
+            local name, why = find_data_node(ctx)
             return false, name and ("SmarterMail serves on %s, but %s comes first in the configuration, so mail and "
                 .. "settings would be copied from the wrong server. Give %s priority=\"1\", or move the service to %s "
                 .. "first"):format(name, primary.name, name, primary.name) or why
@@ -689,23 +689,23 @@ local function make_primary_has_data_check_step(ctx)
 end
 
 -- Returns true if the file on the share is exactly its backup with the paths rewritten.
-local function is_backup_with_rewritten_paths(ctx, node, path)
+local function is_rewrite_backup(ctx, node, path)
     local was = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
     local is = was and edits.preview_rewrite(node, path, {})
     return is and was.sha256_out == is.sha256_in
 end
 
 -- Returns the first file on the share that a copy would replace by an older one; "" if there is none; nil on an error.
-local function find_newer_file_on_share(ctx, node)
+local function find_newer_file(ctx, node)
     local spec = ctx.spec
     local names, why = shared_folder.list_newer_files(node, ctx.service, spec.service_folder, "failoverConfig.xml")
     for _, name in ipairs(names or {}) do
         local path = files.join(node, ctx.service, name)
-        if not is_backup_with_rewritten_paths(ctx, node, path) then
+        if not is_rewrite_backup(ctx, node, path) then
             return path
         end
     end
-    if names and ctx.mail and not are_folders_same_or_nested(node, spec.mail_folder, ctx.share) then
+    if names and ctx.mail and not do_folders_overlap(node, spec.mail_folder, ctx.share) then
         names, why = shared_folder.list_newer_files(node, ctx.share, spec.mail_folder, "Service")
         return names and (names[1] and files.join(node, ctx.share, names[1]) or ""), why
     end
@@ -714,7 +714,7 @@ end
 
 -- Checks that the share has no foreign or newer data. SmarterMail may use the share although its settings don't show
 -- that, and a copy would then replace live files by stale ones.
-local function check_share_has_no_live_data(ctx, node)
+local function check_share_unused(ctx, node)
     local used, why = uses_share(ctx)
     if used ~= false then
         return used, why
@@ -724,13 +724,13 @@ local function check_share_has_no_live_data(ctx, node)
     local settings, unread = smartermail_files.list_system_files(node, ctx.service)
     local are_ours = settings and not settings[1]
     if are_ours == false then
-        are_ours, unread = shared_folder.has_earlier_copy_manifest(node, ctx.service)
+        are_ours, unread = shared_folder.has_manifest(node, ctx.service)
     end
     if not are_ours then
         return are_ours, are_ours == nil and unread
             or ("Baton did not copy %s to the share. " .. advice):format(settings[1], "that folder")
     end
-    local newer, read_error = find_newer_file_on_share(ctx, node)
+    local newer, read_error = find_newer_file(ctx, node)
     if newer ~= "" then
         return newer and false, newer and ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
             or read_error
@@ -738,20 +738,21 @@ local function check_share_has_no_live_data(ctx, node)
     return true, "no file on the share is newer"
 end
 
-local function make_newer_data_check_step(ctx)
-    local function check_no_live_data_on_share(node)
-        return check_share_has_no_live_data(ctx, node)
+local function make_newer_data_step(ctx)
+    local function check_share(node)
+        return check_share_unused(ctx, node)
     end
     return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
-        status = check_no_live_data_on_share, run = check_no_live_data_on_share,
+        status = check_share, run = check_share,
         plan = function(node)
-            return { select(2, check_no_live_data_on_share(node)) }
+            return { select(2, check_share(node)) }
         end }
 end
 
 -- ---- The share -----------------------------------------------------------------------------------
 
-local function make_share_lock_and_write_test_step(ctx)
+-- Returns the step that locks the share, and tests that each node can write to it.
+local function make_lock_step(ctx)
     return step {
         name = "share", title = ctx.share .. " can be written", on = "each", deadline = 60,
         plan = function(node)
@@ -759,14 +760,14 @@ local function make_share_lock_and_write_test_step(ctx)
         end,
         status = function(node, claimed)
             if not claimed then
-                local _, who, others = shared_folder.is_locked_by_us(node, ctx.share)
+                local _, who, others = shared_folder.holds_lock(node, ctx.share)
                 if others then
                     return false, who
                 end
                 local used, why = uses_share(ctx)
                 return used, used == false and "not checked yet" or why
             end
-            return shared_folder.is_locked_by_us(node, ctx.share)
+            return shared_folder.holds_lock(node, ctx.share)
         end,
         run = function(node, claimed)
             if claimed then -- an earlier run locked the share, and the lock file is missing now
@@ -785,12 +786,12 @@ local function make_share_lock_and_write_test_step(ctx)
     }
 end
 
-local function make_create_shared_folder_step(ctx)
+local function make_folder_step(ctx)
     local spec, service = ctx.spec, ctx.service
     return step {
         name = "service-folder", title = "the shared Service folder", on = "primary", deadline = 120,
         status = function(node)
-            return shared_folder.exists_with_same_owner(node, service, spec.service_folder)
+            return shared_folder.has_same_owner(node, service, spec.service_folder)
         end,
         plan = function(node)
             local lines = { ("%s: %s is created"):format(node.name, service) }
@@ -804,21 +805,21 @@ local function make_create_shared_folder_step(ctx)
             return lines
         end,
         run = function(node)
-            local done, why = run_on_verified_share(ctx, node, function()
+            local done, why = run_copy(ctx, node, function()
                 return shared_folder.create_directory(node, service, { like = spec.service_folder, grant = spec.grant })
             end)
             return done, why or "made"
         end,
         undo = function(node)
-            return shared_folder.remove_if_empty(node, service)
+            return shared_folder.remove_empty_directory(node, service)
         end,
     }
 end
 
 -- ---- Copies --------------------------------------------------------------------------------------
 
-local function make_system_files_copy_step(ctx)
-    local copy = make_system_files_copy_spec(ctx)
+local function make_system_copy_step(ctx)
+    local copy = define_system_copy(ctx)
     return step {
         name = "system-files", title = "copy the system files to the share", on = "primary",
         deadline = ctx.spec.copy_deadline + 60,
@@ -829,10 +830,10 @@ local function make_system_files_copy_step(ctx)
             return { copies.get_backend(node).describe_copy(node, copy) }
         end,
         run = function(node)
-            return copy_to_share_unless_in_use(ctx, node, copy)
+            return copy_to_share(ctx, node, copy)
         end,
         undo = function(node)
-            return copies.remove_state_on_both_sides(node, copy, ctx.share)
+            return copies.remove_state(node, copy, ctx.share)
         end,
     }
 end
@@ -841,9 +842,9 @@ end
 -- switched to the share, as mail may have arrived. Earlier copies shorten the downtime, and reveal errors before it.
 local function make_mail_copy_step(ctx, name, title)
     local spec, share, first, last = ctx.spec, ctx.share, name == "mail-first", name == "mail-final"
-    local copy = make_mail_copy_spec(ctx, { last = last })
-    local function check_mail_and_share_overlap(node)
-        local how = are_folders_same_or_nested(node, spec.mail_folder, share)
+    local copy = define_mail_copy(ctx, { last = last })
+    local function check_overlap(node)
+        local how = do_folders_overlap(node, spec.mail_folder, share)
         if how == "nested" then
             return how, ("mail_folder, %s, and the share, %s, overlap: correct one of them")
                 :format(spec.mail_folder, share)
@@ -853,7 +854,7 @@ local function make_mail_copy_step(ctx, name, title)
     return step {
         name = name, title = title, on = "primary", deadline = spec.copy_deadline + 120,
         status = function(node, copied)
-            local how, why = check_mail_and_share_overlap(node)
+            local how, why = check_overlap(node)
             if how then
                 return how == "same" or nil, why
             elseif copied and not last and (first or resource.is_running(spec.mail, node) ~= true) then
@@ -864,7 +865,7 @@ local function make_mail_copy_step(ctx, name, title)
             return uses_share(ctx)
         end,
         plan = function(node)
-            local how, why = check_mail_and_share_overlap(node)
+            local how, why = check_overlap(node)
             if how then
                 error(why, 0)
             end
@@ -877,12 +878,12 @@ local function make_mail_copy_step(ctx, name, title)
         end,
         run = function(node)
             local began = now()
-            local done, why = copy_to_share_unless_in_use(ctx, node, copy)
+            local done, why = copy_to_share(ctx, node, copy)
             ctx.copied_in = now() - began
             return done, why, done and "copied" or nil
         end,
         undo = first and function(node)
-            return copies.remove_state_on_both_sides(node, copy, ctx.share)
+            return copies.remove_state(node, copy, ctx.share)
         end or nil,
     }
 end
@@ -900,11 +901,11 @@ local function find_uncopied_paths(ctx, node)
     -- Once SmarterMail uses the share, a remaining local path is new, and no copy will move its data.
     local rules = shared and smartermail_files.make_path_rules { old_paths = {}, local_paths = ctx.spec.local_paths }
         or ctx.rules
-    local done, failed = for_each_system_file(node, shared and ctx.service or ctx.spec.service_folder, function(path)
+    local done, failed = visit_system_files(node, shared and ctx.service or ctx.spec.service_folder, function(path)
         local counts, wrong = edits.preview_rewrite(node, path, rules)
         local own, read_error = nil, nil
         if counts then
-            own, read_error = smartermail_files.filter_local_disk_paths(node, counts.drives, ctx.spec.service_folder)
+            own, read_error = smartermail_files.filter_local_paths(node, counts.drives, ctx.spec.service_folder)
         end
         -- not copied: the share has its own Service folder
         local left_out = files.join(node, ctx.spec.mail_folder, "Service")
@@ -920,10 +921,10 @@ local function find_uncopied_paths(ctx, node)
         return own and true, wrong or read_error
     end)
     for _, old in ipairs(done and not shared and ctx.spec.old_paths or {}) do
-        local same = are_folders_same_or_nested(node, old, ctx.spec.mail_folder) == "same"
+        local same = do_folders_overlap(node, old, ctx.spec.mail_folder) == "same"
         local name, read_error = "", nil
         if not same then
-            name, read_error = shared_folder.find_first_missing_file(node, ctx.share, old)
+            name, read_error = shared_folder.find_missing_file(node, ctx.share, old)
         end
         if not name then
             return nil, read_error
@@ -937,7 +938,7 @@ end
 
 -- Returns a step that changes nothing, and fails if a path leads to a folder that is not copied. Mail that stays on one
 -- server's local disk would be unavailable whenever that server is down.
-local function make_uncopied_paths_check_step(ctx, name, title)
+local function make_uncopied_paths_step(ctx, name, title)
     return step {
         name = name, title = title, on = "primary", deadline = 7200,
         status = function(node)
@@ -961,21 +962,21 @@ local function make_uncopied_paths_check_step(ctx, name, title)
             end
             local folder = ctx.in_use and ctx.share or ctx.spec.mail_folder
             return false, ("%s: %s"):format(table.concat(paths, ", "),
-                smartermail_files.format_local_path_advice(paths, folder))
+                smartermail_files.format_path_advice(paths, folder))
         end,
     }
 end
 
-local function make_path_rewrite_step(ctx)
+local function make_rewrite_step(ctx)
     local service = ctx.service
     return step {
         name = "paths", title = "rewrite old paths in the shared system files", on = "primary", deadline = 7200,
         status = function(node)
-            local ok, why = share_has_system_files(ctx, node)
+            local ok, why = has_system_files(ctx, node)
             if not ok then
                 return ok, why
             end
-            local lines, failed = list_files_with_old_paths(ctx, node, service)
+            local lines, failed = list_unrewritten_files(ctx, node, service)
             if not lines then
                 return nil, failed
             end
@@ -983,8 +984,7 @@ local function make_path_rewrite_step(ctx)
         end,
         plan = function(node)
             -- For a dry run before the copy, scan the local system files instead of those on the share.
-            local lines, why = list_files_with_old_paths(ctx, node,
-                uses_share(ctx) and service or ctx.spec.service_folder)
+            local lines, why = list_unrewritten_files(ctx, node, uses_share(ctx) and service or ctx.spec.service_folder)
             if not lines then
                 error(why, 0)
             end
@@ -992,8 +992,8 @@ local function make_path_rewrite_step(ctx)
         end,
         run = function(node)
             local count, changed = 0, 0
-            local done, why = run_on_verified_share(ctx, node, function()
-                return for_each_system_file(node, service, function(path)
+            local done, why = run_copy(ctx, node, function()
+                return visit_system_files(node, service, function(path)
                     local counts, failed = edits.rewrite_paths(node, path, ctx.rules)
                     if counts and counts.replaced > 0 then
                         count, changed = count + counts.replaced, changed + 1
@@ -1007,18 +1007,18 @@ local function make_path_rewrite_step(ctx)
 end
 
 -- Returns a step of `baton migrate --clean` that removes .baton-replaced in a folder.
-local function make_backup_cleanup_step(name, folder)
+local function make_cleanup_step(name, folder)
     return step {
         name = name, title = "replaced files in " .. folder, on = "primary", deadline = 86400,
         status = function(node)
-            local words, why = copies.get_backend(node).measure_backups_of_replaced_files(node, folder)
+            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
             if not words then
                 return nil, why
             end
             return words == "", words == "" and "no replaced files" or words
         end,
         plan = function(node)
-            local words, why = copies.get_backend(node).measure_backups_of_replaced_files(node, folder)
+            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
             return { ("%s: %s: removed: %s"):format(node.name, folder, words or why) }
         end,
         run = function(node)
@@ -1031,9 +1031,9 @@ end
 
 -- Returns false and the reason if the administrator has to change the JSON failover settings of a node. If
 -- `trust_unreadable` is true, settings that Baton can't interpret count as correct.
-local function check_json_enables_failover(ctx, trust_unreadable)
+local function check_failover_json(ctx, trust_unreadable)
     for _, node in ipairs(group.nodes) do
-        local found, why = read_json_failover_settings(ctx, node ~= ctx.primary and node or nil)
+        local found, why = read_failover_json(ctx, node ~= ctx.primary and node or nil)
         if not found then
             return found == false or nil, why or "Baton writes failoverConfig.xml"
         elseif found.lines and found.lines[1] then
@@ -1047,48 +1047,47 @@ end
 
 -- Returns the step that warns about JSON settings. It comes before the downtime, so that the administrator can first
 -- find out how to turn failover on.
-local function make_json_config_warning_step(ctx)
+local function make_json_warning(ctx)
     return step {
         name = "json-settings", title = "find out how to turn failover on", question = true, deadline = 120,
         instructions = "This SmarterMail has JSON settings. The format of its failover settings is not documented, so "
             .. "Baton does not write them.\nYou will be asked to turn failover on by hand, while SmarterMail is "
             .. "stopped. Find out how in SmarterTools' guide for your version, and go on only then.",
-        status = function() return check_json_enables_failover(ctx) end,
+        status = function() return check_failover_json(ctx) end,
     }
 end
 
-local function make_enable_failover_prompt(ctx)
+local function make_failover_prompt(ctx)
     return step {
         name = "failover-by-hand", title = "failover is turned on", question = true, deadline = 120,
         instructions = ("On each server, turn failover on as SmarterTools' guide for your version says. The system "
             .. "files are in %s, and the clients' address is %s.\n"
             .. "Do not start SmarterMail: it stays stopped until you go on.")
             :format(ctx.service, ctx.address or "the floating address"),
-        status = function() return check_json_enables_failover(ctx) end,
+        status = function() return check_failover_json(ctx) end,
     }
 end
 
 -- Returns a reason not to start the service while the JSON failover settings are unchanged: it would write new mail to
 -- the local disk, which is no longer copied.
-local function veto_start_until_share_used(ctx)
-    local found = not ctx.is_switch_checked and read_json_failover_settings(ctx)
-    if found ~= false and not (found or {}).uses_share and is_switched_to_share(ctx) ~= false
-        and not ctx.is_unswitched then
+local function veto_early_start(ctx)
+    local found = not ctx.is_switch_checked and read_failover_json(ctx)
+    if found ~= false and not (found or {}).uses_share and is_switched(ctx) ~= false and not ctx.is_unswitched then
         return "SmarterMail stays STOPPED until you have turned failover on, and run this again"
     end
 end
 
 -- Returns a reason not to start the service after a failed undo: the local disk may have only part of the share's data.
-local function veto_start_after_failed_undo(ctx)
-    local found = read_json_failover_settings(ctx)
-    if found and found.lines and not found.uses_share and is_switched_to_share(ctx) ~= false then
+local function veto_stale_start(ctx)
+    local found = read_failover_json(ctx)
+    if found and found.lines and not found.uses_share and is_switched(ctx) ~= false then
         return "SmarterMail is not started: failover is off, and the share may have newer data"
     end
 end
 
 -- Checks that the service is stopped: a process started before the settings were changed would use the local disk.
-local function check_service_stopped_after_copy(ctx, node)
-    local copied, why = shared_folder.has_earlier_copy_manifest(node, ctx.service)
+local function check_still_stopped(ctx, node)
+    local copied, why = shared_folder.has_manifest(node, ctx.service)
     if not copied then
         return copied == false or nil, why
     end
@@ -1100,25 +1099,24 @@ local function check_service_stopped_after_copy(ctx, node)
     return runs == false or nil, read_error or "SmarterMail is stopped"
 end
 
-local function make_no_late_writes_check_step(ctx)
+local function make_late_writes_step(ctx)
     return step {
         name = "failover-checked", title = "all data of the old disk is on the share", on = "primary", deadline = 900,
         status = function(_, checked)
-            ctx.is_switch_checked = checked == "checked" or read_json_failover_settings(ctx) == false
+            ctx.is_switch_checked = checked == "checked" or read_failover_json(ctx) == false
             return ctx.is_switch_checked, "the old disk needs no further check"
         end,
         plan = function() return { "this step changes nothing" } end,
         run = function(node)
-            local done, why = check_json_enables_failover(ctx, true)
+            local done, why = check_failover_json(ctx, true)
             if done then
-                done, why = check_service_stopped_after_copy(ctx, node)
+                done, why = check_still_stopped(ctx, node)
             end
             if done and ctx.mail and was_mail_copied(ctx) then
-                done, why = copies.get_backend(node).is_source_unchanged(node,
-                    make_mail_copy_spec(ctx, { last = true }))
+                done, why = copies.get_backend(node).is_source_unchanged(node, define_mail_copy(ctx, { last = true }))
                 why = done ~= false and why or ("SmarterMail has written to %s since the last copy (%s). To copy that "
                     .. "too, %sdelete %s and run this again"):format(ctx.spec.mail_folder, why,
-                    (read_json_failover_settings(ctx) or {}).lines and "turn failover off, " or "",
+                    (read_failover_json(ctx) or {}).lines and "turn failover off, " or "",
                     files.join(node, ctx.service, shared_folder.IN_USE))
             end
             ctx.is_switch_checked = done
@@ -1127,7 +1125,7 @@ local function make_no_late_writes_check_step(ctx)
     }
 end
 
-local function make_downtime_prompt_step(ctx)
+local function make_downtime_prompt(ctx)
     return setup.make_manual_step {
         name = "downtime", title = "the downtime begins",
         instructions = ("From the next step on, nobody can send or read mail until SmarterMail runs on %s again. That "
@@ -1136,7 +1134,7 @@ local function make_downtime_prompt_step(ctx)
     }
 end
 
-local function make_licence_activation_step(ctx, node, verb, after)
+local function make_licence_step(ctx, node, verb, after)
     return setup.make_manual_step {
         name = "licence-" .. (node == ctx.primary and "primary" or "standby"), title = "the licence on " .. node.name,
         instructions = ("Sign in to SmarterMail's web interface on %s as the system administrator, and %s the "
@@ -1145,7 +1143,7 @@ local function make_licence_activation_step(ctx, node, verb, after)
     }
 end
 
-local function make_manual_path_review_step(ctx)
+local function make_path_review(ctx)
     local standby = ctx.standby
     return setup.make_manual_step {
         name = "paths-seen", title = "the paths on " .. standby.name,
@@ -1160,12 +1158,12 @@ local function make_manual_path_review_step(ctx)
             if not runs then
                 return runs, why
             end
-            return share_has_system_files(ctx, standby)
+            return has_system_files(ctx, standby)
         end,
     }
 end
 
-local function make_mail_queue_review_step(ctx)
+local function make_queue_review(ctx)
     local share, primary = ctx.share, ctx.primary
     return setup.make_manual_step {
         name = "queue-seen", title = "review old queued mail on the share", after = "mail-first",
@@ -1173,24 +1171,24 @@ local function make_mail_queue_review_step(ctx)
             .. "possibly for the second time.\nLook through that folder, and remove the mail that was already sent.")
             :format(files.join(primary, share, QUEUE)),
         status = function()
-            return shared_folder.has_no_old_queued_mail(primary, share, QUEUE)
+            return shared_folder.is_queue_drained(primary, share, QUEUE)
         end,
     }
 end
 
-local function make_manual_port_binding_step(ctx)
+local function make_ports_step(ctx)
     local address, primary = ctx.address, ctx.primary
     return setup.make_manual_step {
         name = "bindings", title = "the ports on " .. primary.name,
         instructions = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and "
             .. "none to any other address."):format(address or "the floating address"),
         status = address and function()
-            return bindings.ports_use_only_floating_ip(primary, ctx.spec.ports)
+            return bindings.check_ports(primary, ctx.spec.ports)
         end or nil,
     }
 end
 
-local function make_manual_iis_binding_step(ctx)
+local function make_iis_step(ctx)
     local address = ctx.address
     return setup.make_manual_step {
         name = "iis", title = "the IIS bindings",
@@ -1198,7 +1196,7 @@ local function make_manual_iis_binding_step(ctx)
             :format(address or "the floating address"),
         status = address and function()
             for _, node in ipairs(group.nodes) do
-                local ok, detail = bindings.sites_use_only_floating_ip(node)
+                local ok, detail = bindings.check_sites(node)
                 if not ok then
                     return ok, ("%s: %s"):format(node.name, detail)
                 end
@@ -1211,23 +1209,23 @@ end
 -- ---- The lists of steps --------------------------------------------------------------------------
 
 -- Appends the final steps: the service is started on the standby, to activate its licence, and then on the primary.
-local function append_start_and_licence_steps(ctx, add_start_and_stop_lists, list)
+local function append_final_steps(ctx, add_resources, list)
     local primary, standby = ctx.primary, ctx.standby
     local more = {
-        setup.make_start_step(add_start_and_stop_lists { name = "start-standby",
+        setup.make_start_step(add_resources { name = "start-standby",
             title = "SmarterMail on " .. standby.name,
             node = standby, unless = function() return is_running_from_share(ctx) end, back = primary }),
-        make_manual_path_review_step(ctx),
-        make_licence_activation_step(ctx, standby, "activate", "paths-seen"),
-        setup.make_stop_step(add_start_and_stop_lists { name = "stop-standby", title = "SmarterMail stopped again",
+        make_path_review(ctx),
+        make_licence_step(ctx, standby, "activate", "paths-seen"),
+        setup.make_stop_step(add_resources { name = "stop-standby", title = "SmarterMail stopped again",
             on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true }),
-        setup.make_start_step(add_start_and_stop_lists { name = "start-primary",
+        setup.make_start_step(add_resources { name = "start-primary",
             title = "SmarterMail on " .. primary.name,
             node = primary, after = "start-standby", uninterruptible = true,
-            start_veto = function() return veto_start_after_failed_undo(ctx) end }),
-        make_licence_activation_step(ctx, primary, "re-activate", "start-primary"),
-        make_manual_port_binding_step(ctx),
-        ctx.spec.web and make_manual_iis_binding_step(ctx) or nil,
+            start_veto = function() return veto_stale_start(ctx) end }),
+        make_licence_step(ctx, primary, "re-activate", "start-primary"),
+        make_ports_step(ctx),
+        ctx.spec.web and make_iis_step(ctx) or nil,
     }
     return table.move(more, 1, #more, #list + 1, list)
 end
@@ -1240,12 +1238,12 @@ function smartermail_setup.steps(spec)
     if not group.share or not standby then
         return {}
     end
-    spec.stop, spec.deadline = setup.sort_into_stop_order(spec.start), 0
+    spec.stop, spec.deadline = setup.sort_for_stop(spec.start), 0
     for _, r in ipairs(spec.start) do
         spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
             r.stop_timeout or resource.DEFAULT_TIMEOUT)
     end
-    local function new_state_shared_by_setup_steps(mail)
+    local function new_context(mail)
         return {
             failover_file = smartermail_files.failover_xml_path(primary, spec),
             spec = spec, share = group.share, service = smartermail_files.shared_service_path(primary), mail = mail,
@@ -1253,60 +1251,60 @@ function smartermail_setup.steps(spec)
             address = bindings.format_floating_ips(),
         }
     end
-    local function add_start_and_stop_lists(fields)
+    local function add_resources(fields)
         fields.start, fields.stop, fields.deadline = spec.start, spec.stop, spec.deadline
         return fields
     end
     local function make_stop_step(ctx, name, on)
-        return setup.make_stop_step(add_start_and_stop_lists { name = name, title = "SmarterMail stopped", on = on,
+        return setup.make_stop_step(add_resources { name = name, title = "SmarterMail stopped", on = on,
             undo_until = on ~= "standbys" and "start-primary" or nil,
             unless = function() return uses_share(ctx) end,
-            start_veto = function() return veto_start_until_share_used(ctx) end })
+            start_veto = function() return veto_early_start(ctx) end })
     end
-    local all, settings = new_state_shared_by_setup_steps(true), new_state_shared_by_setup_steps(false)
+    local all, settings = new_context(true), new_context(false)
     return {
-        init = append_start_and_licence_steps(settings, add_start_and_stop_lists, {
-            make_primary_has_data_check_step(settings),
-            make_newer_data_check_step(settings),
-            make_json_config_warning_step(settings),
-            make_share_lock_and_write_test_step(settings),
-            make_create_shared_folder_step(settings),
+        init = append_final_steps(settings, add_resources, {
+            make_primary_data_step(settings),
+            make_newer_data_step(settings),
+            make_json_warning(settings),
+            make_lock_step(settings),
+            make_folder_step(settings),
             make_stop_step(settings, "stop", "each"),
-            make_system_files_copy_step(settings),
-            make_standby_failover_xml_step(settings),
-            make_switch_to_share_step(settings),
-            make_mark_share_in_use_step(settings),
-            make_enable_failover_prompt(settings),
-            make_no_late_writes_check_step(settings),
+            make_system_copy_step(settings),
+            make_standby_step(settings),
+            make_switch_step(settings),
+            make_marker_step(settings),
+            make_failover_prompt(settings),
+            make_late_writes_step(settings),
         }),
-        migrate = append_start_and_licence_steps(all, add_start_and_stop_lists, {
-            make_primary_has_data_check_step(all),
-            make_newer_data_check_step(all),
-            make_json_config_warning_step(all),
-            make_uncopied_paths_check_step(all, "other-disks", "all mail is in the copied folders"),
-            make_share_lock_and_write_test_step(all),
-            make_create_shared_folder_step(all),
+        migrate = append_final_steps(all, add_resources, {
+            make_primary_data_step(all),
+            make_newer_data_step(all),
+            make_json_warning(all),
+            make_uncopied_paths_step(all, "other-disks", "all mail is in the copied folders"),
+            make_lock_step(all),
+            make_folder_step(all),
             make_stop_step(all, "stop-standbys", "standbys"),
             make_mail_copy_step(all, "mail-first", "copy the mail to the share while the service runs"),
-            make_mail_queue_review_step(all),
+            make_queue_review(all),
             make_mail_copy_step(all, "mail-second", "copy the mail that arrived meanwhile"),
-            make_downtime_prompt_step(all),
+            make_downtime_prompt(all),
             make_stop_step(all, "stop-primary", "primary"),
             make_mail_copy_step(all, "mail-final", "copy the rest of the mail, and check all files"),
-            make_system_files_copy_step(all),
-            make_path_rewrite_step(all),
-            make_uncopied_paths_check_step(all, "own-disks", "all SmarterMail data paths are on the share"),
-            make_standby_failover_xml_step(all),
-            make_switch_to_share_step(all),
-            make_mark_share_in_use_step(all),
-            make_enable_failover_prompt(all),
-            make_no_late_writes_check_step(all),
+            make_system_copy_step(all),
+            make_rewrite_step(all),
+            make_uncopied_paths_step(all, "own-disks", "all SmarterMail data paths are on the share"),
+            make_standby_step(all),
+            make_switch_step(all),
+            make_marker_step(all),
+            make_failover_prompt(all),
+            make_late_writes_step(all),
         }),
         clean = {
-            make_backup_cleanup_step("share", all.share),
-            make_backup_cleanup_step("settings", all.service),
-            make_backup_cleanup_step("old-mail", spec.mail_folder),
-            make_backup_cleanup_step("old-settings", spec.service_folder),
+            make_cleanup_step("share", all.share),
+            make_cleanup_step("settings", all.service),
+            make_cleanup_step("old-mail", spec.mail_folder),
+            make_cleanup_step("old-settings", spec.service_folder),
         },
     }
 end

@@ -42,7 +42,7 @@ local function format_yes_no(wanted)
     return wanted and "yes" or "no"
 end
 
-local function format_each_item(list, format)
+local function format_items(list, format)
     local words = {}
     for i, word in ipairs(list) do
         words[i] = format:format(word)
@@ -50,13 +50,12 @@ local function format_each_item(list, format)
     return words
 end
 
-local function make_copy_script_and_args(copy)
+local function make_copy_command(copy)
     local from, to, skip = normalize_path(copy.from), normalize_path(copy.to), { table.unpack(SYSTEM) }
     table.move(copy.skip or {}, 1, #(copy.skip or {}), #skip + 1, skip)
-    local at_top = { to_robocopy_path(from), to_robocopy_path(to),
-        table.unpack(format_each_item(copy.only or {}, "*.%s")) }
+    local at_top = { to_robocopy_path(from), to_robocopy_path(to), table.unpack(format_items(copy.only or {}, "*.%s")) }
     return COPY, from, to_long_path(from), to, to_long_path(to), format_yes_no(copy.back), format_yes_no(copy.last),
-        table.concat(skip, "|"), table.concat(format_each_item(copy.only or {}, ".%s"), "|"), table.concat(at_top, "|"),
+        table.concat(skip, "|"), table.concat(format_items(copy.only or {}, ".%s"), "|"), table.concat(at_top, "|"),
         SWITCHES
 end
 
@@ -67,7 +66,7 @@ end
 
 function windows_copies.run(node, copy)
     local result = powershell.run(node, { timeout = copy.timeout, progress = "robocopy", output_max = OUTPUT_MAX },
-        make_copy_script_and_args(copy))
+        make_copy_command(copy))
     if not result.ok then
         return remote.to_outcome(result, ""), remote.format_error(result)
     end
@@ -80,7 +79,7 @@ end
 local CHANGED = script_file "windows_copies/changed.ps1"
 
 function windows_copies.is_source_unchanged(node, copy)
-    local _, from, long_from, to, _, _, _, skip, endings = make_copy_script_and_args(copy)
+    local _, from, long_from, to, _, _, _, skip, endings = make_copy_command(copy)
     local result = powershell.run(node, { timeout = 600 }, CHANGED, from, long_from, copy.back and from or to, skip,
         endings)
     return remote.to_yes_no(result, { [3] = true },
@@ -99,13 +98,14 @@ end
 
 local REPLACED = script_file "windows_copies/replaced.ps1"
 
-local function measure_or_remove_backups(node, folder, is_removed, timeout)
+-- Measures the backups of replaced files, or removes them if `is_removed`.
+local function process_replaced_files(node, folder, is_removed, timeout)
     local path = normalize_path(folder) .. "\\.baton-replaced"
     return powershell.run(node, { timeout = timeout }, REPLACED, path, to_long_path(path), format_yes_no(is_removed))
 end
 
-function windows_copies.measure_backups_of_replaced_files(node, folder)
-    local result = measure_or_remove_backups(node, folder, false, 600)
+function windows_copies.measure_replaced_files(node, folder)
+    local result = process_replaced_files(node, folder, false, 600)
     if result.failed and result.code == 3 then
         return ""
     end
@@ -113,7 +113,7 @@ function windows_copies.measure_backups_of_replaced_files(node, folder)
 end
 
 function windows_copies.remove_replaced_files(node, folder)
-    local result = measure_or_remove_backups(node, folder, true, 86400)
+    local result = process_replaced_files(node, folder, true, 86400)
     return remote.to_outcome(result, "remove " .. normalize_path(folder) .. "\\.baton-replaced")
 end
 

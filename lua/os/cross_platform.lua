@@ -20,7 +20,7 @@ function cross_platform.run(node, timeout, linux, windows, ...)
 end
 
 --- Returns true if a script has exited with 3, the code with which Baton's scripts answer "no".
-function cross_platform.exit_code_means_no(result)
+function cross_platform.is_answer_no(result)
     return result.failed and result.code == 3
 end
 

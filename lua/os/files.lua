@@ -29,7 +29,7 @@ local is_windows = remote.is_windows
 
 --- Returns the number of bytes of a file that one request reads or writes. On Windows their base64 must fit into the
 --- request's output (1 MiB). About five copies of a chunk are in memory at once, and a policy may use only 4 MiB.
-function files.get_transfer_chunk_size(node)
+function files.get_chunk_size(node)
     return (is_windows(node) and 192 or 256) * 1024
 end
 
@@ -57,15 +57,15 @@ function files.normalize_path(node, path)
     return (path:gsub("/+", "/"):gsub("/$", ""))
 end
 
-local function request_file_chunk(node, path, at)
+local function request_chunk(node, path, at)
     local fields = { timeout = 120, output_max = OUT_MAX }
     if is_windows(node) then
         fields.confidential = true
-        local result = powershell.run(node, fields, WIN_READ, path, at, files.get_transfer_chunk_size(node))
+        local result = powershell.run(node, fields, WIN_READ, path, at, files.get_chunk_size(node))
         local size, bytes = result.out:match "^%s*(%d+)%s*(%S*)"
         return result, size and from_base64(bytes), tonumber(size)
     end
-    fields.command = remote.shell_as_owner(READ, path, at // 65536, files.get_transfer_chunk_size(node) // 65536)
+    fields.command = remote.shell_as_owner(READ, path, at // 65536, files.get_chunk_size(node) // 65536)
     local result = node:exec(fields)
     local size, first = result.out:match "^(%d+)\n()"
     return result, size and result.out:sub(first), tonumber(size)
@@ -79,8 +79,8 @@ end
 ---@return integer|string size  the size of the whole file, or the error message
 ---@return boolean? missing  true if the file does not exist
 function files.read_chunk(node, path, at)
-    local result, piece, size = request_file_chunk(node, path, at)
-    if cross_platform.exit_code_means_no(result) then
+    local result, piece, size = request_chunk(node, path, at)
+    if cross_platform.is_answer_no(result) then
         return nil, ("%s: %s does not exist"):format(node.name, path), true
     elseif not result.ok or not size then
         return nil, files.format_error(node, path, result)
@@ -120,7 +120,7 @@ end
 function files.list(node, folder)
     local result = is_windows(node) and powershell.run(node, { timeout = 60, output_max = OUT_MAX }, WIN_LIST, folder)
         or node:exec { command = remote.shell_as_owner(LIST, folder), timeout = 60, output_max = OUT_MAX }
-    if not result.ok and not cross_platform.exit_code_means_no(result) then
+    if not result.ok and not cross_platform.is_answer_no(result) then
         return nil, files.format_error(node, folder, result)
     elseif result.truncated then
         return nil, ("%s: %s holds too many files"):format(node.name, folder)

@@ -13,7 +13,7 @@ local SIZE_MAX = 96 * 1024  -- STOP_LIST_MAX
 local STOP_TIMEOUT = 60     -- seconds for a resource's stop, as in a failover
 local SHARED_ARGUMENT_MIN = 200 -- bytes; a longer argument is a script, and is stored once in a shell variable
 
-local function require_commands_without_lua(r)
+local function require_plain_commands(r)
     local problem = r.parse and "its status command needs the Lua function `parse`"
     for _, verb in ipairs { "stop", "kill", "status" } do
         local command = r[verb]
@@ -84,7 +84,7 @@ function stop_list.format_guardian_script(list, shares, listeners)
         for i = #list, 1, -1 do
             local r = list[i]
             if r.exclusive and rank == (r.address and 1 or r.stops_first and 2 or 3) then
-                require_commands_without_lua(r)
+                require_plain_commands(r)
                 header[#header + 1] = ("#%s %s\n"):format(r.disk and "disk" or "resource", (r.sim_name:gsub("%c", " ")))
                 if r.stop.op then
                     header[#header + 1] = ("#address %s %s\n"):format(r.stop.address, r.stop.interface)

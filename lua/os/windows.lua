@@ -48,15 +48,15 @@ local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows_address/status.ps1"
 ---@return Resource
 function windows.address(entry)
     local sim_name = #group.addresses > 1 and "address:" .. entry.ip or "address"
-    local function make_ip_address_request(script, verb)
+    local function make_address_request(script, verb)
         local request = powershell.request(script, entry.ip, entry.interface, entry.cidr:match "%d+$")
         request.effect = verb and sim_name .. "." .. verb
         return request
     end
     return resource.new {
         kind = "address", name = entry.ip, system = "windows", sim_name = sim_name, address = true,
-        status_is_proof = true, status = make_ip_address_request(ADDRESS_STATUS),
-        start = make_ip_address_request(ADDRESS_START, "add"), stop = make_ip_address_request(ADDRESS_STOP, "delete"),
+        status_is_proof = true, status = make_address_request(ADDRESS_STATUS),
+        start = make_address_request(ADDRESS_START, "add"), stop = make_address_request(ADDRESS_STOP, "delete"),
         checks = { {
             name = "interface", title = "the interface can take the floating address",
             run = function(node)
@@ -80,7 +80,7 @@ local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
 local AUTOSTART = FIND .. script_file "windows_service/autostart.ps1"
 local FACTS = FIND .. script_file "windows_service/facts.ps1"
 
-local function check_service_start_type(node, facts)
+local function check_start_type(node, facts)
     if not facts.start then
         return nil, "can't say: Windows reports no StartMode of a service"
     end
@@ -90,7 +90,7 @@ end
 
 -- Checks the recovery actions of a service. Their types are 1: restart the service; 2: restart the computer; 3: run a
 -- program. Disabling the service prevents only the first.
-local function check_service_recovery_actions(node, facts)
+local function check_recovery_actions(node, facts)
     local actions = facts.recovery or ""
     if actions:find "[23]" then
         return false, ("a recovery action of %s %s, even after Baton has killed the service")
@@ -103,7 +103,7 @@ end
 
 -- Returns the preflight checks for Windows services. Each check covers all services of the group.
 local function make_service_checks(_, list)
-    local function make_check_over_all_services(check_service)
+    local function make_combined_check(check_service)
         return function(node)
             local passed, detail, advice
             for _, r in ipairs(list) do
@@ -127,9 +127,9 @@ local function make_service_checks(_, list)
     end
     return {
         { name = "autostart", title = "the service does not start by itself", timeout = 60,
-            run = make_check_over_all_services(check_service_start_type) },
+            run = make_combined_check(check_start_type) },
         { name = "recovery", title = "no Windows recovery action undoes a stop", timeout = 60,
-            run = make_check_over_all_services(check_service_recovery_actions) },
+            run = make_combined_check(check_recovery_actions) },
     }
 end
 

@@ -12,7 +12,7 @@ local function format_port_state(result)
 end
 
 -- Returns the PowerShell command that opens the port on the server.
-local function format_command_to_open_port(node, port, state)
+local function format_port_advice(node, port, state)
     if state == "no answer" then
         return ("if the server is on: New-NetFirewallRule -DisplayName Baton -Protocol TCP -LocalPort %d"):format(port)
     elseif node.transport ~= "winrm" then
@@ -48,8 +48,7 @@ function windows_login.check_ports(node)
         return true, table.concat(words, ", ")
     end
     return false, table.concat(words, ", "),
-        ("on %s, in an elevated PowerShell: %s"):format(node.name, format_command_to_open_port(node, own[1],
-            states[own[1]]))
+        ("on %s, in an elevated PowerShell: %s"):format(node.name, format_port_advice(node, own[1], states[own[1]]))
 end
 
 local ACCOUNT = script_file "windows/account.ps1"

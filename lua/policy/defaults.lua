@@ -95,7 +95,7 @@ end
 -- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
 local MYSQL_PORT, MYSQL = 3306, script_file "probe/mysql.sh"
 
-local function make_check_command_probe(r, set)
+local function make_command_probe(r, set)
     local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
     if r.check then
         fields.command = remote.as_root { "sh", "-c", r.check }
@@ -111,7 +111,7 @@ local function set_probe_defaults(p, set, on)
     return p
 end
 
-local function make_resource_running_probe(r, set)
+local function make_running_probe(r, set)
     return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
         local state, detail = resource.status(r, node)
         if state == nil or state == "unknown" then
@@ -128,7 +128,7 @@ local function add_resource_probes(list, set)
             own[list.probes.service and "service" .. suffix or "service"] = r.probe or make_port_probe(r)
         end
         local check_name = list.probes.check and "check" .. suffix or "check"
-        own[check_name] = make_check_command_probe(r, set) or own[check_name]
+        own[check_name] = make_command_probe(r, set) or own[check_name]
         list.probes_of[i] = {}
         for name, p in pairs(own) do
             list.probes[name] = set_probe_defaults(p, set, "active")
@@ -145,9 +145,8 @@ local function add_requirement_probes(list, requires, set)
             error("each entry of the table 'requires' must be a named probe or resource: { share = probe.share {} }", 0)
         elseif resource.is_resource(item) then
             local probes = item.probes
-                or { [name] = item.probe or item.port and make_port_probe(item)
-                    or make_resource_running_probe(item, set) }
-            probes[name .. "_check"] = item.check and make_check_command_probe(item, set)
+                or { [name] = item.probe or item.port and make_port_probe(item) or make_running_probe(item, set) }
+            probes[name .. "_check"] = item.check and make_command_probe(item, set)
             for probe_name, p in pairs(probes) do
                 list.probes[probe_name], list.services[probe_name] = set_probe_defaults(p, set, "all"), item
                 table.insert(list.own, probe_name)
@@ -178,7 +177,7 @@ local function add_requirement_probes(list, requires, set)
     end
 end
 
-local function merge_all_requirements(requires, set)
+local function merge_requirements(requires, set)
     local all = { clock = probe.clock { max_skew = set.max_skew, every = set.clock_every,
         timeout = set.status_deadline } }
     if group.share and set.share_every > 0 then
@@ -188,7 +187,7 @@ local function merge_all_requirements(requires, set)
 end
 
 -- Returns a probe of a client-facing port of a requirement or resource, preferably an SMTP probe.
-local function find_client_port_probe(list)
+local function find_client_probe(list)
     local found
     for _, name in ipairs(list.own) do
         local p = list.probes[name]
@@ -201,8 +200,7 @@ end
 
 -- Adds probes of the floating addresses: the service may be healthy while another machine answers for its address.
 local function add_address_probes(list, set)
-    local probes, model, every =
-        list.probes, find_client_port_probe(list), set.share_every > 0 and set.share_every or 10
+    local probes, model, every = list.probes, find_client_probe(list), set.share_every > 0 and set.share_every or 10
     local direct = model and model.via ~= "floating"
     probes.announced = floating_ip.announce_probe { every = (direct or not model) and every or 5 }
     if direct then
@@ -252,12 +250,12 @@ local function concat_lists(...)
     return all
 end
 
-local function is_floating_address_probe(name)
+local function is_address_probe(name)
     return name == "clients" or name == "announced" or name:find "^address%d+$" ~= nil
 end
 
 -- Returns the tolerated probes: those that count against a node only if they have failed, and not on all nodes.
-local function list_probes_ignored_if_all_nodes_fail(list, warn_only)
+local function list_tolerated_probes(list, warn_only)
     local other, tolerated = { uplink = true, [list.login or ""] = true }, {}
     for _, name in ipairs(concat_lists(list.own, list.required, warn_only)) do
         other[name] = true
@@ -269,15 +267,15 @@ local function list_probes_ignored_if_all_nodes_fail(list, warn_only)
 end
 
 -- Returns true if a failure of this noncritical probe may make the active node unhealthy.
-local function can_probe_make_active_unhealthy(list, node, name, added)
-    if list.bars_takeover[name] or is_floating_address_probe(name) and list:lacks_address(node) then
+local function affects_health(list, node, name, added)
+    if list.bars_takeover[name] or is_address_probe(name) and list:lacks_address(node) then
         return false
     end
-    return not (added[name] or name == "clients" or name == "alive") or list:has_probe_ever_passed(name)
+    return not (added[name] or name == "clients" or name == "alive") or list:has_ever_passed(name)
 end
 
 local function make_default_health(list, added, warn_only)
-    local tolerated, login = list_probes_ignored_if_all_nodes_fail(list, warn_only), { list.login }
+    local tolerated, login = list_tolerated_probes(list, warn_only), { list.login }
     local shared = list.shared_requirements
     return function(node)
         local required = {}
@@ -304,14 +302,13 @@ local function make_default_health(list, added, warn_only)
                 local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
                 -- Exec and custom probes need ssh, so they may have no result.
                 local into = remote_probe and spec or spec.tolerated
-                local counts = list:has_probe_ever_passed(name) or not node[name].failed
+                local counts = list:has_ever_passed(name) or not node[name].failed
                 is_watched = is_watched or r.exclusive and remote_probe and counts
                 into[#into + 1] = counts and name or nil
             end
         end
         for _, name in ipairs(tolerated) do
-            spec.tolerated[#spec.tolerated + 1] = can_probe_make_active_unhealthy(list, node, name, added) and name
-                or nil
+            spec.tolerated[#spec.tolerated + 1] = affects_health(list, node, name, added) and name or nil
         end
         -- If no network probe covers the service, the node itself must respond: an unreachable or hung node is not
         -- healthy.
@@ -341,7 +338,7 @@ end
 
 -- Returns a guard that delays a failover until the next status check if the active node's login has just failed.
 -- Without a fence, a stop whose response is lost would leave no node serving.
-local function make_guard_delaying_on_login_error(list, set)
+local function make_login_guard(list, set)
     return function(_, view)
         local active = view.active_node
         if active and active.running and active[list.login].last == "failed" then
@@ -359,11 +356,11 @@ local function add_transition_guards(list, set, transitions)
     local shared, client_path = concat_lists(list.shared_requirements), {}
     for name in pairs(list.probes) do
         shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
-        client_path[#client_path + 1] = is_floating_address_probe(name) and name or nil
+        client_path[#client_path + 1] = is_address_probe(name) and name or nil
     end
     local would_help = guards.move_would_help { shared = shared, own = list.own, client_path = client_path,
         conflict = list.address_conflict }
-    local function would_move_fix_failure(node, view)
+    local function would_move_help(node, view)
         local active_node = view.active_node
         local _, broken = list:find_broken_resource(active_node or node)
         local helps, why = would_help(node, view)
@@ -375,10 +372,10 @@ local function add_transition_guards(list, set, transitions)
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * (list.probes.alive.every or 0) } or nil)
     local conditions = {
-        FailingOver = { would_move_fix_failure, requirements.make_outage_move_guard(list), not_isolated },
-        FailingBack = { requirements.make_outage_move_guard(list), not_isolated } }
+        FailingOver = { would_move_help, requirements.make_outage_guard(list), not_isolated },
+        FailingBack = { requirements.make_outage_guard(list), not_isolated } }
     if list.login and not list.has_fence then
-        table.insert(conditions.FailingOver, make_guard_delaying_on_login_error(list, set))
+        table.insert(conditions.FailingOver, make_login_guard(list, set))
     end
     for _, transition in ipairs(transitions) do
         if type(transition) == "table" and conditions[transition.to] and type(transition.when) == "function" then
@@ -420,7 +417,7 @@ end
 local function add_default_probes(list, spec, set, wanted)
     add_resource_probes(list, set)
     local requires = spec.requires or {}
-    add_requirement_probes(list, wanted and merge_all_requirements(requires, set) or requires, set)
+    add_requirement_probes(list, wanted and merge_requirements(requires, set) or requires, set)
     for _, r in ipairs(list) do
         add_requirement_probes(list, r.requires and r.requires(list) or {}, set)
     end
@@ -466,7 +463,7 @@ local function add_configured_fences(list, spec)
 end
 
 -- Raises an error if no resource moves the configured floating address: the group could never fail over.
-local function require_floating_ip_resource(list)
+local function require_address_resource(list)
     if group.floating and group.interface and not has_address_resource(list) then
         error(("the configuration has the address %s, but the policy does not move it: add address.floating() to"
             .. " its resources"):format(group.floating), 0)
@@ -474,7 +471,7 @@ local function require_floating_ip_resource(list)
 end
 
 -- Raises an error if the policy omits a configured service, which would keep running on the old node unnoticed.
-local function reject_xml_service_missing_from_policy(list)
+local function reject_omitted_services(list)
     local is_service = { unit = true, commands = true, service = true, ocf = true, drbd = true }
     for _, element in ipairs(group.resources) do
         local name = is_service[element.tag] and element.attributes.name
@@ -486,7 +483,7 @@ local function reject_xml_service_missing_from_policy(list)
 end
 
 -- Raises an error if a resource mounts the share: a share must be mounted on every node, a resource on only one.
-local function reject_resource_mounting_share(list)
+local function reject_share_mount(list)
     for _, r in ipairs(list) do
         local mount = r.directory and r.directory .. "/"
         for _, p in pairs(mount and list.probes or {}) do
@@ -523,12 +520,12 @@ function defaults.complete(spec, host)
     local fences = add_configured_fences(list, spec)
     list.warn_only = concat_lists(spec.warn_only or {}, fences.warn_only)
     add_default_probes(list, spec, set, wanted)
-    list.current_stop_list = list:format_guardian_stop_script(list, { list:has_data_writer() and group.share or nil })
+    list.current_stop_list = list:format_guardian_script(list, { list:has_data_writer() and group.share or nil })
     local items = spec.remediation or {}
     if wanted then
-        require_floating_ip_resource(list)
-        reject_xml_service_missing_from_policy(list)
-        reject_resource_mounting_share(list)
+        require_address_resource(list)
+        reject_omitted_services(list)
+        reject_share_mount(list)
         items = add_default_remediation(list, set, spec.remediation)
         spec.health = spec.health or make_default_health(list, tables.merge({}, spec.probes or {}), list.warn_only)
         spec.transitions = add_transition_guards(list, set, spec.transitions or make_default_transitions(set))
@@ -539,7 +536,7 @@ function defaults.complete(spec, host)
         items[i] = type(item) == "function" and item(list) or item
         item = items[i]
         if wanted and type(item) == "table" and type(item.when) == "function" and not item.requirement then
-            item.when = requirements.block_repair_in_outage(list, item.when)
+            item.when = requirements.guard_repair(list, item.when)
         end
     end
     spec.probes = spec.probes or {} -- Reuse this table: error messages cite its source line.
@@ -559,7 +556,7 @@ function defaults.complete(spec, host)
     spec.own = concat_lists(list.own,
         { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
     spec.needed, spec.stateless = list.shared_requirements, not (list:has_data_writer() or list.has_share)
-    local hook_check = node_hooks.make_hook_failure_check(set)
+    local hook_check = node_hooks.make_check(set)
     spec.checks = hook_check and concat_lists(spec.checks or {}, { hook_check }) or spec.checks
     spec.requires, spec.settings, spec.defaults, spec.warn_only = nil, nil, nil, nil
     return list

@@ -14,7 +14,7 @@ local nlb = require "nlb"
 local fence = {}
 
 -- Returns the node's value of a setting, which is a constant, a table by node name, or a function of the node.
-local function resolve_per_node_setting(setting, node, what)
+local function resolve_setting(setting, node, what)
     local value = setting
     if type(setting) == "table" then
         value = setting[node.name]
@@ -28,7 +28,7 @@ local function resolve_per_node_setting(setting, node, what)
 end
 
 -- Returns the simulator's name for a power operation on the node.
-local function format_simulator_power_effect(node, verb)
+local function format_power_effect(node, verb)
     return node.name .. ".power." .. verb
 end
 
@@ -56,10 +56,10 @@ end
 function fence.http(spec)
     local deadline = spec.deadline or 30
 
-    local function send_fence_http_request(node, what, verb, fields)
+    local function send_request(node, what, verb, fields)
         return http {
-            url = resolve_per_node_setting(what.url, node, "URL"), method = what.method or verb,
-            body = what.body and resolve_per_node_setting(what.body, node, "body"), headers = what.headers,
+            url = resolve_setting(what.url, node, "URL"), method = what.method or verb,
+            body = what.body and resolve_setting(what.body, node, "body"), headers = what.headers,
             secret = what.secret,
             expect = what.expect, match = what.match, verify = what.verify, ca_file = what.ca_file,
             timeout = math.min(deadline, 10), effect = fields.effect, query = fields.query,
@@ -71,16 +71,14 @@ function fence.http(spec)
         effect = "power.off",
         deadline = deadline,
         status = spec.off and function(node)
-            local result = send_fence_http_request(node, spec.off, "GET",
-                { query = format_simulator_power_effect(node, "off") })
+            local result = send_request(node, spec.off, "GET", { query = format_power_effect(node, "off") })
             if result.unknown then
                 return nil, "can't get the power status: " .. result.detail
             end
             return result.ok, result.ok and "the API reports the node as off" or result.detail
         end or nil,
         run = function(node)
-            local result = send_fence_http_request(node, spec, "POST",
-                { effect = format_simulator_power_effect(node, "off") })
+            local result = send_request(node, spec, "POST", { effect = format_power_effect(node, "off") })
             return result.ok, result.detail
         end,
     }
@@ -100,7 +98,7 @@ function fence.nlb(spec)
     local deadline = spec.deadline or 20
 
     -- Calls `request` from each other node, and returns the first non-nil result, or nil and all errors.
-    local function send_via_any_other_node(node, request)
+    local function relay_request(node, request)
         local errors = {}
         for _, other in ipairs(group.nodes) do
             if other ~= node then
@@ -120,14 +118,14 @@ function fence.nlb(spec)
         clients_only = true,
         deadline = deadline,
         status = function(node)
-            local started, why, other = send_via_any_other_node(node, nlb.check_remotely)
+            local started, why, other = relay_request(node, nlb.check_remotely)
             if started == nil then
                 return nil, why
             end
             return not started, ("%s, according to %s"):format(why, other.name)
         end,
         run = function(node)
-            local done, why = send_via_any_other_node(node, function(...)
+            local done, why = relay_request(node, function(...)
                 local stopped, complaint = nlb.stop_remotely(...)
                 return stopped or nil, complaint
             end)

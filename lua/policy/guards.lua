@@ -19,7 +19,7 @@ local guards = {
     not_isolated = isolation.not_isolated,
 }
 
-local function validate_duration_argument(value, name, least)
+local function validate_duration(value, name, least)
     if type(value) ~= "number" or value < least then
         error(("%s: expected at least %s seconds, not %s"):format(name, least,
             type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
@@ -29,7 +29,7 @@ local function validate_duration_argument(value, name, least)
 end
 
 -- Returns the arguments as a list. Raises an error for one that is no guard, or is a function that creates guards.
-local function validate_guard_arguments(...)
+local function validate_guards(...)
     local list = { ... }
     for i = 1, select("#", ...) do
         if type(list[i]) ~= "function" then
@@ -45,7 +45,7 @@ local function validate_guard_arguments(...)
     return list
 end
 
-local function format_health_reason_suffix(node)
+local function format_health_reason(node)
     local why = node.health_why
     if why and why ~= "" then
         return ": " .. why
@@ -59,7 +59,7 @@ end
 ---@param s number  seconds; 0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
-    validate_duration_argument(s, "active_unhealthy_for", 0)
+    validate_duration(s, "active_unhealthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -73,7 +73,7 @@ function guards.active_unhealthy_for(s)
         end
         if active_node.healthy == nil then
             return false, ("can't say whether %s is healthy%s"):format(active_node.name,
-                format_health_reason_suffix(active_node))
+                format_health_reason(active_node))
         end
         if active_node.healthy then
             return false, active_node.name .. " owns the group and is healthy"
@@ -81,11 +81,11 @@ function guards.active_unhealthy_for(s)
         local unhealthy = active_node.health_for
         if unhealthy >= s then
             return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy),
-                format_health_reason_suffix(active_node))
+                format_health_reason(active_node))
         end
         return false,
             ("%s unhealthy for %s of %s%s"):format(active_node.name, seconds(unhealthy), seconds(s),
-                format_health_reason_suffix(active_node)),
+                format_health_reason(active_node)),
             s - unhealthy
     end
 end
@@ -96,7 +96,7 @@ end
 ---@param s number  seconds
 ---@return Guard
 function guards.preferred_healthy_for(s)
-    validate_duration_argument(s, "preferred_healthy_for", 0)
+    validate_duration(s, "preferred_healthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -106,10 +106,10 @@ function guards.preferred_healthy_for(s)
             return false, node.name .. " is not preferred over " .. active_node.name
         end
         if node.healthy == nil then
-            return false, ("can't say whether %s is healthy%s"):format(node.name, format_health_reason_suffix(node))
+            return false, ("can't say whether %s is healthy%s"):format(node.name, format_health_reason(node))
         end
         if not node.healthy then
-            return false, ("%s is not healthy%s"):format(node.name, format_health_reason_suffix(node))
+            return false, ("%s is not healthy%s"):format(node.name, format_health_reason(node))
         end
         if node.requested_move == "failback" then
             return true, node.request_reason
@@ -133,7 +133,7 @@ function guards.all_clear()
             return false, "external monitoring has not cleared its alarm to request a failback"
         end
         return node.healthy == true, node.healthy and node.request_reason or ("%s is not healthy%s"):format(node.name,
-            format_health_reason_suffix(node))
+            format_health_reason(node))
     end
 end
 
@@ -141,7 +141,7 @@ end
 ---@param ... Guard
 ---@return Guard
 function guards.all(...)
-    local list = validate_guard_arguments(...)
+    local list = validate_guards(...)
     return function(node, group)
         local all, first, no, again, open = true, nil, nil, 0, false
         for i = 1, #list do
@@ -166,7 +166,7 @@ end
 ---@param ... Guard
 ---@return Guard
 function guards.any(...)
-    local list = validate_guard_arguments(...)
+    local list = validate_guards(...)
     return function(node, group)
         local yes, no, again = {}, {}, nil
         for _, guard in ipairs(list) do
@@ -189,7 +189,7 @@ end
 ---@param guard Guard
 ---@return Guard
 function guards.negate(guard)
-    validate_guard_arguments(guard)
+    validate_guards(guard)
     return function(node, group)
         local holds, why, s = guard(node, group)
         return not holds, why, s
@@ -226,7 +226,7 @@ end
 
 -- Returns whether `now` (local time, seconds since 1970) is inside the time window, and the seconds until that changes.
 -- A window with `to` before `from` spans midnight, and belongs to the day on which it began.
-local function is_within_time_window(now, from, to, days)
+local function is_in_window(now, from, to, days)
     local length = (to - from) % 1440 * 60
     if length == 0 then
         length = 86400
@@ -260,13 +260,13 @@ function guards.within_hours(spec)
     local offset = (spec.utc_offset or 0) * 3600
     local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
     return function()
-        local inside, s = is_within_time_window(wall() + offset, from, to, days)
+        local inside, s = is_in_window(wall() + offset, from, to, days)
         return inside, (inside and "the time is within " or "the time is not within ") .. name, s
     end
 end
 
 -- Returns false and why if the probe has failed on the active node, and has not passed on the target `node` since.
-local function has_probe_passed_on_target(node, active_node, name)
+local function check_target_probe(node, active_node, name)
     local on_active = active_node[name]
     if not on_active.failed then
         return true
@@ -316,7 +316,7 @@ function guards.move_would_help(spec)
                 return true, ("%s failed on %s itself"):format(fault, active_node.name)
             end
             for _, name in ipairs(shared) do
-                local better, why = has_probe_passed_on_target(node, active_node, name)
+                local better, why = check_target_probe(node, active_node, name)
                 -- A shared probe that fails on both nodes does not prevent the move if the target is still healthy, and
                 -- another probe has failed on the active node.
                 if not better and not (#failed > 1 and node.healthy and node[name].failed) then

@@ -29,7 +29,7 @@ local function split_host_port(ping_host)
 end
 
 -- Returns the ping request for the gateway, and a function for each ping host that returns whether it answers.
-local function prepare_gateway_and_host_pings(timeout)
+local function prepare_pings(timeout)
     local names, jobs, gateway = {}, {}, nil
     if group.gateway then
         timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- leave time for the ping hosts
@@ -49,7 +49,7 @@ local function prepare_gateway_and_host_pings(timeout)
 end
 
 -- Pings the gateway and, if that fails, connects to all ping hosts. Returns true if any answers, or none is configured.
-local function does_any_ping_target_answer(targets)
+local function ping_targets(targets)
     local gateway = targets.gateway
     if gateway and ping(gateway.echo).ok then
         return true, "answer from " .. gateway.name
@@ -79,7 +79,7 @@ function isolation.probe(spec)
     spec = spec or {}
     local timeout = spec.timeout or 1
     -- Use less than the probe's timeout, or a missing reply would give "unknown" instead of "failed".
-    local targets = prepare_gateway_and_host_pings(timeout * 0.8)
+    local targets = prepare_pings(timeout * 0.8)
     return probe.custom {
         every = spec.every or 2,
         timeout = timeout,
@@ -88,7 +88,7 @@ function isolation.probe(spec)
         on = spec.on or "active",
         pure = true,
         run = function()
-            return does_any_ping_target_answer(targets)
+            return ping_targets(targets)
         end,
     }
 end
@@ -115,7 +115,7 @@ end
 
 -- Returns true if a failed probe of the active node has failed again in a run that began after the controller's network
 -- came back. Results from the time when the controller was cut off prove nothing.
-local function probe_failed_since_reconnect(active_node, failed, uplink)
+local function has_failed_again(active_node, failed, uplink)
     local stale, recovered
     for _, name in ipairs(failed) do
         local seen = active_node[name]
@@ -160,7 +160,7 @@ function isolation.not_isolated(name, heartbeat)
             end
             local failed = node == active_node and uplink.status == "ok" and node.failed_probes
             if failed and #failed > 0 then
-                local fresh, why = probe_failed_since_reconnect(node, failed, uplink)
+                local fresh, why = has_failed_again(node, failed, uplink)
                 if not fresh then
                     return false, why
                 end

@@ -23,7 +23,7 @@ end
 
 -- Returns why a restart can't work on the node, or nil. Uses the latest probe results, because the status of a probe
 -- stays ok for a while after its server has died.
-local function find_reason_not_to_restart(list, node)
+local function explain_futile_restart(list, node)
     local login = list.login and node[list.login]
     if login and not (login.ok and login.last == "ok") then
         return ("%s can't be reached (%s)"):format(node.name, list.login)
@@ -40,7 +40,7 @@ local function find_first_broken_resource(list, node)
     for i = 1, broken or #list do
         local failed = {}
         for _, name in ipairs(list.probes_of[i]) do
-            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_probe_ever_passed(name) and name or nil
+            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_ever_passed(name) and name or nil
         end
         failed = health.filter_conflict_failures(node, failed, list.address_conflict)
         if #failed > 0 and not list:is_resource_starting(node, i) then
@@ -62,7 +62,7 @@ function remediation.restart(spec)
             on = "active", attempts = spec.attempts or 1, within = spec.within or 600,
             when = function(node)
                 local first, why = find_first_broken_resource(list, node)
-                local obstacle = first and find_reason_not_to_restart(list, node)
+                local obstacle = first and explain_futile_restart(list, node)
                 if obstacle then
                     return false, ("%s, but %s"):format(why, obstacle)
                 end
@@ -103,15 +103,15 @@ function remediation.start_added()
         return {
             on = "active", attempts = 3, within = math.max(60, 3 * seconds),
             when = function(node)
-                local i = list:find_newly_added_resource(node)
+                local i = list:find_added_resource(node)
                 return i ~= nil, i and list[i].name .. " was added to the configuration" or "no resource was added"
             end,
             run = action {
                 name = "start added resources", deadline = seconds,
                 run = function(node)
                     local done, why = true, nil
-                    while done and list:find_newly_added_resource(node) do
-                        done, why = list:start_resource(list:find_newly_added_resource(node), node)
+                    while done and list:find_added_resource(node) do
+                        done, why = list:start_resource(list:find_added_resource(node), node)
                     end
                     return done, why
                 end,
@@ -155,7 +155,7 @@ local function list_failing_services(node, services)
 end
 
 -- Returns true if the service on every node refuses these probes with an error code.
-local function do_all_nodes_return_error_codes(names)
+local function is_refused_everywhere(names)
     for _, name in ipairs(names) do
         for _, node in ipairs(group.nodes) do
             if node[name].last ~= "failed" or node[name].value < REFUSAL then
@@ -167,7 +167,7 @@ local function do_all_nodes_return_error_codes(names)
 end
 
 -- Returns true if the service runs on all nodes and its probe fails quickly on each: a restart would not help.
-local function probe_fails_on_all_nodes(name, r)
+local function fails_everywhere(name, r)
     for _, node in ipairs(group.nodes) do
         if #group.nodes == 1 or node[name].last ~= "failed" or node[name].latency >= HANG then
             return false
@@ -181,10 +181,11 @@ local function probe_fails_on_all_nodes(name, r)
     return true
 end
 
-local function restart_service_if_useful(list, name, node)
+-- Restarts a required service, unless its probe fails on all nodes alike.
+local function restart_service(list, name, node)
     local r = list.services[name]
     if requirements.is_probe_misconfigured(list, name) and resource.status(r, node) == "running"
-        or probe_fails_on_all_nodes(name, r) then
+        or fails_everywhere(name, r) then
         return false, ("not restarted: %s runs, and the probe %s fails on all servers alike"):format(r.name, name)
     end
     local stopped, why = resource.stop(r, node)
@@ -199,7 +200,7 @@ local function restart_service_if_useful(list, name, node)
 end
 
 -- Reruns a service's failed port probe, since the cause may be gone. Skipped if the probe was slow: the service hangs.
-local function does_port_probe_pass_now(list, name, node)
+local function recheck_port(list, name, node)
     return list.probes[name].port and node[name].latency < HANG and list.host.run_probe(list.probes[name], node)
 end
 
@@ -208,9 +209,9 @@ local function restart_failed_services(list, node)
     while true do -- Repeat, because more services' probes may fail during the restarts.
         local settled = true
         for name, r in pairs(list.services) do
-            if node[name].failed and not restarted[r] and not does_port_probe_pass_now(list, name, node) then
+            if node[name].failed and not restarted[r] and not recheck_port(list, name, node) then
                 restarted[r] = true
-                local done, why = restart_service_if_useful(list, name, node)
+                local done, why = restart_service(list, name, node)
                 if not done then
                     return false, why
                 end
@@ -238,12 +239,12 @@ function remediation.restart_required(spec)
                 if #names == 0 then
                     return false, "nothing to restart"
                 end
-                local failed, obstacle = table.concat(names, ", "), find_reason_not_to_restart(list, node)
+                local failed, obstacle = table.concat(names, ", "), explain_futile_restart(list, node)
                 -- A hung service may be waiting for the file server; a restart would not help then.
                 if not obstacle and node[names[1]].latency >= HANG then
                     obstacle = requirements.find_outage(list, list.shared_requirements)
                 end
-                if do_all_nodes_return_error_codes(names) then
+                if is_refused_everywhere(names) then
                     return false, failed .. " gets a refusal on all servers, so a restart would not help"
                 elseif obstacle then
                     return false, ("%s failed, but %s"):format(failed, obstacle)

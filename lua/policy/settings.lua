@@ -71,7 +71,7 @@ local function raise_setting_error(name, why, typed, choices, otherwise)
     error(setmetatable({ name, text, typed:lower(), choices or {}, otherwise or "" }, SettingError))
 end
 
-local function reject_setting_value(name, value, wanted, choices)
+local function reject_value(name, value, wanted, choices)
     raise_setting_error(name, ("expected %s, not %q"):format(wanted, tostring(value)), tostring(value), choices)
 end
 
@@ -80,7 +80,7 @@ end
 local function validate_absolute_path(name, value)
     local whole = value:find "^/" or value:find "^%a:[\\/]" or value:find "^%a:$" or value:find "^\\\\[^\\]"
     if not whole or value:find "[\0-\31]" then
-        reject_setting_value(name, value, "an absolute path, such as /srv/mail or D:\\Mail")
+        reject_value(name, value, "an absolute path, such as /srv/mail or D:\\Mail")
     end
     return value
 end
@@ -93,7 +93,7 @@ local function parse_paths(name, value)
     return list
 end
 
-local function validate_setting_value(name, rule, value)
+local function validate_value(name, rule, value)
     if type(rule) == "number" then
         rule = settings.number(rule, 0)
     elseif getmetatable(rule) ~= Kind then
@@ -101,7 +101,7 @@ local function validate_setting_value(name, rule, value)
     end
     if rule.words then
         if not tables.contains(rule.words, value) then
-            reject_setting_value(name, value, "one of " .. table.concat(rule.words, ", "), rule.words)
+            reject_value(name, value, "one of " .. table.concat(rule.words, ", "), rule.words)
         end
         return value
     end
@@ -110,18 +110,18 @@ local function validate_setting_value(name, rule, value)
         value = tostring(value)
     end
     if rule.kind == "boolean" and type(value) ~= "boolean" then
-        reject_setting_value(name, value, "a boolean (true or false)", { "true", "false" })
+        reject_value(name, value, "a boolean (true or false)", { "true", "false" })
     elseif type(value) ~= rule.kind then
-        reject_setting_value(name, value, "a " .. rule.kind)
+        reject_value(name, value, "a " .. rule.kind)
     end
     if rule.whole then
-        value = math.tointeger(value) or reject_setting_value(name, value, "a whole number")
+        value = math.tointeger(value) or reject_value(name, value, "a whole number")
     end
     if rule.least and value < rule.least then
-        reject_setting_value(name, value, "at least " .. rule.least)
+        reject_value(name, value, "at least " .. rule.least)
     end
     if rule.most and value > rule.most then
-        reject_setting_value(name, value, "at most " .. rule.most)
+        reject_value(name, value, "at most " .. rule.most)
     end
     if rule.paths then
         return parse_paths(name, value)
@@ -129,7 +129,7 @@ local function validate_setting_value(name, rule, value)
     return rule.path and validate_absolute_path(name, value) or value
 end
 
-local function get_setting_default(rule)
+local function get_default(rule)
     if getmetatable(rule) == Kind then
         return rule.paths and {} or rule.default
     end
@@ -168,9 +168,9 @@ function settings.read(rules, given)
     for _, name in ipairs(names) do
         local value = given[name]
         if value == nil then
-            values[name] = get_setting_default(rules[name])
+            values[name] = get_default(rules[name])
         else
-            values[name] = validate_setting_value(name, rules[name], value)
+            values[name] = validate_value(name, rules[name], value)
         end
     end
     return values

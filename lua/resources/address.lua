@@ -13,7 +13,7 @@ local function find_address_label(cidr)
     end
 end
 
-local function new_linux_floating_ip_resource(cidr, interface)
+local function new_linux_address(cidr, interface)
     local ip, label = cidr:match "^[^/]+", find_address_label(cidr)
     local function make_address_request(op)
         return { op = op, address = cidr, interface = interface, label = op == "add" and label or nil }
@@ -34,13 +34,13 @@ local function new_linux_floating_ip_resource(cidr, interface)
     }
 end
 
-local function new_floating_ip_resource(entry)
+local function new_address(entry)
     if remote.is_windows(group.nodes[1]) then
         return require("windows").address(entry)
     elseif not entry.interface then
         error(("the address %s has no interface: add interface=\"NAME\" to <address>"):format(entry.cidr), 0)
     end
-    return new_linux_floating_ip_resource(entry.cidr, entry.interface)
+    return new_linux_address(entry.cidr, entry.interface)
 end
 
 --- Returns a resource for each configured floating address, or for the given one. A missing interface is an error.
@@ -52,11 +52,11 @@ function address.floating(options)
     options = options or {}
     resource.check_keys("address.floating", options, "address, interface, start_hook")
     if options.address then
-        list[1] = new_floating_ip_resource { cidr = options.address, ip = options.address:match "^[^/]+",
+        list[1] = new_address { cidr = options.address, ip = options.address:match "^[^/]+",
             interface = options.interface or group.interface }
     end
     for i, entry in ipairs(options.address and {} or group.addresses) do
-        list[i] = new_floating_ip_resource(entry)
+        list[i] = new_address(entry)
     end
     if list[1] then
         list[1].start_hook = options.start_hook

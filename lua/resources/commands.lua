@@ -47,7 +47,7 @@ function commands.new(options)
         end
     end
     local unit = commands.unit_name(name)
-    local function make_kill_or_status_command(verb, script, ...)
+    local function make_command(verb, script, ...)
         if options.init then
             return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)
         end
@@ -57,8 +57,8 @@ function commands.new(options)
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
-        kill = make_kill_or_status_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
-        status = make_kill_or_status_command("status", STATUS, unit, lines.status),
+        kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
+        status = make_command("status", STATUS, unit, lines.status),
     }, options)
 end
 

@@ -26,7 +26,7 @@ local TIMEOUT        = 90 -- seconds for a promotion or a demotion
 local EVERY_MAX      = 2  -- longest probe interval in seconds; suspended writes may wait that long for Baton
 local SETTINGS_EVERY = 30 -- seconds between two checks of the primary's settings
 
-local function run_drbd_script(name, node, verb, waiter)
+local function run_script(name, node, verb, waiter)
     local operation, is_query = ("copy:%s.%s"):format(name, verb), verb == "state"
     return node:exec { timeout = resource.status_timeout, query = is_query and operation or nil,
         effect = not is_query and operation or nil, housekeeping = not is_query or nil,
@@ -34,7 +34,7 @@ local function run_drbd_script(name, node, verb, waiter)
             remote.encode_number(waiter or 0)) }
 end
 
-local function parse_drbd_state(text)
+local function parse_state(text)
     local state = {}
     for key, value in text:gmatch "(%l+)=(%S+)" do
         state[key] = value
@@ -44,7 +44,7 @@ local function parse_drbd_state(text)
 end
 
 -- Checks the DRBD settings of the node. The result has the exit code 3 if they are unsafe.
-local function check_drbd_settings_safe(name, node)
+local function check_settings(name, node)
     return node:exec { command = remote.shell(CHECK, name, ""), timeout = 20, query = "validation" }
 end
 
@@ -59,11 +59,12 @@ end
 local Copy = {}
 Copy.__index = Copy
 
-function Copy:recheck_settings_if_primary(node, state)
+-- Checks the settings again periodically, but only on the primary.
+function Copy:recheck_settings(node, state)
     if state.role ~= "Primary" then
         self.unsafe[node], self.checked_at[node] = nil, nil
     elseif now() - (self.checked_at[node] or -math.huge) >= SETTINGS_EVERY then
-        local result = check_drbd_settings_safe(self.name, node)
+        local result = check_settings(self.name, node)
         if not result.unknown then
             self.unsafe[node], self.checked_at[node] = result.code == 3 or nil, now()
         end
@@ -72,7 +73,7 @@ end
 
 -- Updates the record of which node has the only up-to-date DRBD replica, from a state that was requested at the time
 -- `began`. Returns true if this node's replica may be used.
-function Copy:record_node_with_current_replica(node, state, began)
+function Copy:record_current_replica(node, state, began)
     local record = self.list:get_start_record()
     local only, is_primary = record.only_copy[self.name], state.role == "Primary"
     local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
@@ -81,10 +82,10 @@ function Copy:record_node_with_current_replica(node, state, began)
         and ((only or node.name) == node.name or is_primary and node.owns_group and state.suspended == "no")
     -- Trust a stale node's "UpToDate" only after it has noticed the disconnection, since it reports that before too.
     if is_mirrored and (is_current or self.has_lagged) then
-        record:set_only_current_replica(self.name, nil)
+        record:set_current_replica(self.name, nil)
         return true
     elseif is_current and (is_primary or state.waiter ~= 0 and node.owns_group) then
-        record:set_only_current_replica(self.name, node.name)
+        record:set_current_replica(self.name, node.name)
         self.alone_at, self.has_lagged = now(), false
     elseif not is_current and began > self.alone_at and (state.peer == "none" or state.disk ~= "UpToDate") then
         self.has_lagged = true
@@ -92,7 +93,8 @@ function Copy:record_node_with_current_replica(node, state, began)
     return is_current
 end
 
-function Copy:resume_or_outdate_replica(node, state, is_current)
+-- Resumes a replica that may continue without its peer, or marks a stale replica as outdated.
+function Copy:reconcile_replica(node, state, is_current)
     local record = self.list:get_start_record()
     local only = record.only_copy[self.name]
     if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
@@ -102,26 +104,26 @@ function Copy:resume_or_outdate_replica(node, state, is_current)
             log("warning", ("DRBD %s: %s continues without its peer, whose copy is stale from now on")
                 :format(self.name, node.name))
         end
-        run_drbd_script(self.name, node, is_allowed and "release" or "refuse", state.waiter)
+        run_script(self.name, node, is_allowed and "release" or "refuse", state.waiter)
     elseif only == group.nodes[3 - node.index].name and state.disk == "UpToDate" and state.role == "Secondary"
         and state.peer == "none" then
-        run_drbd_script(self.name, node, "outdate") -- DRBD keeps the outdated mark even if Baton's journal is lost.
+        run_script(self.name, node, "outdate") -- DRBD keeps the outdated mark even if Baton's journal is lost.
     end
 end
 
 -- Runs the probe that passes if the node's DRBD replica is up to date.
-function Copy:probe_replica_is_current(node)
+function Copy:probe_replica(node)
     local began = now()
-    local result = run_drbd_script(self.name, node, "state")
-    local state = result.ok and parse_drbd_state(result.out)
+    local result = run_script(self.name, node, "state")
+    local state = result.ok and parse_state(result.out)
     if not state then
         return nil, remote.format_error(result)
     elseif state.handler == "no" then
-        run_drbd_script(self.name, node, "install")
+        run_script(self.name, node, "install")
     end
-    self:recheck_settings_if_primary(node, state)
-    local is_current = self:record_node_with_current_replica(node, state, began)
-    self:resume_or_outdate_replica(node, state, is_current)
+    self:recheck_settings(node, state)
+    local is_current = self:record_current_replica(node, state, began)
+    self:reconcile_replica(node, state, is_current)
     if state.role == "none" then
         return false, ("the DRBD resource %s is not up"):format(self.name)
     elseif state.disk ~= "UpToDate" then
@@ -134,16 +136,16 @@ function Copy:probe_replica_is_current(node)
     return true, state.peer == "none" and "the DRBD copy is current; the peer is not connected" or "the copy is current"
 end
 
-local function make_replica_up_to_date_probe(list, name)
+local function make_replica_probe(list, name)
     local key = "copy_" .. name:lower():gsub("%W", "_")
     local copy = setmetatable({ name = name, list = list, unsafe = {}, checked_at = {}, alone_at = list.loaded_at },
         Copy)
     return { [list.probes[key] and key .. #list.required or key] = probe.custom { fall = 2, rise = 1,
         every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.status_deadline,
-        run = function(node) return copy:probe_replica_is_current(node) end } }
+        run = function(node) return copy:probe_replica(node) end } }
 end
 
-local function make_drbd_settings_check(name)
+local function make_settings_check(name)
     return { name = "drbd-" .. name, title = ("DRBD keeps a stale copy of %s from being promoted"):format(name),
         advice = ("set DRBD up as described in baton-drbd(7), then run: drbdadm adjust %s"):format(name),
         run = function(node)
@@ -151,7 +153,7 @@ local function make_drbd_settings_check(name)
                 return false, "batond runs on this node: if it dies, the writes of the other node stay suspended",
                     "run batond on a third machine"
             end
-            local result = check_drbd_settings_safe(name, node)
+            local result = check_settings(name, node)
             return remote.to_yes_no(result, { [3] = true, [4] = true },
                 { yes = "protocol C, and fencing by Baton", no = result.out:match "[^\n]+" or result.detail })
         end }
@@ -174,8 +176,8 @@ function drbd.primary(options)
         status_is_proof = true, start_timeout = TIMEOUT, stop_timeout = TIMEOUT,
         start = remote.shell(START, name, HANDLER), stop = remote.shell(STOP, name, ""),
         kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
-        checks = { make_drbd_settings_check(name) },
-        requires = function(list) return make_replica_up_to_date_probe(list, name) end,
+        checks = { make_settings_check(name) },
+        requires = function(list) return make_replica_probe(list, name) end,
     }, options)
 end
 

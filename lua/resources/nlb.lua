@@ -36,7 +36,7 @@ local function strip_domain(name)
     return name:match "^[^.]*"
 end
 
-local function check_nlb_node_ready(r, node)
+local function check_ready(r, node)
     local state, detail = resource.status(r, node)
     if UNREADY[state] then
         return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
@@ -56,7 +56,7 @@ end
 
 -- Drains the NLB node for at most `seconds`. The time is measured here, because Microsoft documents -Timeout in minutes
 -- for some versions of Windows and in seconds for others. The following stop ends the remaining connections.
-local function drain_nlb_connections(r, node, interface, seconds)
+local function drain_connections(r, node, interface, seconds)
     local ends = now() + seconds
     local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface,
         THIS_COMPUTER)
@@ -78,7 +78,7 @@ end
 function nlb.node(options)
     options = options or {}
     local interface, drain_s = options.interface or ONLY_INTERFACE, math.ceil((options.drain or 0) * 60)
-    local function make_nlb_request(script, effect)
+    local function make_request(script, effect)
         local request = powershell.request(script, interface, THIS_COMPUTER)
         request.effect = effect
         return request
@@ -87,15 +87,15 @@ function nlb.node(options)
     r = resource.new({
         kind = "nlb", name = "NLB node", system = "windows", sim_name = "address", address = true, stops_first = true,
         status_is_proof = true,
-        start = make_nlb_request(START, "address.add"), stop = make_nlb_request(STOP, "address.delete"),
-        status = make_nlb_request(STATUS), autostart = make_nlb_request(AUTOSTART), interface = interface,
+        start = make_request(START, "address.add"), stop = make_request(STOP, "address.delete"),
+        status = make_request(STATUS), autostart = make_request(AUTOSTART), interface = interface,
         before_stop = drain_s > 0 and function(node)
             if node.state == "Active" then -- A failover from an unhealthy node does not drain.
-                drain_nlb_connections(r, node, interface, drain_s)
+                drain_connections(r, node, interface, drain_s)
             end
         end or nil,
         checks = { { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
-            run = function(node) return check_nlb_node_ready(r, node) end } },
+            run = function(node) return check_ready(r, node) end } },
     }, options)
     if drain_s > 0 then
         r.stop_timeout = (r.stop_timeout or 30) + drain_s

@@ -29,7 +29,7 @@ local READ_FILE = [[while IFS='=' read -r name value || [ -n "$name" ]; do
     case $name in [!#]*) export "OCF_RESKEY_$name=$value" ;; esac
 done <%s || exit 5]]
 
-local function invert_table_of_word_lists(lists)
+local function index_words(lists)
     local index = {}
     for value, words in pairs(lists) do
         for word in words:gmatch "%S+" do
@@ -43,7 +43,7 @@ local REPLICATED = "it chooses the primary of a replicated database through Pace
     .. "roles. Keep Pacemaker, or use the database's own tool, such as Patroni for PostgreSQL"
 
 -- The agents of resource-agents 4.12 that need Pacemaker, with the reason. meta_data.awk checks all other agents.
-local NEEDS_PACEMAKER = invert_table_of_word_lists {
+local NEEDS_PACEMAKER = index_words {
     [REPLICATED] = "galera mariadb redis pgsqlms",
     ["this agent runs on several nodes at once, with roles that Pacemaker assigns"] =
         "Stateful conntrackd mpathpersist sg_persist rabbitmq-cluster rabbitmq-server-ha",
@@ -56,12 +56,13 @@ local NEEDS_PACEMAKER = invert_table_of_word_lists {
 }
 
 -- These OCF agents mention Pacemaker's programs or roles, but need them only for replication.
-local WORKS_ALONE = invert_table_of_word_lists { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
+local WORKS_ALONE = index_words { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
 
-local DISKS = invert_table_of_word_lists { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi "
+local DISKS = index_words { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi "
     .. "mdraid scsi2reservation sfex vdo-vol" }
 
-local function explain_why_agent_needs_pacemaker(provider, name, parameters)
+-- Returns why the agent needs Pacemaker, if it does.
+local function explain_unsupported_agent(provider, name, parameters)
     local is_replicated = name == "pgsql" and (parameters.rep_mode or "none") ~= "none"
         or name == "mysql" and parameters.replication_user
     local is_known = provider == "heartbeat" or provider == "linbit"
@@ -69,7 +70,7 @@ local function explain_why_agent_needs_pacemaker(provider, name, parameters)
         or provider == "pacemaker" and name ~= "Dummy" and "this OCF agent is a part of Pacemaker"
 end
 
-local function encode_ocf_environment(options, provider, agent)
+local function encode_environment(options, provider, agent)
     local variables = { OCF_ROOT = ROOT, OCF_RA_VERSION_MAJOR = 1, OCF_RA_VERSION_MINOR = 1,
         OCF_RESOURCE_INSTANCE = options.name, OCF_RESOURCE_PROVIDER = provider, OCF_RESOURCE_TYPE = agent,
         OCF_EXIT_REASON_PREFIX = "ocf-exit-reason:", BATON_WITHOUT_PACEMAKER = WORKS_ALONE[agent],
@@ -105,7 +106,7 @@ local function has_substring(text, word)
 end
 
 -- Returns true if the agent's error in `output` may be caused by the resource `earlier` not running.
-local function may_error_be_due_to_dependency(earlier, r, parameters, output)
+local function may_cause_error(earlier, r, parameters, output)
     if has_substring(output, earlier.directory) then
         return true
     elseif output:find "couldn't find command" or output:find "binary not" or output:find "program not found" then
@@ -121,7 +122,7 @@ local function may_error_be_due_to_dependency(earlier, r, parameters, output)
     return earlier.disk and r.disk or earlier.kind == "commands"
 end
 
-local function make_validate_all_check(r, list, command, parameters)
+local function make_validation_check(r, list, command, parameters)
     return { name = "ocf-" .. r.name, title = ("the agent of %s accepts its parameters"):format(r.name), timeout = 120,
         run = function(node)
             local result = node:exec { command = command, timeout = 100, query = "validation" }
@@ -136,7 +137,7 @@ local function make_validate_all_check(r, list, command, parameters)
             for _, earlier in ipairs(list) do
                 if earlier == r then
                     break
-                elseif may_error_be_due_to_dependency(earlier, r, parameters, result.out)
+                elseif may_cause_error(earlier, r, parameters, result.out)
                     and resource.status(earlier, node) ~= "running" then
                     return true, ("only partly checked, because %s is not running: %s"):format(earlier.name, reason)
                 end
@@ -145,7 +146,7 @@ local function make_validate_all_check(r, list, command, parameters)
         end }
 end
 
-local function make_not_mounted_at_boot_check(r)
+local function make_fstab_check(r)
     return { name = "fstab-" .. r.name, title = r.directory .. " is not mounted at boot",
         advice = "add noauto to its line in /etc/fstab, or remove that line",
         run = function(node)
@@ -178,12 +179,12 @@ function ocf.agent(options)
     if not agent then
         error(('ocf %s: %q is not an agent, such as "Filesystem" or "PROVIDER:NAME"'):format(name, options.agent), 0)
     end
-    local reason = explain_why_agent_needs_pacemaker(provider, agent, parameters)
+    local reason = explain_unsupported_agent(provider, agent, parameters)
     if reason then
         error(("ocf %s: the agent %s needs Pacemaker: %s"):format(name, agent, reason), 0)
     end
     local path = ("%s/resource.d/%s/%s"):format(ROOT, provider, agent)
-    local environment = encode_ocf_environment(options, provider, agent)
+    local environment = encode_environment(options, provider, agent)
     local is_probed = options.port or options.probe or options.probes or options.check
     local interval = math.ceil(options.interval or is_probed and PROBED_INTERVAL or 0)
     local function make_agent_command(script)
@@ -196,8 +197,8 @@ function ocf.agent(options)
         start = make_agent_command(START), stop = make_agent_command(STOP),
         kill = make_agent_command(KILL), status = make_agent_command(STATUS),
         checks = function(r, list)
-            return { make_validate_all_check(r, list, make_agent_command(VALIDATE), parameters),
-                r.directory and make_not_mounted_at_boot_check(r) }
+            return { make_validation_check(r, list, make_agent_command(VALIDATE), parameters),
+                r.directory and make_fstab_check(r) }
         end,
     }, options)
 end

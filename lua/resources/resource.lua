@@ -86,7 +86,7 @@ local KEYS = {
 local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout",
     "start_hook" }
 
-local function join_table_keys(set)
+local function join_keys(set)
     local names = {}
     for name in pairs(set) do
         names[#names + 1] = name
@@ -94,10 +94,10 @@ local function join_table_keys(set)
     return table.concat(names, ", ")
 end
 
-local function check_resource_field(spec, key, value)
+local function check_field(spec, key, value)
     local wanted = KEYS[key]
     if not wanted then
-        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, join_table_keys(KEYS)), 0)
+        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, join_keys(KEYS)), 0)
     elseif wanted == "command" then
         if type(value) ~= "function" and not (type(value) == "table" and (value[1] or value.command or value.op)) then
             error(('resource %s: %s must be a command, such as { "program", "argument" }'):format(spec.name, key), 0)
@@ -134,7 +134,7 @@ function resource.new(spec, options)
         end
     end
     for key, value in pairs(r) do
-        check_resource_field(r, key, value)
+        check_field(r, key, value)
     end
     r.sim_name, r.exclusive = r.sim_name or "service:" .. r.name, r.exclusive ~= false
     r.start = normalize_command(r.start, r.sim_name .. ".start")
@@ -194,7 +194,7 @@ function resource.read_attributes(element, types, common)
     for name, text in pairs(element.attributes) do
         local key = name:gsub("%-", "_")
         if not known[key] or name:find "_" then
-            raise_xml_error("there is no attribute %s; there are: %s", name, (join_table_keys(known):gsub("_", "-")))
+            raise_xml_error("there is no attribute %s; there are: %s", name, (join_keys(known):gsub("_", "-")))
         end
         options[key] = CONVERT[known[key]](text)
         if options[key] == nil then
@@ -211,7 +211,7 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send_resource_command(r, verb, node, timeout)
+local function send_command(r, verb, node, timeout)
     local fields = tables.merge({}, r[verb])
     fields.timeout, fields.login = timeout, r.login
     if fields.op then
@@ -221,7 +221,7 @@ local function send_resource_command(r, verb, node, timeout)
     return node:exec(fields)
 end
 
-local function parse_resource_status(r, node, text)
+local function parse_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
     if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
         status.state = "running"
@@ -242,7 +242,7 @@ local function request_status_separately(r, node)
         return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
             or error(("the status of %s returned %s, which is not a state"):format(r.name, tostring(state)), 0)
     end
-    local result = send_resource_command(r, "status", node, resource.status_timeout)
+    local result = send_command(r, "status", node, resource.status_timeout)
     if result.unknown then
         return nil, remote.format_error(result), result.terminated
     end
@@ -252,7 +252,8 @@ local function request_status_separately(r, node)
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
-local function call_back_if_resource_not_stopped(on_found, status)
+-- Calls `on_found` if the status shows that the resource is not stopped.
+local function report_found(on_found, status)
     if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" and not status.unstarted then
         on_found()
     end
@@ -260,7 +261,7 @@ end
 
 -- Treats a failed status check of a never started resource as "stopped" if an earlier resource, which may provide its
 -- files, is stopped.
-local function assume_stopped_if_dependency_stopped(statuses, i)
+local function infer_stopped(statuses, i)
     local status = statuses[i]
     status.unstarted = nil
     for earlier = 1, i - 1 do
@@ -277,7 +278,7 @@ end
 --- Returns a function that checks these resources, and the listeners on these ports, with one request. The function
 --- waits. If it gets no status, it returns nil, why, and whether the node reported that it terminated a slow check. It
 --- calls `on_found` as soon as a response shows an exclusive resource or a listener. For `reuse_since`, see
---- status_cache.make_caching_requester.
+--- status_cache.make_requester.
 ---@param list Resource[]  resources with the same `login`
 ---@param ports? integer[]  if given, even if empty, the request also gets the node's boot ID
 ---@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?, boolean?
@@ -296,7 +297,7 @@ function resource.make_status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.make_caching_requester(items, list[1].login, addresses)
+    local request_batch = status_cache.make_requester(items, list[1].login, addresses)
     return function(node, reuse_since, on_found)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
@@ -312,7 +313,7 @@ function resource.make_status_checker(list, ports)
             if items[i].port then
                 statuses.ports[items[i].port] = status
                     or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
-                call_back_if_resource_not_stopped(on_found, statuses.ports[items[i].port])
+                report_found(on_found, statuses.ports[items[i].port])
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
                 statuses.grant = status.grant
@@ -321,8 +322,8 @@ function resource.make_status_checker(list, ports)
             end
         end
         for i, r in ipairs(list) do
-            statuses[i] = item_of[i] and parse_resource_status(r, node, answer[item_of[i]] or "no output")
-            call_back_if_resource_not_stopped(r.exclusive and on_found, statuses[i])
+            statuses[i] = item_of[i] and parse_status(r, node, answer[item_of[i]] or "no output")
+            report_found(r.exclusive and on_found, statuses[i])
         end
         for i, r in ipairs(list) do
             local why, terminated
@@ -337,9 +338,9 @@ function resource.make_status_checker(list, ports)
             if not statuses[i] then
                 return nil, why, terminated
             elseif statuses[i].unstarted then
-                assume_stopped_if_dependency_stopped(statuses, i)
+                infer_stopped(statuses, i)
             end
-            call_back_if_resource_not_stopped(r.exclusive and on_found, statuses[i])
+            report_found(r.exclusive and on_found, statuses[i])
         end
         return statuses
     end
@@ -407,7 +408,7 @@ end
 
 -- Runs a resource's command. Returns success (nil: the node does not answer), the error, and any status that it
 -- printed.
-local function run_resource_command(r, verb, node, timeout)
+local function run_command(r, verb, node, timeout)
     local command = r[verb]
     if type(command) == "function" then
         local done, why = command(node)
@@ -416,13 +417,13 @@ local function run_resource_command(r, verb, node, timeout)
         end
         return done or done == nil and why == nil or done, why
     end
-    local result = resource.await_timeout(send_resource_command(r, verb, node, timeout), timeout)
+    local result = resource.await_timeout(send_command(r, verb, node, timeout), timeout)
     local done, why = remote.to_outcome(result)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end
 
 -- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.
-local function poll_status_until_decided(r, node, status, evaluate)
+local function poll_status(r, node, status, evaluate)
     local began = now()
     local answered, why = began, nil
     while true do
@@ -445,7 +446,7 @@ local function poll_status_until_decided(r, node, status, evaluate)
 end
 
 local function explain_start_failure(r, node, otherwise)
-    local result = r.explain and send_resource_command(r, "explain", node, 3)
+    local result = r.explain and send_command(r, "explain", node, 3)
     local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
     return text and text ~= "" and text or otherwise
 end
@@ -474,12 +475,12 @@ function resource.start(r, node, timeout, is_ready)
     if hooks and not hooks.ok then
         return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
     end
-    local sent, why, first = run_resource_command(r, "start", node, timeout)
+    local sent, why, first = run_command(r, "start", node, timeout)
     if sent == nil then
         return nil, why
     end
     local grace_until = now() + (r.start_grace or 0)
-    return poll_status_until_decided(r, node, first, function(status)
+    return poll_status(r, node, first, function(status)
         if status.state == "running" then
             grace_until = -math.huge
             if is_ready then
@@ -493,18 +494,19 @@ function resource.start(r, node, timeout, is_ready)
     end)
 end
 
-local function run_and_await_stop_or_kill(verb, r, node, timeout)
-    local sent, why, first = run_resource_command(r, verb, node, timeout)
+-- Runs the command `verb`, which is "stop" or "kill", and waits until an exclusive resource has stopped.
+local function terminate(verb, r, node, timeout)
+    local sent, why, first = run_command(r, verb, node, timeout)
     if sent == nil or not r.exclusive then
         return sent, why
     end
     local last_state
-    local done, detail = poll_status_until_decided(r, node, first, function(status)
+    local done, detail = poll_status(r, node, first, function(status)
         local state = status.state
         if state == "stopped" and (sent or r.status_is_proof) then
             return true, r.name .. " is stopped"
         elseif last_state == "starting" and state == "running" then -- Windows can't stop a starting service.
-            sent, why = run_resource_command(r, verb, node, timeout)
+            sent, why = run_command(r, verb, node, timeout)
         elseif not sent and state ~= "stopping" and state ~= "starting" then
             return false, why or ("%s %s has failed"):format(verb, r.name)
         end
@@ -530,7 +532,7 @@ function resource.stop(r, node, timeout)
     if r.before_stop then
         r.before_stop(node)
     end
-    return run_and_await_stop_or_kill("stop", r, node, timeout)
+    return terminate("stop", r, node, timeout)
 end
 
 --- Runs the kill command, then polls until the resource is proven stopped. Waits.
@@ -543,7 +545,7 @@ function resource.kill(r, node, timeout)
     if not timeout then
         return call_with_timeout(10, resource.kill, r, node, 10)
     end
-    return run_and_await_stop_or_kill("kill", r, node, timeout)
+    return terminate("kill", r, node, timeout)
 end
 
 return resource

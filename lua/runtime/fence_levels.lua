@@ -26,7 +26,7 @@ local LEAVES_RUNNING = { share = true, arp = true } -- fence kinds that neither 
 
 -- Parses the setting `fence`, which replaces the elements in the simulator only: "none", or "ipmi user=a, self
 -- lease=5".
-local function parse_fence_setting(text)
+local function parse_setting(text)
     local elements = {}
     for kind, rest in (text == "none" and "" or tostring(text)):gmatch "([^%s,]+)([^,]*)" do
         local element = { tag = "fence", attributes = { kind = kind }, settings = {}, hosts = {},
@@ -41,7 +41,7 @@ end
 
 --- Returns the <fence> elements of the group.
 function fence_levels.list_elements()
-    return param.fence and not group.peers and parse_fence_setting(param.fence) or group.fences
+    return param.fence and not group.peers and parse_setting(param.fence) or group.fences
 end
 
 --- Raises an error that names the element's file and line.
@@ -84,7 +84,7 @@ end
 ---@param element FenceElement
 ---@param name string
 ---@return string name
-function fence_levels.check_secret_exists(element, name)
+function fence_levels.check_secret(element, name)
     if not pcall(secret, name) then
         fence_levels.raise_xml_error(element,
             'there is no such secret: add <secret name=%q file="…"/> to <baton>', name)
@@ -92,7 +92,7 @@ function fence_levels.check_secret_exists(element, name)
     return name
 end
 
-local function build_fence_from_element(element, list)
+local function build_fence(element, list)
     local found, kind = pcall(require, "fence_" .. element.attributes.kind:gsub("%-", "_"))
     if not found or type(kind) ~= "table" or not kind.from_xml then
         fence_levels.raise_xml_error(element, "there is no such kind of fence; see baton-fencing(7)%s",
@@ -114,7 +114,7 @@ local function explain_possible_writer(list, node)
             return r.name .. " is not seen stopped, and may still write"
         end
     end
-    for _, r in ipairs(list:resources_maybe_started_on(node, true)) do
+    for _, r in ipairs(list:list_started(node, true)) do
         if r.exclusive and not r.address then
             local runs, detail = resource.is_running(r, node)
             if runs ~= false then
@@ -147,7 +147,7 @@ end
 function fence_levels.build_from_config(list)
     local all = { probes = {}, warn_only = {}, remediation = {}, checks = {} }
     for i, element in ipairs(fence_levels.list_elements()) do
-        local fence = build_fence_from_element(setmetatable({ number = i }, { __index = element }), list)
+        local fence = build_fence(setmetatable({ number = i }, { __index = element }), list)
         table.move(fence, 1, #fence, #all + 1, all)
         all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
         tables.merge(all.probes, fence.probes or {})

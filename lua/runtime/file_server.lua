@@ -42,7 +42,7 @@ local NODE_TIMEOUT = 15 -- seconds
 ---@param node Node
 ---@param verb "check"|"cut"|"ask"|"give"  test the setup, block the node, query the block, or remove the block
 ---@return Result
-function file_server.run_fence_script(spec, node, verb)
+function file_server.run_script(spec, node, verb)
     local name, addresses = ("baton-%s.%s"):format(group.name, node.name), spec.addresses[node]
     local request = spec.system == "windows" and { command = READS_SCRIPT,
         input = WRAPPED:format(powershell.request(WINDOWS, verb, name, addresses).command[3]) }
@@ -59,7 +59,7 @@ function file_server.run_fence_script(spec, node, verb)
 end
 
 -- Checks that the fence covers all of the node's addresses: SMB would keep working over any other.
-local function check_all_windows_ips_blockable(spec, node)
+local function check_windows_addresses(spec, node)
     local result = powershell.run(node, { timeout = NODE_TIMEOUT }, ADDRESSES)
     if not result.ok then
         return nil, remote.format_error(result)
@@ -78,7 +78,7 @@ end
 
 -- Checks that the file server's firewall rule would cover the node's mount of the share. `listing` has the file
 -- server's addresses.
-local function check_linux_mount_ip_blockable(spec, node, listing)
+local function check_linux_mount(spec, node, listing)
     local result = node:exec { command = remote.shell(ROUTE, group.share), timeout = NODE_TIMEOUT }
     local server, source = result.out:match "^(%S+) (%S+)"
     if result.unknown then
@@ -96,17 +96,17 @@ end
 --- Returns the preflight check that the file server could block a node, and that this would end the node's writes.
 ---@param spec FileServer
 ---@return Check
-function file_server.make_fence_preflight_check(spec)
+function file_server.make_check(spec)
     return check { name = "fence-share", title = "the file server can cut the server off the share",
         advice = 'see "The file server" in baton-fencing(7)', timeout = spec.timeout + NODE_TIMEOUT + 1,
         run = function(node)
-            local result = file_server.run_fence_script(spec, node, "check")
+            local result = file_server.run_script(spec, node, "check")
             if not result.ok then
                 return false, remote.format_error(result)
             elseif remote.is_windows(node) then
-                return check_all_windows_ips_blockable(spec, node)
+                return check_windows_addresses(spec, node)
             end
-            return check_linux_mount_ip_blockable(spec, node, result.out)
+            return check_linux_mount(spec, node, result.out)
         end }
 end
 

@@ -32,7 +32,7 @@ end
 ---@param interface? string  the interface to check, instead of the configured ones
 ---@return boolean? present  nil if unknown
 ---@return string detail
-function floating_ip.node_has_all_addresses(node, interface)
+function floating_ip.has_addresses(node, interface)
     local missing = {}
     for _, entry in ipairs(own) do
         local result = send_address_request(node, "present", entry, 5, interface)
@@ -46,7 +46,7 @@ function floating_ip.node_has_all_addresses(node, interface)
 end
 
 -- Announces all addresses. Continues after a failed announcement, unless the node does not answer.
-local function announce_all_addresses(node)
+local function announce_addresses(node)
     local all, first_why = true, nil
     for _, entry in ipairs(own) do
         local done, why = remote.to_outcome(send_address_request(node, "announce", entry, 10), "announce")
@@ -64,7 +64,7 @@ local function find_conflicting_mac(node, entry)
     return result.failed and (result.out:match "[%x:]+" or "another machine") or nil
 end
 
-local function make_conflict_failure_result(mac, entry)
+local function make_conflict_result(mac, entry)
     return false, ("%s also has the address %s: remove it from that machine"):format(mac, entry.ip)
 end
 
@@ -78,9 +78,9 @@ function floating_ip.announce_probe(spec)
         every = spec.every, timeout = 3 + math.max(#own, 1), fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
             local mac = find_conflicting_mac(node, own[1])
-            local done, why = announce_all_addresses(node)
+            local done, why = announce_addresses(node)
             if mac then
-                return make_conflict_failure_result(mac, own[1])
+                return make_conflict_result(mac, own[1])
             end
             return done or nil, done and format_address_states(own, "announced") or why
         end,
@@ -93,10 +93,11 @@ end
 ---@field port? integer   the service's port; if nil, no connection is tried
 ---@field find_conflict? fun(node: Node, entry: Address): string?  replaces the conflict check from a Linux node
 
-local function check_ip_conflict_and_port(node, entry, spec)
+-- Checks that no other machine has the address, and that `spec.port`, if set, answers on the address.
+local function check_address(node, entry, spec)
     local mac = (spec.find_conflict or find_conflicting_mac)(node, entry)
     if mac then
-        return make_conflict_failure_result(mac, entry)
+        return make_conflict_result(mac, entry)
     elseif not spec.port then
         return true, "no other machine is seen with the address " .. entry.ip
     end
@@ -120,7 +121,7 @@ function floating_ip.add_address_probes(probes, spec)
             every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "active",
             pure = not own[first + EXTRA_PROBES_MAX],
             run = function(node)
-                local ok, detail = check_ip_conflict_and_port(node, own[current], spec)
+                local ok, detail = check_address(node, own[current], spec)
                 if ok then
                     current = own[current + EXTRA_PROBES_MAX] and current + EXTRA_PROBES_MAX or first
                 end

@@ -11,7 +11,7 @@ local START_TIME = 10   -- seconds in which a start sent by an earlier batond or
 -- Returns the floating addresses to probe by ARP: all if they are few, or if `seen` (the node's last status) is nil.
 -- Otherwise, to save time, only the first of each interface and IP family, and the first one seen on the node. That is
 -- enough, because addresses are added in order and removed in reverse.
-local function select_floating_ips_to_probe(resources, seen)
+local function select_addresses(resources, seen)
     local all, firsts, is_covered = {}, {}, {}
     for i, r in ipairs(resources) do
         if r.kind == "address" then
@@ -24,16 +24,16 @@ local function select_floating_ips_to_probe(resources, seen)
     return (#all <= AT_ONCE or not seen) and all or firsts
 end
 
-local function send_arp_or_ndp_request(node, op, target)
+local function send_request(node, op, target)
     return address { op = op, node = node, address = target.address, interface = target.interface, timeout = TIMEOUT }
 end
 
 -- Sends ARP or NDP for one address from the node. Returns true if no host replies, false if one does, or nil if
 -- unknown; and why.
-local function is_address_silent_on_arp(node, target)
-    local result = send_arp_or_ndp_request(node, "unique", target)
+local function is_address_silent(node, target)
+    local result = send_request(node, "unique", target)
     -- Retry the ARP request now, because a failed fence is repeated only after a minute.
-    result = result.unknown and send_arp_or_ndp_request(node, "unique", target) or result
+    result = result.unknown and send_request(node, "unique", target) or result
     if result.failed then
         return false, ("%s reports that %s"):format(node.name, result.detail)
     elseif not result.ok or result.latency < LISTEN_MIN then
@@ -44,13 +44,13 @@ local function is_address_silent_on_arp(node, target)
 end
 
 -- Sends ARP or NDP for all addresses from the node. Returns true if no host replies, false if one does, or nil.
-local function are_all_addresses_silent_on_arp(node, targets)
+local function are_all_silent(node, targets)
     local is_silent, why, jobs = true, nil, {}
     for first = 1, math.min(AT_ONCE, #targets) do
         jobs[first] = function()
             for i = first, #targets, AT_ONCE do
                 for _ = 1, is_silent and ROUNDS or 0 do
-                    local answer, detail = is_address_silent_on_arp(node, targets[i])
+                    local answer, detail = is_address_silent(node, targets[i])
                     if not answer then
                         is_silent, why = is_silent ~= false and answer, is_silent == false and why or detail
                         return
@@ -63,24 +63,24 @@ local function are_all_addresses_silent_on_arp(node, targets)
     return is_silent, why
 end
 
---- Returns the maximum time that neighbours.confirm_no_arp_replies takes.
+--- Returns the maximum time that neighbours.confirm_silence takes.
 ---@param list ResourceList
 ---@return number seconds
-function neighbours.max_silence_wait_seconds(list)
+function neighbours.get_timeout(list)
     return START_TIME + 2 * TIMEOUT * ROUNDS * (#list // AT_ONCE + 2)
 end
 
 --- Succeeds if the node's floating addresses are gone: another node gets no ARP or NDP reply for them for 3 s, and no
 --- node gets one. Waits.
-function neighbours.confirm_no_arp_replies(list, node)
-    local resources, jobs = list:resources_maybe_started_on(node, true), {}
-    local targets = select_floating_ips_to_probe(resources, resources == list and list.seen[node])
+function neighbours.confirm_silence(list, node)
+    local resources, jobs = list:list_started(node, true), {}
+    local targets = select_addresses(resources, resources == list and list.seen[node])
     local observer, replies, failure = nil, nil, "no other node answers"
     -- A start request that is still in flight could add a floating address after the ARP check.
     sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
     for _, other in ipairs(group.nodes) do
         jobs[#jobs + 1] = other ~= node and other.running ~= nil and function()
-            local is_silent, why = are_all_addresses_silent_on_arp(other, targets)
+            local is_silent, why = are_all_silent(other, targets)
             observer, replies = is_silent and other or observer, is_silent == false and why or replies
             failure = is_silent == nil and why or failure
         end or nil
@@ -94,9 +94,9 @@ function neighbours.confirm_no_arp_replies(list, node)
     return true, ("%s got no ARP or NDP reply for the addresses for %d s"):format(observer.name, ROUNDS)
 end
 
-local function find_other_node_with_address(target, node)
+local function find_address_owner(target, node)
     for _, other in ipairs(group.nodes) do
-        if other ~= node and send_arp_or_ndp_request(other, "present", target).ok then
+        if other ~= node and send_request(other, "present", target).ok then
             return other
         end
     end
@@ -104,18 +104,18 @@ end
 
 --- Returns the preflight check that each node gets the active node's ARP replies. Otherwise the ARP fence would take a
 --- live node for dead.
-function neighbours.make_arp_preflight_check(list)
+function neighbours.make_check(list)
     return check { name = "fence-arp", title = "the server gets ARP or NDP replies for the floating addresses",
         timeout = 30 + 4 * TIMEOUT * #list,
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
             local replies = 0
-            for _, target in ipairs(select_floating_ips_to_probe(list, {})) do
-                local owner = find_other_node_with_address(target, node)
-                local is_silent, why = is_address_silent_on_arp(node, target)
+            for _, target in ipairs(select_addresses(list, {})) do
+                local owner = find_address_owner(target, node)
+                local is_silent, why = is_address_silent(node, target)
                 if is_silent == nil then
                     return false, why
-                elseif is_silent and owner and send_arp_or_ndp_request(owner, "present", target).ok then
+                elseif is_silent and owner and send_request(owner, "present", target).ok then
                     return false, ("%s has the address %s, but no ARP or NDP reply reaches this node")
                         :format(owner.name, target.address)
                 end

@@ -11,7 +11,7 @@ local node_hooks = {}
 local RUN    = script_file "node_hook/run.sh"
 local EVENTS = { none = 0, gain = 1, loss = 2 }
 
-local function run_gain_or_loss_hook(set, node, event, timeout)
+local function run_hook(set, node, event, timeout)
     local addresses = tables.list_field(group.addresses, "cidr")
     return node:exec { timeout = timeout, query = event == "none" and "validation" or nil,
         effect = event ~= "none" and "on_" .. event or nil, housekeeping = event ~= "none" or nil,
@@ -25,11 +25,11 @@ end
 ---@param node Node
 ---@param event "gain"|"loss"|false|nil  gain: the node owns the group and all resources run; loss: no resource runs
 ---@param timeout number  seconds
-function node_hooks.run_if_due(list, node, event, timeout)
+function node_hooks.dispatch(list, node, event, timeout)
     local set, seen = list.settings, list.seen[node]
     if (set.on_gain or set.on_loss) and event and event ~= seen.hook_event then
         seen.hook_event = nil -- Clear the cached name of the last hook first: the request may be cancelled.
-        local result = run_gain_or_loss_hook(set, node, event, timeout)
+        local result = run_hook(set, node, event, timeout)
         seen.hook_event = not result.unknown and event or nil
         if result.failed then
             log("warning", ("%s: %s"):format(node.name, remote.format_error(result)))
@@ -40,7 +40,7 @@ end
 --- Returns the check that shows a failed hook in `baton status`. Raises an error if hooks are set for Windows nodes.
 ---@param set table  the policy's settings
 ---@return Check? check  nil if neither on_gain nor on_loss is set
-function node_hooks.make_hook_failure_check(set)
+function node_hooks.make_check(set)
     if not (set.on_gain or set.on_loss) then
         return nil
     elseif remote.is_windows(group.nodes[1]) then
@@ -48,7 +48,7 @@ function node_hooks.make_hook_failure_check(set)
     end
     return check { name = "node-hooks", title = "the last on_gain or on_loss hook command succeeded",
         advice = "correct the command, and run it on the node by hand. This check passes after the next move",
-        run = function(node) return remote.to_outcome(run_gain_or_loss_hook(set, node, "none", 20)) end }
+        run = function(node) return remote.to_outcome(run_hook(set, node, "none", 20)) end }
 end
 
 return node_hooks

@@ -44,15 +44,17 @@ local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state 
 local Old = {}
 Old.__index = Old
 
-local function is_old_resource_in_use(entry)
+local function is_in_use(entry)
     return not (entry.retired or entry.ended)
 end
 
-local function is_in_use_with_old_config(entry)
-    return is_old_resource_in_use(entry) and not entry.is_current
+-- Returns true if the resource is still in use with an earlier configuration.
+local function is_outdated(entry)
+    return is_in_use(entry) and not entry.is_current
 end
 
-local function is_running_or_has_leftovers(status)
+-- Returns true if the resource runs, or has left processes behind.
+local function has_processes(status)
     return status.state ~= "stopped" and status.state ~= "unknown"
 end
 
@@ -60,7 +62,7 @@ end
 
 -- Builds a resource from its saved definition. Lua functions can't be saved, so they come from the current resource of
 -- the same name; if that lacks the function, an operator must confirm the stop.
-local function rebuild_recorded_resource(entry, list, configured)
+local function rebuild_resource(entry, list, configured)
     local definition, namesake = entry.definition, list[entry.index] or {}
     local r = { before_stop = namesake.before_stop, after_stop = namesake.after_stop,
         start_timeout = namesake.start_timeout, stop_timeout = namesake.stop_timeout }
@@ -81,19 +83,19 @@ local function rebuild_recorded_resource(entry, list, configured)
     return r
 end
 
-function Old:match_entry_with_config(entry)
+function Old:match_entry(entry)
     local definition, any = entry.definition, self.configured[1]
     local _, index = find_first(self.list,
         function(r) return r.kind == definition.kind and r.name == definition.name end)
     entry.index, entry.user = index, any.user and (entry.user or any.user)
     entry.is_current = index ~= nil and entry.user == any.user
         and serial.equal(definition, self.configured[index].definition, NOT_COMPARED)
-    entry.resource = entry.is_current and self.list[index] or rebuild_recorded_resource(entry, self.list, any)
+    entry.resource = entry.is_current and self.list[index] or rebuild_resource(entry, self.list, any)
     return entry
 end
 
 -- Detects whether the configured resources were reordered or replaced. Returns the indexes of those also recorded.
-function Old:detect_reorder_or_replacement()
+function Old:detect_rearrangement()
     local matched, count, last, removed = {}, 0, 0, false
     self.reordered = false
     for _, entry in ipairs(self.entries) do
@@ -109,7 +111,7 @@ end
 
 -- Returns the index of the first exclusive (single-node) resource from `first` on, or else of the last one before it.
 -- The engine waits only for the stop of exclusive resources.
-function Old:find_nearest_exclusive_resource(first)
+function Old:find_nearest_exclusive(first)
     local found = first
     for i, r in ipairs(self.list) do
         found = r.exclusive and i or found
@@ -120,37 +122,36 @@ function Old:find_nearest_exclusive_resource(first)
     return found
 end
 
-function Old:map_old_to_current_resources()
-    local matched, cursor = self:detect_reorder_or_replacement(), 0
+function Old:map_resources()
+    local matched, cursor = self:detect_rearrangement(), 0
     self.slots = {}
     for i in ipairs(self.list) do
         self.slots[i] = {}
     end
     for _, entry in ipairs(self.entries) do
         entry.retired = not (entry.index or self.replaced)
-        if is_old_resource_in_use(entry) then
+        if is_in_use(entry) then
             local next_is_added = self.list[cursor + 1] and not matched[cursor + 1]
             cursor = math.max(cursor, entry.index or next_is_added and cursor + 1 or 1)
         end
         local i = math.max(cursor, 1)
-        table.insert(self.slots[entry.resource.exclusive and self:find_nearest_exclusive_resource(i) or i], entry)
+        table.insert(self.slots[entry.resource.exclusive and self:find_nearest_exclusive(i) or i], entry)
     end
     return matched
 end
 
 -- Maps the recorded resources onto the configured list. Returns self, or nil if the two are equal.
-function Old:merge_with_current_list()
-    local matched, previous = self:map_old_to_current_resources(), find_first(self.entries, is_old_resource_in_use)
+function Old:merge_lists()
+    local matched, previous = self:map_resources(), find_first(self.entries, is_in_use)
     self.entries, self.checkers, self.runs_current = {}, nil, {}
     for i, slot in ipairs(self.slots) do
         if not (matched[i] or self.replaced) then
-            slot[#slot + 1], self.list.seen[self.node].added[i] =
-                self:match_entry_with_config(self.configured[i]), true
+            slot[#slot + 1], self.list.seen[self.node].added[i] = self:match_entry(self.configured[i]), true
         end
         for _, entry in ipairs(slot) do
-            self.entries[#self.entries + 1], previous = entry, is_old_resource_in_use(entry) and entry or previous
+            self.entries[#self.entries + 1], previous = entry, is_in_use(entry) and entry or previous
         end
-        slot[#slot + 1] = not find_first(slot, is_old_resource_in_use) and previous or nil
+        slot[#slot + 1] = not find_first(slot, is_in_use) and previous or nil
     end
     return (self.reordered or find_first(self.entries, function(entry) return not entry.is_current end)) and self or nil
 end
@@ -165,16 +166,16 @@ function old_resources.new(record, node, entries, configured)
     local self = setmetatable({ record = record, list = record.list, node = node, configured = configured, entries = {},
         commands = 0 }, Old)
     for _, entry in ipairs(entries) do
-        self:match_entry_with_config(entry)
+        self:match_entry(entry)
         self.entries[#self.entries + 1] = not (entry.ended and entry.is_current) and entry or nil
     end
-    local old = self:merge_with_current_list()
-    self.edit_epoch = find_first(self.entries, is_in_use_with_old_config) and group.epoch
+    local old = self:merge_lists()
+    self.edit_epoch = find_first(self.entries, is_outdated) and group.epoch
     return old
 end
 
 --- Returns the recorded resources as plain data, to be saved in the journal.
-function Old:export_entries_for_journal()
+function Old:export_entries()
     local entries = {}
     for i, entry in ipairs(self.entries) do
         entries[i] = { definition = entry.definition, user = entry.user, ended = entry.ended }
@@ -185,13 +186,13 @@ end
 --- Returns true if the current configuration of a resource takes effect only at the next move.
 ---@param i integer  the resource's index
 ---@return boolean
-function Old:is_config_change_pending(i)
+function Old:is_change_pending(i)
     return not find_first(self.entries, function(entry) return entry.is_current and entry.index == i end)
 end
 
 --- Returns the ports that only removed resources use. Such a resource may also run outside its unit.
 ---@return { slot: integer, port: integer }[]
-function Old:list_ports_of_removed_resources()
+function Old:list_removed_ports()
     local ports = {}
     for i, slot in ipairs(self.slots) do
         for _, entry in ipairs(slot) do
@@ -207,10 +208,10 @@ end
 --- Returns the resources that may have been started on the node, in start order.
 ---@param with_waiting? boolean  include the current resources that take effect only at the next move
 ---@return Resource[]
-function Old:list_maybe_started_resources(with_waiting)
+function Old:list_started(with_waiting)
     local all, listed = {}, {}
     for i, slot in ipairs(self.slots) do
-        all[#all + 1] = with_waiting and self:is_config_change_pending(i) and self.list[i] or nil
+        all[#all + 1] = with_waiting and self:is_change_pending(i) and self.list[i] or nil
         for _, entry in ipairs(slot) do
             all[#all + 1], listed[entry] = not listed[entry] and entry.resource or nil, true
         end
@@ -238,7 +239,7 @@ function Old:make_status_checkers()
 end
 
 -- Updates the status of the recorded resources that differ from the current configuration, and returns them. Waits.
-function Old:fetch_outdated_resource_status()
+function Old:fetch_outdated_status()
     local outdated = {}
     self.checkers = self.checkers or self:make_status_checkers()
     for _, checker in pairs(self.checkers) do
@@ -254,7 +255,7 @@ function Old:fetch_outdated_resource_status()
     return outdated
 end
 
-function Old:mark_resources_replaced(ending)
+function Old:mark_replaced(ending)
     for _, entry in ipairs(ending) do
         entry.ended = true
     end
@@ -263,65 +264,65 @@ function Old:mark_resources_replaced(ending)
             table.remove(self.entries, i)
         end
     end
-    self.record:set_old_resources(self.node, self:merge_with_current_list())
+    self.record:set_old_resources(self.node, self:merge_lists())
 end
 
 -- Returns true if another node may still run resources of the earlier configuration. In peer mode this is assumed until
 -- the next move.
-function Old:is_in_use_on_other_node()
+function Old:is_used_elsewhere()
     return find_first(group.nodes, function(other)
         local old = self.record.old[other]
-        return other ~= self.node and not other.clear and (old and find_first(old.entries, is_in_use_with_old_config)
+        return other ~= self.node and not other.clear and (old and find_first(old.entries, is_outdated)
             or other.transport == "peer" and self.edit_epoch == group.epoch)
     end)
 end
 
 -- Checks the resources of an earlier configuration, and forgets those that are no longer needed. Stopped ones are kept
 -- until the next move, because a restart in place must start them again. Waits.
-function Old:expire_outdated_resources(is_superseded)
+function Old:expire_outdated(is_superseded)
     local commands, was_clear = self.commands, self.node.clear
-    local outdated, ending = self:fetch_outdated_resource_status(), {}
+    local outdated, ending = self:fetch_outdated_status(), {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or stop ran during the check, so the result is stale.
     end
-    local is_seen = find_first(outdated, function(entry) return is_running_or_has_leftovers(entry.status) end)
+    local is_seen = find_first(outdated, function(entry) return has_processes(entry.status) end)
     local is_clear = was_clear and self.node.clear and not is_seen
     self.clear_since = is_clear and (self.clear_since or now())
     self.is_proven = self.is_proven and not is_seen or is_clear and (now() - self.clear_since >= UNKNOWN_MAX
         or not find_first(outdated, function(entry) return entry.status.state == "unknown" end))
-    if self.is_proven and not self:is_in_use_on_other_node() then
+    if self.is_proven and not self:is_used_elsewhere() then
         return self.record:set_old_resources(self.node, nil)
     end
     local remaining = find_first(outdated,
-        function(entry) return is_old_resource_in_use(entry) and entry.status.state ~= "stopped" end)
-    if remaining and not self.epoch and is_running_or_has_leftovers(remaining.status) then
+        function(entry) return is_in_use(entry) and entry.status.state ~= "stopped" end)
+    if remaining and not self.epoch and has_processes(remaining.status) then
         log(("%s keeps its previous configuration until the next move"):format(remaining.resource.name))
     end
-    self.epoch = remaining and is_running_or_has_leftovers(remaining.status) and group.epoch or self.epoch
+    self.epoch = remaining and has_processes(remaining.status) and group.epoch or self.epoch
     local is_stale = not remaining and (self.epoch ~= group.epoch or self.start_failed or is_superseded)
     for _, entry in ipairs(outdated) do
         local ends = not entry.ended and (is_clear or entry.status.state == "stopped" and (entry.retired or is_stale))
         ending[#ending + 1] = ends and entry or nil
     end
     if #ending > 0 then
-        self:mark_resources_replaced(ending)
+        self:mark_replaced(ending)
     end
 end
 
-function Old:merge_old_and_new_status(i, configured)
+function Old:merge_status(i, configured)
     local result, leftover, notes = { state = "running", restarts = 0 }, nil, {}
     for _, entry in ipairs(self.slots[i]) do
         local status = entry.is_current and configured[entry.index] or entry.status
-        if is_old_resource_in_use(entry) then
+        if is_in_use(entry) then
             result.state = SEVERITY[status.state] > SEVERITY[result.state] and status.state or result.state
             result.restarts, result.start_timeout = result.restarts + (status.restarts or 0), status.start_timeout
         end
-        if is_running_or_has_leftovers(status) or status.state == "unknown" and not entry.ended then
-            leftover = is_running_or_has_leftovers(status) and "failed" or leftover or "unknown"
+        if has_processes(status) or status.state == "unknown" and not entry.ended then
+            leftover = has_processes(status) and "failed" or leftover or "unknown"
         end
         if entry.is_current and entry.index == i then
             notes[#notes + 1] = status.detail
-        elseif not entry.ended or is_running_or_has_leftovers(status) then
+        elseif not entry.ended or has_processes(status) then
             notes[#notes + 1] = ("%s of the previous configuration is %s: %s")
                 :format(entry.resource.name, status.state, status.detail)
         end
@@ -329,10 +330,9 @@ function Old:merge_old_and_new_status(i, configured)
     end
     result.state, result.detail = result.state == "stopped" and leftover or result.state, table.concat(notes, "; ")
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
-    self.runs_current[i] = result.state == "stopped" and self:is_config_change_pending(i)
-        and is_running_or_has_leftovers(configured[i])
+    self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
     result.unready = configured[i].unready
-    result.awaits_move = not is_running_or_has_leftovers(configured[i])
+    result.awaits_move = not has_processes(configured[i])
         and not find_first(self.entries, function(e) return e.index == i end)
     return self.runs_current[i] and configured[i] or result
 end
@@ -340,14 +340,14 @@ end
 --- Checks the status of the recorded resources. Waits.
 ---@param configured ResourceStatus[]  the status of the current resources
 ---@return ResourceStatus[] statuses  one for each configured resource; other fields are inherited from `configured`
-function Old:fetch_and_merge_status(configured)
+function Old:fetch_status(configured)
     local is_superseded, statuses = false, setmetatable({}, { __index = configured })
     for i in ipairs(self.slots) do
-        is_superseded = is_superseded or self.runs_current[i] and is_running_or_has_leftovers(configured[i])
+        is_superseded = is_superseded or self.runs_current[i] and has_processes(configured[i])
     end
-    self:expire_outdated_resources(is_superseded)
+    self:expire_outdated(is_superseded)
     for i in ipairs(self.record.old[self.node] and self.slots or {}) do
-        statuses[i] = self:merge_old_and_new_status(i, configured)
+        statuses[i] = self:merge_status(i, configured)
     end
     return statuses
 end
@@ -356,12 +356,12 @@ end
 
 --- Before a start, replaces stopped resources of an earlier configuration with the current ones, unless the start is a
 --- restart in place. Waits.
-function Old:drop_outdated_before_start()
+function Old:drop_outdated()
     self.commands = self.commands + 1
     if self.is_proven then
         self.record:set_old_resources(self.node, nil)
     elseif self.epoch ~= group.epoch or self.start_failed then
-        self:expire_outdated_resources()
+        self:expire_outdated()
     end
 end
 
@@ -370,14 +370,14 @@ end
 ---@param timeout? number  seconds, as for resource.start
 ---@param is_ready? function
 ---@return boolean?, string?
-function Old:start_recorded_resources(i, timeout, is_ready)
+function Old:start_recorded(i, timeout, is_ready)
     if self.runs_current[i] then
         return resource.start(self.list[i], self.node, timeout, is_ready)
     end
     local done, why
     self.commands, self.epoch, self.start_failed = self.commands + 1, group.epoch, false
     for _, entry in ipairs(self.slots[i]) do
-        if is_old_resource_in_use(entry) then
+        if is_in_use(entry) then
             done, why = resource.start(entry.resource, self.node, timeout, entry.index == i and is_ready or nil)
             if not done then
                 self.start_failed = done == false
@@ -394,8 +394,8 @@ end
 ---@param i integer  the index of the configured resource
 ---@param timeout? number  seconds, as for resource.stop
 ---@return boolean?, string?
-function Old:stop_recorded_resources(stop, i, timeout)
-    local slot, is_config_change_pending, done, why = self.slots[i], self:is_config_change_pending(i), true, nil
+function Old:stop_recorded(stop, i, timeout)
+    local slot, is_change_pending, done, why = self.slots[i], self:is_change_pending(i), true, nil
     self.commands, self.runs_current[i] = self.commands + 1, false
     for place = #slot, 1, -1 do
         local entry = slot[place]
@@ -404,7 +404,7 @@ function Old:stop_recorded_resources(stop, i, timeout)
             done, why = stop(entry.resource, self.node, timeout)
         end
     end
-    if done and is_config_change_pending and resource.status(self.list[i], self.node) ~= "stopped" then
+    if done and is_change_pending and resource.status(self.list[i], self.node) ~= "stopped" then
         return stop(self.list[i], self.node, timeout)
     end
     return done, why

@@ -32,20 +32,20 @@ function PowerOn:get_saved_state(node)
 end
 
 --- Schedules a power-on for a running node that the switch is about to power off.
-function PowerOn:schedule_power_on(node, switch)
+function PowerOn:schedule(node, switch)
     self.nodes[node] = { attempts = 0 }
-    self.list:get_start_record():set_power_on_state(node,
+    self.list:get_start_record():set_power_state(node,
         { autostart = self:get_saved_state(node).autostart, switch = self.keys[switch], at = math.floor(wall()) })
 end
 
 --- Cancels the scheduled power-on of a node.
-function PowerOn:cancel_power_on(node)
-    self.list:get_start_record():set_power_on_state(node, { autostart = self:get_saved_state(node).autostart })
+function PowerOn:cancel(node)
+    self.list:get_start_record():set_power_state(node, { autostart = self:get_saved_state(node).autostart })
 end
 
 -- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown.
-function PowerOn:find_resource_started_at_boot(node)
-    for _, r in ipairs(self.list:resources_maybe_started_on(node, true)) do
+function PowerOn:find_autostart(node)
+    for _, r in ipairs(self.list:list_started(node, true)) do
         local command = r.autostart and r.autostart.command or r.unit and remote.shell(IS_ENABLED, r.unit)
         local result = command and node:exec { command = command, query = "disabled at boot", timeout = BOOT_TIMEOUT }
         if result and not result.ok then
@@ -56,20 +56,19 @@ function PowerOn:find_resource_started_at_boot(node)
 end
 
 -- Records periodically whether a resource starts at boot, because a node can't be queried once it is off.
-function PowerOn:save_which_resource_starts_at_boot(node)
+function PowerOn:save_autostart(node)
     local state = self.nodes[node]
     if now() >= (state.check_at or 0) then
         state.check_at = now() + BOOT_EVERY
-        local autostart, record = deadline(BOOT_TIMEOUT, self.find_resource_started_at_boot, self, node),
-            self:get_saved_state(node)
+        local autostart, record = deadline(BOOT_TIMEOUT, self.find_autostart, self, node), self:get_saved_state(node)
         if autostart ~= nil and autostart ~= record.autostart then
-            self.list:get_start_record():set_power_on_state(node,
+            self.list:get_start_record():set_power_state(node,
                 { autostart = autostart, switch = record.switch, at = record.at })
         end
     end
 end
 
-function PowerOn:find_reason_to_stay_off(record)
+function PowerOn:explain_refusal(record)
     if record.autostart then
         return record.autostart .. " would start at boot"
     elseif record.autostart == nil then
@@ -81,13 +80,13 @@ function PowerOn:find_reason_to_stay_off(record)
     end
 end
 
-function PowerOn:abandon_power_on(node, why)
-    self:cancel_power_on(node)
+function PowerOn:abandon(node, why)
+    self:cancel(node)
     self.nodes[node].failure = "the fence has switched the node off, and it stays off: " .. why
     log("warning", ("%s: %s"):format(node.name, self.nodes[node].failure))
 end
 
-function PowerOn:try_power_on(node, switch)
+function PowerOn:attempt(node, switch)
     local state = self.nodes[node]
     state.attempts = state.attempts + 1
     local is_done, why = deadline(switch.timeout + 0.1, switch.switch_on, node, switch.timeout)
@@ -95,29 +94,30 @@ function PowerOn:try_power_on(node, switch)
     if state ~= self.nodes[node] then
         return -- A new power fence of this node has begun during the power-on request.
     elseif is_done then
-        self:cancel_power_on(node)
+        self:cancel(node)
         log(("%s is switched on again by %s"):format(node.name, switch.name))
     elseif state.attempts >= ATTEMPTS then
-        self:abandon_power_on(node, ("%d attempts to switch the node on have failed: %s"):format(ATTEMPTS, why))
+        self:abandon(node, ("%d attempts to switch the node on have failed: %s"):format(ATTEMPTS, why))
     end
 end
 
-function PowerOn:power_on_if_due(node)
+-- Powers a fenced node on when that is due. Cancels the power-on if the node answers again.
+function PowerOn:advance(node)
     local record, state = self:get_saved_state(node), self.nodes[node]
     local operation = self.list:get_start_record().host.operation_on(node)
     if node.running ~= nil and not operation then
         state.failure = nil
         if record.switch then
-            self:cancel_power_on(node)
+            self:cancel(node)
         end
-        self:save_which_resource_starts_at_boot(node)
+        self:save_autostart(node)
     elseif record.switch and node.clear and not operation and not group.paused then
-        local obstacle = self:find_reason_to_stay_off(record)
+        local obstacle = self:explain_refusal(record)
         state.due = state.due or now() + OFF_TIME
         if obstacle then
-            self:abandon_power_on(node, obstacle)
+            self:abandon(node, obstacle)
         elseif now() >= state.due then
-            self:try_power_on(node, self.switches[record.switch])
+            self:attempt(node, self.switches[record.switch])
         end
     end
     record = self:get_saved_state(node)
@@ -131,7 +131,7 @@ function PowerOn:power_on_if_due(node)
 end
 
 --- Enables powering nodes on again after this power switch has fenced them. All switches of a group share one PowerOn.
-function power_on.enable_after_fence(list, switch)
+function power_on.enable(list, switch)
     local self = list.power_on
     if not self then
         self = setmetatable({ list = list, switches = {}, keys = {}, count = 0, nodes = {} }, PowerOn)
@@ -139,7 +139,7 @@ function power_on.enable_after_fence(list, switch)
             self.nodes[node] = { attempts = 0 }
         end
         self.probe = probe.custom { every = 2, timeout = BOOT_TIMEOUT + 1, fall = 1, rise = 1, pure = true,
-            run = function(node) return self:power_on_if_due(node) end }
+            run = function(node) return self:advance(node) end }
         list.power_on = self
     end
     self.count, self.probe.timeout = self.count + 1, math.max(self.probe.timeout, switch.timeout + 1)

@@ -26,23 +26,23 @@ local TIMEOUT_MIN, TIMEOUT_MAX = 2, 600
 ---@param make_request fun(node: Node, verb: "status"|"off"|"on"): ExecRequest
 ---@return PowerSwitch
 function power_switch.from_program(name, timeout, make_request)
-    local function run_power_program(node, seconds, verb)
+    local function run_program(node, seconds, verb)
         local request = make_request(node, verb)
         request.timeout, request.query = seconds, verb == "status" and node.name .. ".power.on" or nil
         request.effect = verb ~= "status" and ("%s.power.%s"):format(node.name, verb) or nil
         local result = exec(request)
-        if result.ok or verb == "status" and cross_platform.exit_code_means_no(result) then
+        if result.ok or verb == "status" and cross_platform.is_answer_no(result) then
             return result.ok
         end
         return nil, remote.format_error(result)
     end
     return { name = name, timeout = timeout,
-        is_on = function(node, seconds) return run_power_program(node, seconds, "status") end,
-        switch_off = function(node, seconds) return run_power_program(node, seconds, "off") end,
-        switch_on = function(node, seconds) return run_power_program(node, seconds, "on") end }
+        is_on = function(node, seconds) return run_program(node, seconds, "status") end,
+        switch_off = function(node, seconds) return run_program(node, seconds, "off") end,
+        switch_on = function(node, seconds) return run_program(node, seconds, "on") end }
 end
 
-local function call_power_switch(switch, verb, node, seconds)
+local function call_switch(switch, verb, node, seconds)
     local answer, detail = deadline(seconds + 0.1, switch[verb], node, seconds)
     return answer, detail or verb == "is_on" and answer ~= nil and (answer and "the power is on" or "the power is off")
         or "no detail"
@@ -50,13 +50,13 @@ end
 
 -- Powers the node off, and polls until that is confirmed. A command that has timed out may have worked, so a third of
 -- the time is reserved for the status. After a failed command there is no polling, so that the next level runs sooner.
-local function power_off_and_confirm(switch, node, ends)
-    local is_sent, why = call_power_switch(switch, "switch_off", node, (ends - now()) * 2 / 3)
-    local is_on, detail = call_power_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
+local function power_off(switch, node, ends)
+    local is_sent, why = call_switch(switch, "switch_off", node, (ends - now()) * 2 / 3)
+    local is_on, detail = call_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
     while is_on ~= false and is_sent and ends - now() > 2 * POLL_EVERY do
         resource.set_wait_reason(detail)
         sleep(POLL_EVERY)
-        local answer, text = call_power_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
+        local answer, text = call_switch(switch, "is_on", node, math.max(ends - now(), 0.1))
         if answer ~= nil then -- Ignore a failed power query: the deadline may have cut it short.
             is_on, detail = answer, text
         end
@@ -67,33 +67,33 @@ local function power_off_and_confirm(switch, node, ends)
     return false, ("not proven off: %s%s"):format(is_sent and "" or why .. "; ", detail)
 end
 
-local function make_power_off_action(switch, restorer)
-    local function power_off_node(node)
+local function make_action(switch, restorer)
+    local function fence_node(node)
         if node.is_controller then
             return false, "the controller would switch its own machine off, and nobody would start the service"
         end
         local ends = now() + switch.timeout
-        local was_on = call_power_switch(switch, "is_on", node, switch.timeout / 3)
+        local was_on = call_switch(switch, "is_on", node, switch.timeout / 3)
         if was_on == false then
             return true, "the power is already off"
         elseif restorer and was_on then -- Power on later only if it was on: an administrator may have turned it off.
-            restorer:schedule_power_on(node, switch)
+            restorer:schedule(node, switch)
         end
-        local is_off, why = power_off_and_confirm(switch, node, ends)
+        local is_off, why = power_off(switch, node, ends)
         if restorer and not is_off then
-            restorer:cancel_power_on(node)
+            restorer:cancel(node)
         end
         return is_off, why
     end
-    local function is_node_powered_off(node)
-        local is_on, detail = call_power_switch(switch, "is_on", node, switch.timeout / 3)
+    local function is_powered_off(node)
+        local is_on, detail = call_switch(switch, "is_on", node, switch.timeout / 3)
         if is_on == nil then
             return nil, detail
         end
         return not is_on, detail
     end
-    return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = power_off_node,
-        is_off = is_node_powered_off }
+    return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = fence_node,
+        is_off = is_powered_off }
 end
 
 --- Returns true if the machine answers a ping or a login, which proves that it is on. Waits.
@@ -101,13 +101,13 @@ function power_switch.is_node_reachable(node)
     return ping { host = node.address }.ok or not cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0").unknown
 end
 
-local function make_power_status_check(element, switch)
+local function make_status_check(element, switch)
     return check { name = "fence-" .. element.number, title = ("the fence %s reports "
         .. "the server's power status"):format(switch.name),
         timeout = switch.timeout + 2 * LOGIN_TIMEOUT,
         advice = ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
         run = function(node)
-            local is_on, detail = call_power_switch(switch, "is_on", node, switch.timeout / 3)
+            local is_on, detail = call_switch(switch, "is_on", node, switch.timeout / 3)
             if is_on == nil then
                 return false, "can't get the power status: " .. detail
             elseif not is_on and power_switch.is_node_reachable(node) then
@@ -127,8 +127,8 @@ function power_switch.make_fence(element, list, switch)
     if switch.timeout < TIMEOUT_MIN or switch.timeout > TIMEOUT_MAX then
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
-    local restorer = element.attributes["power-on"] ~= "false" and power_on.enable_after_fence(list, switch) or nil
-    return { make_power_off_action(switch, restorer), checks = { make_power_status_check(element, switch) },
+    local restorer = element.attributes["power-on"] ~= "false" and power_on.enable(list, switch) or nil
+    return { make_action(switch, restorer), checks = { make_status_check(element, switch) },
         probes = restorer and { power_on = restorer.probe }, warn_only = restorer and { "power_on" } }
 end
 

@@ -195,7 +195,7 @@ end
 local several = #group.addresses > 1
 
 local function run_address_probe(p, node)
-    return require("floating_ip").node_has_all_addresses(node, p.interface)
+    return require("floating_ip").has_addresses(node, p.interface)
 end
 
 local function build_address_request(p, node)
@@ -288,13 +288,13 @@ local function run_custom_probe(p, node)
     return normalise_script_result(p.run(node))
 end
 
-local function common_probe_keys_plus(...)
+local function make_probe_keys(...)
     return { "kind", "every", "timeout", "fall", "rise", "on", "via", ... }
 end
 
-local function define_mail_probe_kind(proto, greeting)
+local function define_mail_probe(proto, greeting)
     return {
-        keys = common_probe_keys_plus("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
+        keys = make_probe_keys("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
             patient = true,
         request = function(p, node)
             return {
@@ -318,22 +318,22 @@ end
 --   heartbeat  the probe shows whether the server is up at all
 --   external   a monitoring system reports the result; Baton does not run the probe
 local kinds = {
-    tcp     = { keys = common_probe_keys_plus("response_timeout", "port", "send", "expect", "host", "tripwire"),
+    tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire"),
                 request = build_tcp_request, patient = true },
-    ping    = { keys = common_probe_keys_plus "host", request = build_ping_request, heartbeat = true },
-    ssh     = { keys = common_probe_keys_plus "response_timeout", request = build_ssh_request, patient = true },
-    smtp    = define_mail_probe_kind("smtp", "220"),
-    imap    = define_mail_probe_kind("imap", "* "),
-    pop3    = define_mail_probe_kind("pop3", "+OK"),
-    http    = { keys = common_probe_keys_plus("response_timeout", "path", "port", "scheme", "url", "expect", "match",
+    ping    = { keys = make_probe_keys "host", request = build_ping_request, heartbeat = true },
+    ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true },
+    smtp    = define_mail_probe("smtp", "220"),
+    imap    = define_mail_probe("imap", "* "),
+    pop3    = define_mail_probe("pop3", "+OK"),
+    http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",
         "verify", "ca_file", "headers", "secret", "method", "host"), request = build_http_request, patient = true },
-    exec    = { keys = common_probe_keys_plus("command", "where", "query", "input", "env", "secrets", "tripwire"),
+    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "tripwire"),
                 request = build_exec_request, run = run_exec_probe, command = true },
-    address = { keys = common_probe_keys_plus("address", "interface"), request = build_address_request,
+    address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = common_probe_keys_plus("path", "mounted"), request = build_share_request },
-    clock   = { keys = common_probe_keys_plus "max_skew", run = run_clock_probe },
-    custom  = { keys = common_probe_keys_plus("run", "pure"), run = run_custom_probe, script = true },
+    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request },
+    clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe },
+    custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
     alert   = { keys = { "kind", "expires", "on" }, external = true },
 }
 
@@ -468,7 +468,7 @@ end
 -- Set-up ----------------------------------------------------------------------------------------
 
 -- Returns the node argument for a preflight check or set-up step: `node`, or nil if it runs once for the group.
-local function get_node_unless_group_wide(item, node, otherwise)
+local function get_node_argument(item, node, otherwise)
     if (item.on or otherwise or "group") ~= "group" then
         return node
     end
@@ -480,12 +480,12 @@ local function normalise_step_result(value, detail, more)
 end
 
 local function run_check(c, node)
-    local result, text, advice = normalise_step_result(c.run(get_node_unless_group_wide(c, node, "each")))
+    local result, text, advice = normalise_step_result(c.run(get_node_argument(c, node, "each")))
     return result, text, advice or result ~= true and c.advice or nil
 end
 
-local function describe_step_for_dry_run(s, node)
-    local lines = s.plan(get_node_unless_group_wide(s, node))
+local function describe_step(s, node)
+    local lines = s.plan(get_node_argument(s, node))
     if type(lines) ~= "table" then
         core.raise(("the plan function of step %s must return a list of lines, not a %s"):format(s.name, type(lines)))
     end
@@ -494,8 +494,7 @@ end
 
 -- Runs a step of `baton init` or `baton migrate`. A step that returns nothing has succeeded.
 local function run_step(s, node)
-    local value, detail, memo =
-        s.run(get_node_unless_group_wide(s, node), core.memo(s, get_node_unless_group_wide(s, node)))
+    local value, detail, memo = s.run(get_node_argument(s, node), core.memo(s, get_node_argument(s, node)))
     if value == nil and detail == nil then
         value = true
     end
@@ -503,7 +502,7 @@ local function run_step(s, node)
 end
 
 local function undo_step(s, node)
-    local value, detail = s.undo(get_node_unless_group_wide(s, node), core.memo(s, get_node_unless_group_wide(s, node)))
+    local value, detail = s.undo(get_node_argument(s, node), core.memo(s, get_node_argument(s, node)))
     if value == nil and detail == nil then
         value = true
     end
@@ -539,8 +538,8 @@ return {
     resource_start = function(i, node, seconds) return resources:start_resource(i, node, seconds) end,
     resource_stop = function(i, node, seconds) return resources:stop_resource(i, node, seconds) end,
     resource_kill = function(i, node, seconds) return resources:kill_resource(i, node, seconds) end,
-    stop_list = function(node) return resources:get_guardian_stop_script(node) end,
-    sync = function(_, node, seconds) return resources:sync_shares_and_disarm(node, seconds) end,
+    stop_list = function(node) return resources:get_guardian_script(node) end,
+    sync = function(_, node, seconds) return resources:finish_stop(node, seconds) end,
     arm = function(_, node) return resources.self_fence:arm_before_start(node) end,
     act = run_action,
     status = function(a, node)
@@ -552,10 +551,9 @@ return {
     end,
     check = run_check,
     step_status = function(s, node)
-        return normalise_step_result(s.status(get_node_unless_group_wide(s, node),
-            core.memo(s, get_node_unless_group_wide(s, node))))
+        return normalise_step_result(s.status(get_node_argument(s, node), core.memo(s, get_node_argument(s, node))))
     end,
-    step_plan = describe_step_for_dry_run,
+    step_plan = describe_step,
     step_run = run_step,
     step_undo = undo_step,
     generic = function(spec)

@@ -14,7 +14,7 @@ local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 local COMMAND = script_file "requirement/command.sh"
 local LINK    = script_file "requirement/link.sh"
 
-local function make_requirement_name(kind, word)
+local function make_name(kind, word)
     return ("%s_%s"):format(kind, (tostring(word):lower():gsub("%.service$", ""):gsub("%W", "_"):sub(1, 48)))
 end
 
@@ -23,26 +23,26 @@ local READERS = {
     { "unit", function(element)
         local options = resource.read_attributes(element, { unit = "string!" })
         options[1], options.unit = options.unit, nil
-        return make_requirement_name("unit", options[1]), require("systemd").unit(options)
+        return make_name("unit", options[1]), require("systemd").unit(options)
     end },
     { "port", function(element, _, port_probe)
         local options = resource.read_attributes(element, { port = "integer!", expect = "string" }, {})
-        return make_requirement_name("port", options.port), port_probe(options)
+        return make_name("port", options.port), port_probe(options)
     end },
     { "command", function(element, set)
         local options = resource.read_attributes(element, { command = "string!", name = "string" }, {})
-        local name = make_requirement_name("command", options.name or options.command:match "%S*":match "[^/]*$")
+        local name = make_name("command", options.name or options.command:match "%S*":match "[^/]*$")
         return name, probe.exec { command = remote.shell(COMMAND, options.command, set.check_timeout * 0.8),
             timeout = set.check_timeout, query = ("service:%s.works"):format(name) }
     end },
     { "link", function(element, set)
         local link = resource.read_attributes(element, { link = "string!" }, {}).link
-        return make_requirement_name("link", link), probe.exec { command = { "sh", "-c", LINK, "sh", link },
+        return make_name("link", link), probe.exec { command = { "sh", "-c", LINK, "sh", link },
             timeout = set.status_deadline, query = ("link:%s.up"):format(link) }
     end },
 }
 
-local function read_require_element(element, ...)
+local function read_element(element, ...)
     for _, reader in ipairs(READERS) do
         if element.attributes[reader[1]] then
             return reader[2](element, ...)
@@ -58,7 +58,7 @@ end
 function requirements.from_xml(set, port_probe)
     local requires = {}
     for i, element in ipairs(group.requires) do
-        local name, item = read_require_element(element, set, port_probe)
+        local name, item = read_element(element, set, port_probe)
         requires[requires[name] and name .. "_" .. i or name] = item
     end
     return requires
@@ -69,7 +69,7 @@ local function is_probe_failing(observed)
 end
 
 -- Returns true if the requirement fails on all reachable nodes. An unreachable node fails every probe, so is ignored.
-local function fails_on_all_reachable_nodes(list, name)
+local function fails_everywhere(list, name)
     local failing, confirmed = 0, false
     for _, node in ipairs(group.nodes) do
         local observed = node[name]
@@ -89,7 +89,7 @@ end
 ---@param name string  the probe's name
 ---@return boolean
 function requirements.is_probe_misconfigured(list, name)
-    return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_probe_ever_passed(name)
+    return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_ever_passed(name)
         and health.failed_everywhere(name)
 end
 
@@ -103,7 +103,7 @@ function requirements.find_outage(list, names)
     local why, seconds
     for _, name in ipairs(names or list.required) do
         local ends = list:get_start_record().recovery_ends[name]
-        if not requirements.is_probe_misconfigured(list, name) and fails_on_all_reachable_nodes(list, name) then
+        if not requirements.is_probe_misconfigured(list, name) and fails_everywhere(list, name) then
             ends, why, seconds = math.huge, name .. " fails on all nodes: a move would not help", nil
         elseif ends and (list.services[name] or not list.has_share) and not list:has_data_writer() then
             ends = nil -- If only addresses move, no data is at risk: use the first node whose service is back.
@@ -115,7 +115,7 @@ function requirements.find_outage(list, names)
                 why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
             end
         end
-        list:get_start_record():set_outage_recovery_end(name, ends)
+        list:get_start_record():set_recovery_end(name, ends)
     end
     return why, seconds
 end
@@ -124,7 +124,7 @@ end
 --- engine needs this because it does not save its own timer.
 ---@param list ResourceList
 ---@return number seconds  the remaining recovery time after an outage; 0 if there is none
-function requirements.get_recovery_left_after_reload(list)
+function requirements.get_inherited_recovery(list)
     local inherited, seconds = list:get_start_record().inherited, 0
     for _, name in ipairs(list.shared_requirements) do
         if inherited[name] then
@@ -135,7 +135,7 @@ function requirements.get_recovery_left_after_reload(list)
 end
 
 --- Returns a guard that is false while requirements.find_outage reports an outage, unless there is no active node.
-function requirements.make_outage_move_guard(list)
+function requirements.make_outage_guard(list)
     return function(node, view)
         local active, why, seconds = view.active_node, requirements.find_outage(list)
         if active and why then
@@ -156,7 +156,7 @@ end
 ---@param list ResourceList
 ---@param when fun(node: Node): boolean?, string?, number?  the condition of the remediation
 ---@return fun(node: Node): boolean?, string?, number?
-function requirements.block_repair_in_outage(list, when)
+function requirements.guard_repair(list, when)
     return function(node, ...)
         local wanted, why, again = when(node, ...)
         if not wanted or not node.owns_group then

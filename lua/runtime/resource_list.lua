@@ -52,7 +52,7 @@ local function flatten_resources(items, into)
     return into
 end
 
-local function require_matching_node_os(r)
+local function require_matching_system(r)
     for _, node in ipairs(group.nodes) do
         local system = remote.is_windows(node) and "windows" or "linux"
         if r.system and r.system ~= system and node.transport ~= "peer" then
@@ -78,7 +78,7 @@ function resource_list.new(items, host)
             error(("resources has %s twice"):format(identity), 0)
         end
         names[identity], addresses = true, addresses + (r.address and 1 or 0)
-        require_matching_node_os(r)
+        require_matching_system(r)
     end
     if #list == 0 then
         error("resources is empty: a group needs at least one, in <resources> or in its policy", 0)
@@ -118,15 +118,15 @@ end
 ---@param node Node
 ---@param with_waiting? boolean  include the current resources that take effect only at the next move
 ---@return Resource[]
-function List:resources_maybe_started_on(node, with_waiting)
+function List:list_started(node, with_waiting)
     local old = self:get_start_record().old[node]
-    return old and old:list_maybe_started_resources(with_waiting) or self
+    return old and old:list_started(with_waiting) or self
 end
 
 --- Returns the shares to which the node may have written. Not available during policy loading.
 function List:shares_written_by(node)
     local shares, known = {}, {}
-    for _, r in ipairs(remote.is_windows(node) and {} or self:resources_maybe_started_on(node, true)) do
+    for _, r in ipairs(remote.is_windows(node) and {} or self:list_started(node, true)) do
         local share = not r.address and (r.share or group.share)
         if share and not known[share] then
             shares[#shares + 1], known[share] = share, true
@@ -136,27 +136,27 @@ function List:shares_written_by(node)
 end
 
 --- Returns the guardian's script that stops all that may have been started on the node. Not available during loading.
-function List:get_guardian_stop_script(node)
-    local resources = self:resources_maybe_started_on(node, true)
+function List:get_guardian_script(node)
+    local resources = self:list_started(node, true)
     return resources == self and self.current_stop_list
-        or self:format_guardian_stop_script(resources, self:shares_written_by(node), self:get_start_record().old[node])
+        or self:format_guardian_script(resources, self:shares_written_by(node), self:get_start_record().old[node])
 end
 
 --- Formats the guardian's stop script, or returns nil if not in peer mode. Call this after adding the requirements.
-function List:format_guardian_stop_script(resources, shares, old)
+function List:format_guardian_script(resources, shares, old)
     local listeners = {}
     for _, node in ipairs(stop_list and group.nodes or {}) do
-        listeners = node.transport ~= "peer" and self:make_port_check_commands(node, old) or listeners
+        listeners = node.transport ~= "peer" and self:make_port_commands(node, old) or listeners
     end
     return stop_list and stop_list.format_guardian_script(resources, shares, listeners)
 end
 
 --- Returns true if the probe has ever passed on any node. A probe that has not may be misconfigured, and only warns.
-function List:has_probe_ever_passed(name)
+function List:has_ever_passed(name)
     local record = self:get_start_record()
     if not record.passed[name] then
         for _, node in ipairs(group.nodes) do
-            if node[name].last == "ok" and record:is_result_from_current_probe_config(node, name) then
+            if node[name].last == "ok" and record:is_result_current(node, name) then
                 record:set_probe_passed(name)
             end
         end
@@ -167,7 +167,7 @@ end
 -- Status ------------------------------------------------------------------------------------------------------
 
 -- Stores the status of one resource. `count` is the number of consecutive checks that found the resource not working.
-function List:store_resource_status(node, i, status)
+function List:store_status(node, i, status)
     local old = self.seen[node][i] or { count = 0 }
     local state, count = status.state, 0
     local since = old.state == state and old.since or now()
@@ -190,19 +190,19 @@ function List:store_resource_status(node, i, status)
 end
 
 -- Returns true if a start need not wait for this probe: it is a custom probe without a result, and there are others.
-function List:can_start_skip_probe(i, name, is_unknown)
+function List:can_skip_probe(i, name, is_unknown)
     return is_unknown and self.probes[name].kind == "custom" and #self.probes_of[i] > 1
 end
 
 -- Adjusts the status of a running resource: "starting" until its probes have passed, and "failed" when one fails.
-function List:apply_probes_to_status(node, i, status)
+function List:apply_probes(node, i, status)
     local seen, waiting = self.seen[node][i], nil
     for _, name in ipairs(self.probes_of[i]) do
         local observed = node[name]
-        if not self:has_probe_ever_passed(name) then
+        if not self:has_ever_passed(name) then
             status.detail = observed.failed and ("the probe %s has never passed: %s"):format(name, observed.detail)
                 or status.detail
-        elseif seen.awaits_probe and not observed.ok and not self:can_start_skip_probe(i, name, observed.unknown) then
+        elseif seen.awaits_probe and not observed.ok and not self:can_skip_probe(i, name, observed.unknown) then
             waiting = name
         elseif observed.failed and observed.last == "failed" then
             status.state, status.detail = "failed", ("the probe %s has failed: %s"):format(name, observed.detail)
@@ -220,7 +220,7 @@ end
 
 -- Marks newly configured resources as queued if all others run on the node: remediation.start_added will start them.
 -- Until then they count as running, not as broken, and are shown as pending.
-function List:mark_added_resources_pending(node, statuses)
+function List:mark_added(node, statuses)
     local added, queued, serves = self.seen[node].added, {}, false
     for i in ipairs(self.starts_added and next(added) and self or {}) do
         if added[i] and statuses[i].state == "stopped" then
@@ -232,7 +232,7 @@ function List:mark_added_resources_pending(node, statuses)
         end
     end
     for _, i in ipairs(serves and queued or {}) do
-        local other = self:find_other_node_maybe_running(node, i)
+        local other = self:find_conflicting_node(node, i)
         statuses[i] = { state = "running", is_queued = true, detail = "added to the configuration, not started yet"
             .. (other and (": it may still run on %s"):format(other.name) or "") }
     end
@@ -240,7 +240,7 @@ end
 
 -- Returns the TCP ports of the resources, each with the index of the resource that may listen on it.
 function List:list_resource_ports(old)
-    local uses = old and old:list_ports_of_removed_resources() or {}
+    local uses = old and old:list_removed_ports() or {}
     for i, r in ipairs(self) do
         uses[#uses + 1] = r.port and { slot = i, port = r.port, is_shared = r.shared_port }
     end
@@ -257,8 +257,7 @@ function List:describe_unexpected_listener(node, statuses, old)
     end
     for port, status in pairs(statuses.ports) do
         if status.state == "running" and not explained[port] then
-            return ("%s listens on port %d"):format(status_request.find_process_on_port(port, node) or status.detail,
-                port)
+            return ("%s listens on port %d"):format(status_request.find_listener(port, node) or status.detail, port)
         elseif status.state == "stopping" and not explained[port] then
             return ("%s has closed port %d, but still runs"):format(status.detail, port)
         end
@@ -266,7 +265,7 @@ function List:describe_unexpected_listener(node, statuses, old)
 end
 
 -- Changes "stopped" to "unknown" if the check of the resource's port has failed: it may run outside its unit.
-function List:mark_unknown_if_port_check_failed(statuses, old)
+function List:apply_port_checks(statuses, old)
     for _, use in ipairs(self:list_resource_ports(old)) do
         local i, port = use.slot, statuses.ports[use.port]
         if port and port.state == "unknown" and statuses[i].state == "stopped" then
@@ -276,7 +275,7 @@ function List:mark_unknown_if_port_check_failed(statuses, old)
     end
 end
 
-function List:list_ports_for_listener_check(old)
+function List:list_checked_ports(old)
     local ports, known = {}, {}
     for _, use in ipairs(self:list_resource_ports(old)) do
         if not (use.is_shared or known[use.port] or self.other_ports[use.port]) then
@@ -290,10 +289,10 @@ end
 ---@param node Node
 ---@param old? OldResources
 ---@return string[][]
-function List:make_port_check_commands(node, old)
+function List:make_port_commands(node, old)
     local commands = {}
-    for i, port in ipairs(self:list_ports_for_listener_check(old)) do
-        commands[i] = status_request.make_port_check_command(port, node)
+    for i, port in ipairs(self:list_checked_ports(old)) do
+        commands[i] = status_request.make_port_command(port, node)
     end
     return commands
 end
@@ -320,7 +319,7 @@ function List:summarize_status(statuses, listener)
 end
 
 -- Returns true if the last status of every resource matches the node's role, and none of their probes has just failed.
-function List:is_node_status_as_expected(node)
+function List:is_status_expected(node)
     local wanted = node.state == "Active" and "running" or node.state == "Standby" and "stopped"
     for i in ipairs(self) do
         if (self.seen[node][i] or {}).state ~= wanted then
@@ -336,7 +335,7 @@ function List:is_node_status_as_expected(node)
 end
 
 -- Returns the start time of the oldest check whose cached result the node has reported; nil if there is none.
-local function find_oldest_cached_status_time(statuses)
+local function find_cache_time(statuses)
     local oldest
     for _, status in ipairs(statuses) do
         oldest = status.age and math.min(oldest or math.huge, statuses.requested_at - status.age) or oldest
@@ -347,7 +346,7 @@ end
 -- Fetches the node's boot ID and shutdown state if the group has only IP addresses, whose status does not include them.
 -- The extra request would slow a move and load an idle node, so it is sent only if the result may have changed. It
 -- times out before the time `ends`, so that the status of the addresses is not lost. Waits.
-function List:fetch_node_shutdown_state(node, statuses, periodic, ends)
+function List:fetch_shutdown_state(node, statuses, periodic, ends)
     local seen, timeout = self.seen[node], math.max(math.min(resource.status_timeout / 2, ends - now()), 0.01)
     local is_unprepared = seen.prepared_boot == nil or seen.prepare_again_at ~= nil
     local is_due = seen.shuts_down == nil
@@ -355,8 +354,7 @@ function List:fetch_node_shutdown_state(node, statuses, periodic, ends)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
         local result = node:exec(status_request.build({ { node = true } }, node, timeout))
         if not result.unknown then
-            local status = result.ok
-                and status_request.parse_line(status_request.split_output_by_item(result.out)[1] or "")
+            local status = result.ok and status_request.parse_line(status_request.split_output(result.out)[1] or "")
             seen.shuts_down = status and status.state == "stopped" or false
             statuses.boot, statuses.shutdown = status and status.detail or false, seen.shuts_down
         end
@@ -364,7 +362,7 @@ function List:fetch_node_shutdown_state(node, statuses, periodic, ends)
 end
 
 -- Returns true if the latest result of any probe of an exclusive resource is a pass.
-function List:does_any_service_probe_pass(node)
+function List:is_service_answering(node)
     for i, r in ipairs(self) do
         if r.exclusive and tables.find(self.probes_of[i], function(name) return node[name].last == "ok" end) then
             return true
@@ -377,18 +375,18 @@ end
 -- error, such as a refused login or a check that the node has `terminated` itself, does so only if a probe of the
 -- service fails too. A node whose service passes a probe is only slow. If no other node answers either, the fault may
 -- be the controller's.
-function List:store_failed_status_check(node, began, why, terminated)
-    local seen, does_other_answer = self.seen[node], false
+function List:store_status_error(node, began, why, terminated)
+    local seen, other_answers = self.seen[node], false
     local is_suspect = not terminated and resource.has_status_timed_out(began)
     for _, name in ipairs(self.own) do
         is_suspect = is_suspect or node[name].failed
     end
-    is_suspect = is_suspect and not self:does_any_service_probe_pass(node)
+    is_suspect = is_suspect and not self:is_service_answering(node)
     seen.answers = false
     for _, other in ipairs(group.nodes) do
-        does_other_answer = does_other_answer or self.seen[other].answers
+        other_answers = other_answers or self.seen[other].answers
     end
-    seen.silent_since = is_suspect and does_other_answer and (seen.silent_since or began) or nil
+    seen.silent_since = is_suspect and other_answers and (seen.silent_since or began) or nil
     self:set_hang_reason(node, seen.silent_since and began - seen.silent_since >= SILENCE_MAX
         and ("no status for more than %d s: %s"):format(SILENCE_MAX, why) or nil)
 end
@@ -427,16 +425,15 @@ function List:fetch_node_status(node, periodic)
     local recorded = self:get_start_record().old[node]
     local owner = recorded or self
     periodic = periodic and not recorded
-    owner.checker = owner.checker or resource.make_status_checker(self, self:list_ports_for_listener_check(recorded))
+    owner.checker = owner.checker or resource.make_status_checker(self, self:list_checked_ports(recorded))
     local began = now()
-    local reuse_since = periodic and (self:is_node_status_as_expected(node) and self.seen[node].changed_at or math.huge)
-        or nil
+    local reuse_since = periodic and (self:is_status_expected(node) and self.seen[node].changed_at or math.huge) or nil
     local statuses, why, terminated = owner.checker(node, reuse_since,
         node.clear and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
         self.seen[node].hook_event = nil
-        self:store_failed_status_check(node, began, why, terminated)
+        self:store_status_error(node, began, why, terminated)
         for i in ipairs(self) do -- While the node does not answer, only the probes decide its health.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false
@@ -447,27 +444,27 @@ function List:fetch_node_status(node, periodic)
     end
     self.seen[node].answers, self.seen[node].silent_since = true, nil
     self:set_hang_reason(node, nil)
-    self.seen[node].checked_at = find_oldest_cached_status_time(statuses)
+    self.seen[node].checked_at = find_cache_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_data_writer() then
-        self:fetch_node_shutdown_state(node, statuses, periodic, began + resource.status_timeout)
+        self:fetch_shutdown_state(node, statuses, periodic, began + resource.status_timeout)
     end
     local old = self:get_start_record().old[node]
-    statuses = old and old:fetch_and_merge_status(statuses) or statuses
+    statuses = old and old:fetch_status(statuses) or statuses
     local listener = self:describe_unexpected_listener(node, statuses, recorded)
     if not listener then
-        self:mark_added_resources_pending(node, statuses)
+        self:mark_added(node, statuses)
     end
-    self:mark_unknown_if_port_check_failed(statuses, recorded)
+    self:apply_port_checks(statuses, recorded)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_written_by(node) > 0,
-        requirements.get_recovery_left_after_reload(self) }
+        requirements.get_inherited_recovery(self) }
     for i in ipairs(self) do
         local status = statuses[i]
         -- Discard the status if a start or stop ran during the check.
         if began >= self.seen[node].changed_at then
-            self:store_resource_status(node, i, status)
+            self:store_status(node, i, status)
             if status.state == "running" and node.owns_group then
-                self:apply_probes_to_status(node, i, status)
+                self:apply_probes(node, i, status)
             end
         end
         local is_pending = status.state == "running" and (status.is_queued or status.awaits_move)
@@ -479,7 +476,7 @@ function List:fetch_node_status(node, periodic)
     local seen = self.seen[node]
     seen.boot = statuses.boot or seen.boot
     if self.self_fence and shows_watcher then
-        self.self_fence:update_lease_from_node(node, began, grant, runs ~= false)
+        self.self_fence:update_lease(node, began, grant, runs ~= false)
     elseif not self.self_fence and self:get_start_record().leases[node.name] then -- Self-fencing was turned off.
         local seconds = resource.status_timeout / 2
         deadline(seconds, watcher.disarm, self:get_start_record(), node, seconds)
@@ -487,14 +484,14 @@ function List:fetch_node_status(node, periodic)
     -- Install the systemd unit that stops the resources at shutdown. Doing that in the start would lengthen the outage,
     -- and miss a service that was already running. A `baton restrict` dry run has no boot ID, but must send it too.
     local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
-        and not (self.self_fence and self.self_fence:is_about_to_arm(node))
+        and not (self.self_fence and self.self_fence:is_arming(node))
     if is_due and (seen.prepared_boot ~= statuses.boot or now() >= (seen.prepare_again_at or math.huge)) then
         -- Mark the shutdown unit as installed first, so that a concurrent status check does not install it too.
         seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout
         seen.prepare_again_at = shutdown.install_stop_unit(self, node, resource.status_timeout) == nil and now() or nil
     end
     if began >= seen.changed_at then
-        node_hooks.run_if_due(self, node,
+        node_hooks.dispatch(self, node,
             runs == false and "loss" or node.owns_group and are_all_running(statuses) and "gain",
             resource.status_timeout / 2)
     end
@@ -517,7 +514,7 @@ function List:find_broken_resource(node, addresses)
 end
 
 -- Returns another node on which the exclusive resource may still run, or nil.
-function List:find_other_node_maybe_running(node, i)
+function List:find_conflicting_node(node, i)
     for _, other in ipairs(self[i].exclusive and group.nodes or {}) do
         if other ~= node and not other.clear then
             return other
@@ -528,10 +525,10 @@ end
 --- Returns the first newly configured resource that can now be started on the node.
 ---@param node Node
 ---@return integer? index
-function List:find_newly_added_resource(node)
+function List:find_added_resource(node)
     local seen = self.seen[node]
     for i in ipairs(self) do
-        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_other_node_maybe_running(node, i) then
+        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_conflicting_node(node, i) then
             return i
         end
     end
@@ -561,7 +558,7 @@ function List:lacks_address(node)
     local old = self:get_start_record().old[node]
     for i, r in ipairs(self) do
         local seen = self.seen[node][i]
-        if r.address and (seen and seen.state == "stopped" or old and old:is_config_change_pending(i)) then
+        if r.address and (seen and seen.state == "stopped" or old and old:is_change_pending(i)) then
             return true
         end
     end
@@ -571,7 +568,7 @@ end
 -- Start, stop and sync ----------------------------------------------------------------------------------------
 
 -- Returns the probes that the resource's start waits for. Probes of a floating address wait for the last address.
-function List:list_probes_awaited_by_start(index)
+function List:list_start_probes(index)
     local last_address, names = 0, {}
     for i, r in ipairs(self) do
         last_address = r.address and i or last_address
@@ -597,8 +594,8 @@ function List:run_probe(name, node)
 end
 
 -- Returns the `is_ready` callback for resource.start, which reports whether the probes have passed.
-function List:make_probe_readiness_poller(index, node)
-    local names, next_name, conflict_at = self:list_probes_awaited_by_start(index), 1, -math.huge
+function List:make_readiness_poller(index, node)
+    local names, next_name, conflict_at = self:list_start_probes(index), 1, -math.huge
     local warning, clients_since
     local conflict -- set if another machine has the floating address; failed probes of that address are then ignored
     local function has_address_conflict(name)
@@ -621,8 +618,8 @@ function List:make_probe_readiness_poller(index, node)
                 ok, detail = self:run_probe(name, node)
             end
             local excuse = not ok and (has_address_conflict(name)
-                or not self:has_probe_ever_passed(name) and "it has never passed"
-                or self:can_start_skip_probe(index, name, ok == nil) and "it has no result")
+                or not self:has_ever_passed(name) and "it has never passed"
+                or self:can_skip_probe(index, name, ok == nil) and "it has no result")
             if ok then
                 self:get_start_record():set_probe_passed(name)
             elseif excuse then
@@ -638,7 +635,7 @@ function List:make_probe_readiness_poller(index, node)
     end
 end
 
-function List:store_start_stop_result(node, i, state, done, why)
+function List:store_result(node, i, state, done, why)
     local seen = self.seen[node]
     seen.changed_at, self.started_at = now(), done and state == "running" and now() or nil
     if done then
@@ -679,9 +676,9 @@ end
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function List:start_resource(i, node, timeout)
-    local record, is_ready = self:get_start_record(), self:make_probe_readiness_poller(i, node)
+    local record, is_ready = self:get_start_record(), self:make_readiness_poller(i, node)
     if record.old[node] then
-        record.old[node]:drop_outdated_before_start()
+        record.old[node]:drop_outdated()
     end
     record:await_durable()
     self:await_other_nodes_status(node)
@@ -690,31 +687,30 @@ function List:start_resource(i, node, timeout)
     self.seen[node].start_expires = self[i].address and now() + (timeout or resource.DEFAULT_TIMEOUT)
         or self.seen[node].start_expires
     if record.old[node] then
-        return self:store_start_stop_result(node, i, "running",
-            record.old[node]:start_recorded_resources(i, timeout, is_ready))
+        return self:store_result(node, i, "running", record.old[node]:start_recorded(i, timeout, is_ready))
     end
-    return self:store_start_stop_result(node, i, "running", resource.start(self[i], node, timeout, is_ready))
+    return self:store_result(node, i, "running", resource.start(self[i], node, timeout, is_ready))
 end
 
-function List:stop_resource_with_function(stop, i, node, timeout)
+function List:run_stop(stop, i, node, timeout)
     local old = self:get_start_record().old[node]
     self.seen[node].added = {}
     if old then
-        return self:store_start_stop_result(node, i, "stopped", old:stop_recorded_resources(stop, i, timeout))
+        return self:store_result(node, i, "stopped", old:stop_recorded(stop, i, timeout))
     end
-    return self:store_start_stop_result(node, i, "stopped", stop(self[i], node, timeout))
+    return self:store_result(node, i, "stopped", stop(self[i], node, timeout))
 end
 
 --- Stops one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.
 function List:stop_resource(i, node, timeout)
-    return self:stop_resource_with_function(resource.stop, i, node, timeout)
+    return self:run_stop(resource.stop, i, node, timeout)
 end
 
 --- Kills one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.
 function List:kill_resource(i, node, timeout)
-    local function kill_resource() return self:stop_resource_with_function(resource.kill, i, node, timeout) end
+    local function kill_resource() return self:run_stop(resource.kill, i, node, timeout) end
     if self.self_fence and self[i].exclusive then
-        return self.self_fence:run_kill_and_record_survival(node, kill_resource)
+        return self.self_fence:track_kill(node, kill_resource)
     end
     return kill_resource()
 end
@@ -724,7 +720,7 @@ end
 ---@param timeout number  seconds
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
-function List:sync_shares_and_disarm(node, timeout)
+function List:finish_stop(node, timeout)
     local shares = self:shares_written_by(node)
     if #shares == 0 then
         return true, "there is no share whose writes need flushing"

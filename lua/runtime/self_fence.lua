@@ -1,7 +1,7 @@
 --- The controller's side of self-fencing. baton-fencing(7) describes the protocol, and tests/model verifies it.
 ---
 --- A watcher process on a node resets it when its lease expires. Each issue of a lease has a number, the grant. A Lease
---- is changed by arming before a start, by the fence, and, between operations, by `arm_or_disarm_node`.
+--- is changed by arming before a start, by the fence, and, between operations, by `update_arming`.
 
 local remote   = require "remote"
 local resource = require "resource"
@@ -36,7 +36,7 @@ SelfFence.__index = SelfFence
 --- Returns the seconds from a lease's confirmed revocation until no write of the node can reach the share.
 ---@param lease Lease|SelfFence
 ---@return number seconds
-function self_fence.lease_expiry_wait_seconds(lease)
+function self_fence.get_expiry_seconds(lease)
     return (lease.seconds + lease.watchdog) * (1 + CLOCK_ERROR) + WRITE_DELAY
 end
 
@@ -84,7 +84,7 @@ end
 ---@param began number    the time at which the request was sent
 ---@param grant? integer  the lease number that the node's self-fencing watcher holds; nil: no watcher runs
 ---@param runs? boolean  the node has reported a resource that may be running
-function SelfFence:update_lease_from_node(node, began, grant, runs)
+function SelfFence:update_lease(node, began, grant, runs)
     local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     if runs ~= nil then
         state.was_regranted = nil
@@ -109,7 +109,7 @@ end
 ---@param kill fun(): boolean?, string?
 ---@return boolean? done  the result of `kill`
 ---@return string? why
-function SelfFence:run_kill_and_record_survival(node, kill)
+function SelfFence:track_kill(node, kill)
     local state = self.nodes[node]
     state.killed_at = remote.is_windows(node) and now() or nil
     local done, why = kill()
@@ -126,17 +126,16 @@ local function is_lease_renewable(node, lease)
 end
 
 -- Renews a self-fencing lease: sends the node its own last timestamp, and fetches a new one. Returns the results of
--- watcher.send_lease_command.
+-- watcher.send_command.
 function SelfFence:renew_lease(node, lease)
     local state, began = self.nodes[node], now()
     local stamp = is_lease_renewable(node, lease) and state.report and state.report.stamp or watcher.NO_NUMBER
-    local report, why = watcher.send_lease_command(node, self.seconds / 2, "renew", lease, newest_lease_number(lease),
-        stamp)
+    local report, why = watcher.send_command(node, self.seconds / 2, "renew", lease, newest_lease_number(lease), stamp)
     if report and began > state.armed_at then
         -- After a gap in the lease renewals the echoed timestamp was stale, so renew again at once.
         local was_old = not state.report or began - state.renew_at > lease.seconds / RENEWALS
         state.report, state.renew_at = report, was_old and began or began + 0.9 * lease.seconds / RENEWALS
-        self:update_lease_from_node(node, began, report.grant)
+        self:update_lease(node, began, report.grant)
         if lease.grants[2] and self:is_fully_armed(node) and report.age + 2 < began - state.armed_at then
             -- The node has renewed the newest lease number through the share, so forget its older lease numbers.
             self.list:get_start_record():change_lease(lease, { grants = { report.grant } })
@@ -147,25 +146,25 @@ end
 
 -- Arming ------------------------------------------------------------------------------------------------------
 
-function SelfFence:is_lease_config_current(lease)
+function SelfFence:is_lease_current(lease)
     return lease.share == self.share and lease.seconds == self.seconds
 end
 
 -- Returns true if self-fencing is armed with the newest lease number. False after a reload, to resend the stop script.
 function SelfFence:is_fully_armed(node)
     local lease, report = self:get_lease(node), self.nodes[node].report
-    return lease and lease.is_armed and not lease.is_revoked and self:is_lease_config_current(lease) and report
+    return lease and lease.is_armed and not lease.is_revoked and self:is_lease_current(lease) and report
         and report.state == "armed" and report.grant == newest_lease_number(lease)
         and self.nodes[node].armed_at > -math.huge
 end
 
 --- Returns true if self-fencing is about to be armed on the active node, which also installs its stop script.
-function SelfFence:is_about_to_arm(node)
+function SelfFence:is_arming(node)
     return not (node.is_controller or group.paused or self:is_fully_armed(node))
 end
 
 -- Returns the node's lease with an unrevoked lease number, once that number is durable in the journal.
-function SelfFence:ensure_durable_lease_number(node)
+function SelfFence:persist_lease(node)
     local record, lease = self.list:get_start_record(), self:get_lease(node) or self:new_lease(node)
     if lease.is_revoked then
         local grant = self:next_lease_number(lease)
@@ -179,11 +178,11 @@ end
 -- Arms self-fencing on the node. Returns true on success, false if the node has refused, or nil if unknown; and why.
 function SelfFence:arm_node(node)
     local record, state, old = self.list:get_start_record(), self.nodes[node], self:get_lease(node)
-    if old and not self:is_lease_config_current(old)
+    if old and not self:is_lease_current(old)
         and not (self:renew_lease(node, old) and watcher.disarm(record, node, TIMEOUT)) then
         return nil, "the self-fencing watcher of an earlier configuration could not be disarmed"
     end
-    local lease = self:ensure_durable_lease_number(node)
+    local lease = self:persist_lease(node)
     local grant, began = newest_lease_number(lease), now()
     local is_prepared, report, why, result = watcher.arm(self.list, node, TIMEOUT, lease, grant)
     if lease ~= self:get_lease(node) or lease.is_revoked or grant ~= newest_lease_number(lease) then
@@ -191,7 +190,7 @@ function SelfFence:arm_node(node)
     elseif result.unknown or is_prepared == nil then
         return nil, why or "the node does not answer"
     elseif report and (report.state ~= "armed" or report.grant ~= grant) then
-        self:update_lease_from_node(node, began, report.grant)
+        self:update_lease(node, began, report.grant)
         state.report, state.renew_at = report, now()
         return nil, "the self-fencing watcher is stopping the resources, or holds another lease"
     elseif not (report and is_prepared) then
@@ -238,14 +237,14 @@ function SelfFence:disarm_after_stop(node)
     if lease and not state.runs then
         state.arm_at = now() + resource.status_timeout
         self.list:get_start_record():change_lease(lease, { is_revoked = true })
-        watcher.send_lease_command(node, resource.status_timeout, "disarm", lease, newest_lease_number(lease))
+        watcher.send_command(node, resource.status_timeout, "disarm", lease, newest_lease_number(lease))
     end
 end
 
 -- The probe ---------------------------------------------------------------------------------------------------
 
 -- Returns true while a fence is waiting for the node's revoked self-fencing lease to expire.
-function SelfFence:is_awaiting_lease_expiry(node)
+function SelfFence:is_awaiting_expiry(node)
     local lease, attempt = self:get_lease(node), self.nodes[node].attempt
     return lease and lease.is_armed and lease.is_revoked
         and self.list:get_start_record().host.operation_on(node) == "fence" and (not attempt or now() < attempt.ends)
@@ -254,21 +253,21 @@ end
 -- Issues a new self-fencing lease to a node that answers again while it is being fenced. Otherwise the node could reset
 -- itself before a status check cancels the takeover. The fence then starts over, so this is done only once between two
 -- status checks, or a node that answers intermittently would never be fenced.
-function SelfFence:reissue_lease_if_reachable(node, lease, report)
+function SelfFence:reissue_lease(node, lease, report)
     local state = self.nodes[node]
     local was_silent = now() - state.answered_at > 2 * lease.seconds / RENEWALS
     state.answered_at = now()
-    if was_silent and report.grant and not state.was_regranted and self:is_awaiting_lease_expiry(node) then
+    if was_silent and report.grant and not state.was_regranted and self:is_awaiting_expiry(node) then
         log(("%s answers before its self-fencing lease has ended, and gets a new lease"):format(node.name))
         state.was_regranted, state.renew_at = true, now()
-        self:ensure_durable_lease_number(node)
+        self:persist_lease(node)
     end
 end
 
 --- Renews the lease if a renewal is due. This runs as a separate probe, so that nothing else delays it. Waits.
-function SelfFence:renew_lease_if_due(node)
+function SelfFence:maintain_lease(node)
     local lease, state = self:get_lease(node), self.nodes[node]
-    if not (lease and (is_lease_renewable(node, lease) or self:is_awaiting_lease_expiry(node))) then
+    if not (lease and (is_lease_renewable(node, lease) or self:is_awaiting_expiry(node))) then
         return true, "there is no self-fencing lease to renew"
     end
     for _ = 1, 2 do -- After a gap, renewing the lease takes two requests: one just fetches a timestamp.
@@ -277,7 +276,7 @@ function SelfFence:renew_lease_if_due(node)
             if not report then
                 return nil, why
             end
-            self:reissue_lease_if_reachable(node, lease, report)
+            self:reissue_lease(node, lease, report)
         end
     end
     if lease.is_revoked or not (state.report and state.report.grant) then
@@ -288,7 +287,7 @@ function SelfFence:renew_lease_if_due(node)
     return true, "renewed"
 end
 
-function SelfFence:describe_arming_state(node)
+function SelfFence:describe_state(node)
     local lease = self:get_lease(node)
     if group.paused then
         return true, lease and "self-fencing will be disarmed: the group is paused" or "disarmed: the group is paused"
@@ -320,13 +319,13 @@ end
 ---@return boolean? armed  also true if the node needs no self-fencing
 ---@return string detail
 ---@return integer? seconds  the lease period, if the active node is armed
-function SelfFence:arm_or_disarm_node(node)
+function SelfFence:update_arming(node)
     local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     local operation = record.host.operation_on(node)
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
     if operation and not is_abandoned or node.is_controller and (operation or not lease) then
-        return self:describe_arming_state(node)
+        return self:describe_state(node)
     elseif node.running == nil then
         if lease and node.clear then
             record:change_lease(lease, { is_armed = false })
@@ -337,19 +336,18 @@ function SelfFence:arm_or_disarm_node(node)
         and not self:is_fully_armed(node) then
         self:arm_node(node)
     end
-    return self:describe_arming_state(node)
+    return self:describe_state(node)
 end
 
 -- The fence ---------------------------------------------------------------------------------------------------
 
 -- Sends a lease revocation request to each other reachable node until one succeeds. Returns the same as
--- watcher.send_lease_command.
-local function send_revocation_via_other_node(node, verb, lease, attempt)
+-- watcher.send_command.
+local function relay_revocation(node, verb, lease, attempt)
     local report, why, result = nil, "no other node answers", {}
     for _, other in ipairs(group.nodes) do
         if other ~= node and other.running ~= nil and not report then
-            report, why, result =
-                watcher.send_lease_command(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
+            report, why, result = watcher.send_command(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
             why = why and ("on %s: %s"):format(other.name, why)
         end
     end
@@ -370,7 +368,7 @@ function SelfFence:fence_node(node)
         local attempt = state.attempt or { number = self:next_lease_number(lease), grant = newest_lease_number(lease) }
         local verb = state.attempt and "confirm" or is_drill and node.transport == "ssh" and "drill" or "revoke"
         sleep(math.max((attempt.ends or 0) - now(), 0))
-        local report, why, result = send_revocation_via_other_node(node, verb, lease, attempt.number)
+        local report, why, result = relay_revocation(node, verb, lease, attempt.number)
         if attempt.grant ~= newest_lease_number(lease) or result.code == 3 then
             state.attempt = nil
         elseif result.failed then
@@ -379,7 +377,7 @@ function SelfFence:fence_node(node)
             resource.set_wait_reason(why)
             sleep(1)
         elseif verb ~= "confirm" then
-            attempt.ends, state.attempt = now() + self_fence.lease_expiry_wait_seconds(lease), attempt
+            attempt.ends, state.attempt = now() + self_fence.get_expiry_seconds(lease), attempt
             log(("the self-fencing grant of %s is revoked; waiting %.0f s for its lease to end")
                 :format(node.name, attempt.ends - now()))
         elseif lease.is_armed and lease == self:get_lease(node) then

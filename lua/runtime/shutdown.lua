@@ -23,7 +23,8 @@ shutdown.status = { "sh", "-c", STATUS, "sh", UNIT, WATCHER }
 -- A status command that always prints "stopped". The shutdown script uses it if the real one needs the controller.
 local UNCHECKED = { command = { "echo", "stopped" } }
 
-local function can_run_without_controller(command)
+-- Returns true if a node can run the command without the controller.
+local function is_standalone(command)
     return type(command) == "table" and type(command.command) == "table" and not command.secrets
 end
 
@@ -33,13 +34,13 @@ local function format_stop_script(resources, shares, listeners)
     for i, r in ipairs(resources) do
         local is_address = type(r.stop) == "table" and r.stop.op
         local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
-        local is_checked = can_run_without_controller(r.status) and not r.parse
-        if not can_run_without_controller(stop) or r.login or has_disk and not (is_checked or is_address) then
+        local is_checked = is_standalone(r.status) and not r.parse
+        if not is_standalone(stop) or r.login or has_disk and not (is_checked or is_address) then
             return nil
         end
         has_disk = has_disk or r.disk
         plain[i] = { name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
-            kill = can_run_without_controller(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
+            kill = is_standalone(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
             status_is_proof = is_checked and r.status_is_proof }
     end
     return stop_list.format_shutdown_script(plain, shares, listeners)
@@ -55,15 +56,15 @@ function shutdown.install_stop_unit(list, node, timeout)
         return true
     end
     local has_watcher = list.self_fence ~= nil
-    local script = format_stop_script(list:resources_maybe_started_on(node, has_watcher), list:shares_written_by(node),
-        has_watcher and list:make_port_check_commands(node, list:get_start_record().old[node]) or {})
+    local script = format_stop_script(list:list_started(node, has_watcher), list:shares_written_by(node),
+        has_watcher and list:make_port_commands(node, list:get_start_record().old[node]) or {})
         or has_watcher and "exit 1"
     return not script or (remote.to_outcome(node:exec { command = remote.shell(PREPARE, UNIT, script, WATCHER),
         timeout = timeout, effect = "shutdown.prepare", housekeeping = true }))
 end
 
 --- Returns true if a Linux node can stop all current resources without the controller.
-function shutdown.can_stop_without_controller(list)
+function shutdown.can_stop_alone(list)
     return format_stop_script(list, {}, {}) ~= nil
 end
 

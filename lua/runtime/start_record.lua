@@ -35,7 +35,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 local Record = {}
 Record.__index = Record
 
-local function snapshot_configured_resources(list, host)
+local function snapshot_resources(list, host)
     local today = { users = {} }
     for i, r in ipairs(list) do
         today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false,
@@ -50,7 +50,7 @@ local function snapshot_configured_resources(list, host)
     return today
 end
 
-local function pair_definitions_with_ssh_user(definitions, node)
+local function make_entries(definitions, node)
     local entries = {}
     for i, definition in ipairs(definitions) do
         entries[i] = { definition = definition, user = definitions.users[node.name] }
@@ -58,7 +58,7 @@ local function pair_definitions_with_ssh_user(definitions, node)
     return entries
 end
 
-local function decode_saved_policy_state(text)
+local function decode_record(text)
     local ok, saved = pcall(function() return serial.decode(assert(from_base64(text))) end)
     if not ok or type(saved) ~= "table" or saved.version ~= VERSION then
         error("the saved list of started resources is damaged, or of another version: "
@@ -68,7 +68,7 @@ local function decode_saved_policy_state(text)
 end
 
 -- Returns a hash of a probe's definition. For a field that is a function, the policy's text and settings are hashed.
-function Record:hash_probe_definition(name)
+function Record:hash_probe(name)
     local p, fields = self.list.probes[name], {}
     for key, value in pairs(p) do
         if type(value) == "function" then
@@ -82,7 +82,7 @@ end
 
 -- Returns the saved resource list for a node that has none, because it may have been renamed: a copy of the list of a
 -- node that is no longer configured, preferably of one whose resources may still run.
-local function inherit_renamed_node_entries(saved)
+local function inherit_entries(saved)
     local is_listed, best, fewest = tables.to_set(tables.list_field(group.nodes, "name")), nil, math.huge
     for name, entries in pairs(saved.nodes) do
         local ended = 0
@@ -97,7 +97,7 @@ local function inherit_renamed_node_entries(saved)
 end
 
 -- Returns the current name of a recorded node. If the node is gone and exactly one node is new, it was renamed.
-local function find_node_name_after_rename(saved, name)
+local function find_current_name(saved, name)
     local new = {}
     for _, node in ipairs(group.nodes) do
         if node.name == name then
@@ -108,10 +108,10 @@ local function find_node_name_after_rename(saved, name)
     return #new == 1 and new[1] or name
 end
 
-function Record:restore_from_saved(saved)
+function Record:restore(saved)
     self.is_restored = true
     for disk, name in pairs(saved.only_copy or {}) do
-        self.only_copy[disk] = find_node_name_after_rename(saved, name)
+        self.only_copy[disk] = find_current_name(saved, name)
     end
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
@@ -120,7 +120,7 @@ function Record:restore_from_saved(saved)
         end
     end
     for name, hash in pairs(saved.passed) do
-        self.passed[name] = self.list.probes[name] and self:hash_probe_definition(name) == hash and hash or nil
+        self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
         self.changed[name] = not self.passed[name]
     end
     local is_unchanged = serial.equal(saved.today, self.today, {})
@@ -133,9 +133,9 @@ function Record:restore_from_saved(saved)
         end
         if node.transport ~= "peer" and not (is_unchanged and saved.nodes[node.name] == false) then
             local entries = saved.nodes[node.name]
-                or saved.nodes[node.name] == nil and inherit_renamed_node_entries(saved)
-                or pair_definitions_with_ssh_user(saved.today, node)
-            self.old[node] = old_resources.new(self, node, entries, pair_definitions_with_ssh_user(self.today, node))
+                or saved.nodes[node.name] == nil and inherit_entries(saved)
+                or make_entries(saved.today, node)
+            self.old[node] = old_resources.new(self, node, entries, make_entries(self.today, node))
         end
     end
 end
@@ -146,12 +146,12 @@ end
 ---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
 ---@return StartRecord
 function start_record.open(list, host)
-    local self = setmetatable({ list = list, host = host, today = snapshot_configured_resources(list, host), old = {},
+    local self = setmetatable({ list = list, host = host, today = snapshot_resources(list, host), old = {},
         passed = {}, changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
         share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()
     if text then
-        self:restore_from_saved(decode_saved_policy_state(text))
+        self:restore(decode_record(text))
     end
     self:save()
     return self
@@ -161,7 +161,7 @@ end
 function Record:save()
     local nodes = {}
     for _, node in ipairs(group.nodes) do
-        nodes[node.name] = self.old[node] and self.old[node]:export_entries_for_journal() or false
+        nodes[node.name] = self.old[node] and self.old[node]:export_entries() or false
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
@@ -207,7 +207,7 @@ function Record:change_lease(lease, fields)
 end
 
 --- Stores the power-on state of a node.
-function Record:set_power_on_state(node, power)
+function Record:set_power_state(node, power)
     self.power[node.name] = power
     self:save()
 end
@@ -215,7 +215,7 @@ end
 --- Stores the boot ID with which a node may have written to the share.
 ---@param node Node
 ---@param boot? string  nil: unknown, which keeps the stored ID
-function Record:set_share_access_boot_id(node, boot)
+function Record:set_boot_id(node, boot)
     if boot and boot ~= self.share_boots[node.name] then
         self.share_boots[node.name] = boot
         self:save()
@@ -225,7 +225,7 @@ end
 --- Stores which node has the only current copy of a replicated disk.
 ---@param disk string
 ---@param node_name? string  nil: both copies are current
-function Record:set_only_current_replica(disk, node_name)
+function Record:set_current_replica(disk, node_name)
     if self.only_copy[disk] ~= node_name then
         self.only_copy[disk], self.is_durable = node_name, false
         self:save()
@@ -237,7 +237,7 @@ end
 ---@param node Node
 ---@param name string  the probe's name
 ---@return boolean
-function Record:is_result_from_current_probe_config(node, name)
+function Record:is_result_current(node, name)
     if node.transport == "peer" then
         return not self.changed[name]
     end
@@ -247,7 +247,7 @@ end
 --- Records that a probe has passed.
 function Record:set_probe_passed(name)
     if not self.passed[name] then
-        self.passed[name] = self:hash_probe_definition(name)
+        self.passed[name] = self:hash_probe(name)
         self:save()
     end
 end
@@ -255,7 +255,7 @@ end
 --- Records the end of the recovery period after a requirement has failed on all nodes.
 ---@param name string  the requirement's name
 ---@param ends? number  when the recovery period ends; math.huge during the outage; nil: it has ended
-function Record:set_outage_recovery_end(name, ends)
+function Record:set_recovery_end(name, ends)
     if self.recovery_ends[name] ~= ends then
         self.recovery_ends[name] = ends
         self.outages[name] = ends and (ends == math.huge or math.ceil(wall() + ends - now()))

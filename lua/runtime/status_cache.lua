@@ -11,7 +11,7 @@ local status_cache = {}
 
 -- Returns a cheap command that detects whether a cached status is outdated, and the seconds for which it may be used;
 -- nil if caching is impossible. Port listeners are included only if a resource is not running.
-local function build_change_detection_command(items, answer, addresses)
+local function build_fingerprint_command(items, answer, addresses)
     local command, all_run, seconds = { "baton:fingerprint" }, true, math.huge
     for i, item in ipairs(items) do
         if item.command then
@@ -46,7 +46,7 @@ end
 ---@param login? table  as for status_request.build; a response for another login must not be reused
 ---@param addresses { address: string, interface: string }[]  over ssh, a change of these invalidates the cache
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
-function status_cache.make_caching_requester(items, login, addresses)
+function status_cache.make_requester(items, login, addresses)
     local requests, cached = { [true] = {}, [false] = {} }, {}
     return function(node, timeout, reuse_since)
         local last, began, fingerprint = cached[node], now(), nil
@@ -72,10 +72,9 @@ function status_cache.make_caching_requester(items, login, addresses)
         if not result.ok then
             return nil, result
         end
-        local answer = status_request.split_output_by_item(result.out)
+        local answer = status_request.split_output(result.out)
         answer.requested_at = began
-        local command, seconds = build_change_detection_command(items, answer,
-            node.transport == "ssh" and addresses or {})
+        local command, seconds = build_fingerprint_command(items, answer, node.transport == "ssh" and addresses or {})
         cached[node] = command and { command = command, answer = answer, fingerprint = fingerprint, at = began,
             expires = now() + seconds }
         return answer

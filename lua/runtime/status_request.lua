@@ -67,7 +67,7 @@ end
 
 --- Returns the command that prints a status line for a port of a Linux node: "running" if a process listens on it.
 --- Only the node's and the group's addresses are checked: a listener on another address belongs to another group.
-function status_request.make_port_check_command(port, node, ...)
+function status_request.make_port_command(port, node, ...)
     local addresses = { node.address, table.unpack(tables.list_field(group.addresses, "ip")) }
     return remote.shell(LISTENERS, port, table.concat(addresses, " "), ...)
 end
@@ -76,19 +76,19 @@ end
 ---@param port integer
 ---@param node Node
 ---@return string? process  such as "pid 4711 (postgres)"; nil if unknown
-function status_request.find_process_on_port(port, node)
+function status_request.find_listener(port, node)
     local result = not remote.is_windows(node)
-        and node:exec { command = status_request.make_port_check_command(port, node, "-p", "remember"), timeout = 1 }
+        and node:exec { command = status_request.make_port_command(port, node, "-p", "remember"), timeout = 1 }
     local status = result and result.ok and status_request.parse_line(result.out)
     return status and status.state == "running" and status.detail or nil
 end
 
-local function build_linux_status_request(items, node, sudo, timeout, may_reuse)
+local function build_linux_request(items, node, sudo, timeout, may_reuse)
     local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_FRACTION) .. BATCH
     local args = { "sudo", "-n", "sh", "-c", script, "sh", remote.encode_number(may_reuse and 1 or 0) }
     for _, item in ipairs(items) do
         local command = item.command or item.node and shutdown.status
-            or status_request.make_port_check_command(item.port, node)
+            or status_request.make_port_command(item.port, node)
         local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- Drop sudo: already root.
         args[#args + 1] = #command - first + 1
         table.move(command, first, #command, #args + 1, args)
@@ -105,7 +105,7 @@ end
 ---@return table request
 function status_request.build(items, node, timeout, login, may_reuse)
     local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux_status_request(items, node, (login or param).sudo, timeout, may_reuse)
+        or build_linux_request(items, node, (login or param).sudo, timeout, may_reuse)
     request.timeout, request.login = timeout, login
     local sim_names = {}
     for i, item in ipairs(items) do
@@ -118,7 +118,7 @@ end
 --- Splits the response to a status request into its items.
 ---@param output string
 ---@return table<integer, string> answer  the lines of each item, by item number
-function status_request.split_output_by_item(output)
+function status_request.split_output(output)
     local answer = {}
     for number, text in ("\n" .. output):gmatch "\n(%d+) ([^\r\n]*)" do
         local item = tonumber(number)

@@ -23,7 +23,7 @@ local watcher = {}
 
 local BUILDERS = { arm = system.make_arm_request, renew = system.make_renew_request,
     disarm = system.make_disarm_request, revoke = system.make_revoke_request,
-    drill = system.make_drill_revoke_request, confirm = system.make_revocation_check_request }
+    drill = system.make_drill_request, confirm = system.make_confirm_request }
 
 --- A placeholder for "no lease number or timestamp". Real ones are larger, and have 16 or 17 digits.
 watcher.NO_NUMBER = 1000000000000000
@@ -34,14 +34,14 @@ watcher.NO_NUMBER = 1000000000000000
 ---@field stamp? integer  a timestamp from the node's clock
 ---@field age? integer    seconds since the lease was last renewed through the share
 
-local function exec_watcher_request(node, timeout, verb, lease, numbers, fields, second)
+local function send_request(node, timeout, verb, lease, numbers, fields, second)
     fields.timeout, fields.housekeeping = timeout, verb ~= "revoke" and verb ~= "drill"
     fields.effect = verb ~= "renew" and verb ~= "confirm" and "watcher." .. verb or nil
     fields.query = ("watcher:%s %s %d %d %s")
         :format(verb, lease.node, lease.seconds, lease.watchdog, table.concat(numbers, " "))
     local result = node:exec(fields)
     if second and result.code == 4 then
-        return exec_watcher_request(node, timeout, verb, lease, numbers, second)
+        return send_request(node, timeout, verb, lease, numbers, second)
     end
     local state, grant, stamp, age = result.out:match "^(%l+) ?(%d*) ?(%d*) ?(%d*)"
     if not (result.ok and state) then
@@ -59,18 +59,18 @@ end
 ---@return WatcherReport? report  nil if the request has failed
 ---@return string? why
 ---@return Result
-function watcher.send_lease_command(node, timeout, verb, lease, ...)
-    return exec_watcher_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
+function watcher.send_command(node, timeout, verb, lease, ...)
+    return send_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
 end
 
 --- Checks whether a self-fencing node can stop all resources without the controller.
 ---@param list ResourceList
 ---@return string? why  nil if the nodes can stop the resources by themselves
 ---@return string? advice
-function watcher.explain_why_stop_needs_batond(list)
+function watcher.explain_unstoppable(list)
     if system.format_stop_list then
         return select(2, system.format_stop_list(list))
-    elseif not shutdown.can_stop_without_controller(list) then
+    elseif not shutdown.can_stop_alone(list) then
         return "a stop command needs Lua or a secret, so self-fencing resets the node at a shutdown or revoked lease",
             'write stop, kill and status of each resource as { "program", "argument" }'
     end
@@ -88,14 +88,14 @@ end
 ---@return Result
 function watcher.arm(list, node, timeout, lease, grant)
     if system.format_stop_list then
-        local stop_list, refusal = system.format_stop_list(list:resources_maybe_started_on(node, true))
+        local stop_list, refusal = system.format_stop_list(list:list_started(node, true))
         if not stop_list then
             return false, nil, refusal, {}
         end
-        return true, exec_watcher_request(node, timeout, "arm", lease, { grant }, BUILDERS.arm(lease, grant, stop_list))
+        return true, send_request(node, timeout, "arm", lease, { grant }, BUILDERS.arm(lease, grant, stop_list))
     end
     -- Send the lease first, because the old one may be about to expire. The stop script follows in its own request.
-    local report, why, result = watcher.send_lease_command(node, timeout, "arm", lease, grant)
+    local report, why, result = watcher.send_command(node, timeout, "arm", lease, grant)
     if result.unknown then
         return nil, report, why, result
     end
@@ -115,7 +115,7 @@ function watcher.disarm(record, node, timeout)
     local grant = lease.grants[#lease.grants]
     record:change_lease(lease, { is_armed = false, is_revoked = true })
     record:await_durable()
-    local report = watcher.send_lease_command(node, timeout, "disarm", lease, grant)
+    local report = watcher.send_command(node, timeout, "disarm", lease, grant)
     if not report or report.state ~= "none" or lease.grants[#lease.grants] ~= grant
         or lease ~= record.leases[node.name] then
         return false

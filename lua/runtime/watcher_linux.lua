@@ -36,11 +36,11 @@ function watcher_linux.make_revoke_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "revoke", lease_directory(lease), attempt, grants) }
 end
 
-function watcher_linux.make_drill_revoke_request(lease, attempt, grants)
+function watcher_linux.make_drill_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "drill", lease_directory(lease), attempt, grants) }
 end
 
-function watcher_linux.make_revocation_check_request(lease, attempt, grants)
+function watcher_linux.make_confirm_request(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "confirm", lease_directory(lease), attempt, grants) }
 end
 

@@ -25,11 +25,11 @@ local function lease_directory(lease)
     return ("%s/.baton-fence/%s/%s"):format(lease.share, group.name, lease.node)
 end
 
-local function is_preflight_test_lease(grant)
+local function is_test_lease(grant)
     return #tostring(grant) == 16
 end
 
-local function extract_script_from_command(command)
+local function extract_script(command)
     local args = type(command) == "table" and not (command.secrets or command.env or command.input) and command.command
     return args and args[2] == "-Command" and args[3] or nil
 end
@@ -43,8 +43,8 @@ function watcher_windows.format_stop_list(resources)
     for _, early in ipairs { true, false } do
         for i = #resources, 1, -1 do
             local r = resources[i]
-            local stop, kill = extract_script_from_command(r.stop), extract_script_from_command(r.kill)
-            local status = r.exclusive == false and NOT_AWAITED or not r.parse and extract_script_from_command(r.status)
+            local stop, kill = extract_script(r.stop), extract_script(r.kill)
+            local status = r.exclusive == false and NOT_AWAITED or not r.parse and extract_script(r.status)
             if not (stop and kill and status) then
                 return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
                     :format(r.name)
@@ -60,14 +60,14 @@ end
 -- Returns a request that gives a running self-fencing watcher a new lease, even while the file server is down, and one
 -- that starts the watcher if none runs. `stop_list` is a result of watcher_windows.format_stop_list.
 function watcher_windows.make_arm_request(lease, grant, stop_list)
-    local name = is_preflight_test_lease(grant) and group.name .. "+trial" or group.name
+    local name = is_test_lease(grant) and group.name .. "+trial" or group.name
     local start = powershell.request(ARM, name, grant, lease.share, lease_directory(lease), lease.seconds,
-        lease.watchdog, is_preflight_test_lease(grant) and TRIAL_TIMEOUT or START_TIMEOUT,
+        lease.watchdog, is_test_lease(grant) and TRIAL_TIMEOUT or START_TIMEOUT,
         powershell.request(WATCH, name).command[3])
     local update = powershell.request(UPDATE, name, grant)
     start.input = stop_list or watcher_windows.format_stop_list {}
     update.input = start.input
-    if is_preflight_test_lease(grant) then
+    if is_test_lease(grant) then
         return start
     end
     return update, start
@@ -78,7 +78,7 @@ function watcher_windows.make_renew_request(_, grant, stamp)
 end
 
 function watcher_windows.make_disarm_request(lease, grant)
-    if is_preflight_test_lease(grant) then
+    if is_test_lease(grant) then
         return powershell.request(END_TRIAL, lease_directory(lease), grant)
     end
     return powershell.request(DISARM, group.name, grant)
@@ -88,7 +88,7 @@ function watcher_windows.make_revoke_request(lease, attempt, grants)
     return powershell.request(REVOKE, "revoke", lease_directory(lease), attempt, grants)
 end
 
-function watcher_windows.make_revocation_check_request(lease, attempt, grants)
+function watcher_windows.make_confirm_request(lease, attempt, grants)
     return powershell.request(REVOKE, "confirm", lease_directory(lease), attempt, grants)
 end
 

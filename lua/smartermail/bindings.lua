@@ -86,7 +86,7 @@ end
 ---@param ports integer[]
 ---@return boolean? passed  nil if unknown
 ---@return string detail
-function bindings.ports_use_only_floating_ip(node, ports)
+function bindings.check_ports(node, ports)
     local bound, why = bindings.find_misbound_ports(node, ports)
     if not bound then
         return nil, why or "can't say"
@@ -103,7 +103,7 @@ end
 ---@return boolean? passed  nil if unknown
 ---@return string detail
 ---@return string[]? bindings  such as "10.9.0.100:80:mail.example.org"
-function bindings.sites_use_only_floating_ip(node)
+function bindings.check_sites(node)
     local pool = type(param.pool) == "string" and param.pool or "SmarterMail" -- the IIS application pool
     local list, why = iis.list_bindings(node, pool)
     if not list then

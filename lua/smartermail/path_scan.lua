@@ -30,7 +30,7 @@ local function decode_json_escape(letter, digits)
 end
 
 -- Returns, for each position in `value`, the longest path rewrite rule that matches whole path components there.
-local function match_path_rewrite_rules(value, rules)
+local function match_rules(value, rules)
     local slashed, matches = value:gsub("\\", "/"), {}
     for _, rule in ipairs(rules) do
         local text = rule.exact and slashed or slashed:lower()
@@ -47,8 +47,8 @@ local function match_path_rewrite_rules(value, rules)
     return matches
 end
 
-local function find_paths_in_value(scan, value)
-    local matches = match_path_rewrite_rules(value, scan.rules)
+local function scan_value(scan, value)
+    local matches = match_rules(value, scan.rules)
     for _, rule in pairs(matches) do
         scan.old = scan.old + (rule.old and 1 or 0)
     end
@@ -62,7 +62,7 @@ local function find_paths_in_value(scan, value)
 end
 
 -- Scans the complete XML or JSON values in `text` for paths, and returns the unscanned rest.
-local function scan_chunk_for_paths(scan, text)
+local function scan_chunk(scan, text)
     local rest = ""
     if scan.xml then
         text = text:gsub("<!%-%-.-%-%->", "")
@@ -78,14 +78,14 @@ local function scan_chunk_for_paths(scan, text)
     end
     for value in text:gmatch '[^<>"]+' do
         if value:find "[/\\&]" then
-            find_paths_in_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
+            scan_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
                 scan.xml and decode_xml_entity or decode_json_escape)))
         end
     end
     return rest
 end
 
-local function compile_path_rewrite_rules(rules)
+local function compile_rules(rules)
     local compiled = {}
     for _, rule in ipairs(rules) do
         for i, path in ipairs { rule.from, rule.to } do
@@ -104,8 +104,7 @@ end
 ---@return { old: integer, others: string[] }? found  at most 100 other paths; nil if the file can't be read
 ---@return string? why
 function path_scan.scan_file(node, path, rules)
-    local scan = { rules = compile_path_rewrite_rules(rules), windows = remote.is_windows(node), old = 0,
-        others = {}, seen = {} }
+    local scan = { rules = compile_rules(rules), windows = remote.is_windows(node), old = 0, others = {}, seen = {} }
     local at, rest, high = 0, "", nil
     repeat
         local piece, size = files.read_chunk(node, path, at)
@@ -117,7 +116,7 @@ function path_scan.scan_file(node, path, rules)
         end
         for first = 1, #piece, SLICE do
             local slice = piece:sub(first, first + SLICE - 1)
-            rest = scan_chunk_for_paths(scan, rest .. (high and decode_utf16(slice, high) or slice))
+            rest = scan_chunk(scan, rest .. (high and decode_utf16(slice, high) or slice))
             sleep(0.001)
         end
         at = at + #piece

@@ -54,7 +54,7 @@ local PORTS = {
 }
 
 -- Returns which address the port probes connect to. SmarterMail listens only on the floating address, if there is one.
-local function choose_floating_or_node_address()
+local function choose_address()
     return group.floating and "floating" or "node"
 end
 
@@ -63,10 +63,10 @@ local function make_web_probe(set)
     local scheme = set.web_port == 443 and "https" or "http"
     if set.web_host then
         return probe.http { url = ("%s://%s:%d%s"):format(scheme, set.web_host, set.web_port, set.web_path),
-            verify = false, via = choose_floating_or_node_address() }
+            verify = false, via = choose_address() }
     end
     return probe.http { scheme = scheme, port = set.web_port, path = set.web_path, verify = false,
-        via = choose_floating_or_node_address() }
+        via = choose_address() }
 end
 
 --- Returns probes of the ports that clients use, for `probes` of a resource: smtp, submission, imap, pop3 and web.
@@ -78,8 +78,7 @@ function smartermail.client_probes(set)
         local name, kind = one[1], one[2]
         local port = set[name .. "_port"]
         if port > 0 then
-            probes[name] = name == "web" and make_web_probe(set)
-                or probe[kind] { port = port, via = choose_floating_or_node_address() }
+            probes[name] = name == "web" and make_web_probe(set) or probe[kind] { port = port, via = choose_address() }
         end
     end
     return probes
@@ -185,7 +184,7 @@ local function new_api_client(set)
     end
 end
 
-local function make_services_running_evaluator(wanted)
+local function make_services_evaluator(wanted)
     return function(answer)
         local listed = answer.services
         if type(listed) ~= "table" then
@@ -212,7 +211,7 @@ end
 
 -- Returns a parser of the API's message counts. It fails if the spool has grown by more than `growth` messages in the
 -- last `over` seconds, and was never below the initial count in that time.
-local function make_spool_growth_detector(growth, over)
+local function make_spool_evaluator(growth, over)
     local samples, node_name = {}, nil
 
     return function(answer, node)
@@ -252,7 +251,7 @@ local function days_since_1970(year, month, day)
 end
 
 -- Returns the days from now to the date at the start of `text`; nil if there is no valid date.
-local function days_until_date_string(text)
+local function days_until(text)
     local year, month, day = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)"
     year, month, day = tonumber(year), tonumber(month), tonumber(day)
     if year and month >= 1 and month <= 12 and day >= 1
@@ -262,17 +261,17 @@ local function days_until_date_string(text)
 end
 
 -- Returns true for a licence field about upgrade protection. SmarterMail keeps running after that has expired.
-local function is_upgrade_protection_field(name)
+local function is_upgrade_protection(name)
     return name:find("upgrade", 1, true) ~= nil
 end
 
 -- Returns the smallest number of days left in an API response, among the fields whose names `counts` accepts. The
 -- format is not documented, so this takes any number with "day" in its name and any date with "expir", at any depth.
-local function find_licence_days_left(value, name, counts)
+local function find_days_left(value, name, counts)
     local least
     if type(value) == "table" then
         for key, item in pairs(value) do
-            local days = find_licence_days_left(item, type(key) == "string" and key:lower() or name, counts)
+            local days = find_days_left(item, type(key) == "string" and key:lower() or name, counts)
             least = days and math.min(days, least or days) or least
         end
     elseif not counts(name) then
@@ -280,15 +279,15 @@ local function find_licence_days_left(value, name, counts)
     elseif math.type(value) and name:find("day", 1, true) then
         least = math.tointeger(math.floor(value))
     elseif type(value) == "string" and name:find("expir", 1, true) then
-        least = days_until_date_string(value)
+        least = days_until(value)
     end
     return least
 end
 
-local function make_licence_expiry_evaluator(days)
+local function make_licence_evaluator(days)
     return function(answer)
-        local left = find_licence_days_left(answer, "", function(name) return not is_upgrade_protection_field(name) end)
-        local upgrades = find_licence_days_left(answer, "", is_upgrade_protection_field)
+        local left = find_days_left(answer, "", function(name) return not is_upgrade_protection(name) end)
+        local upgrades = find_days_left(answer, "", is_upgrade_protection)
         if left then
             return left >= days, ("the licence ends in %d days"):format(left), left
         end
@@ -299,7 +298,7 @@ end
 
 -- Caches the result of `query` for `every` seconds. Giving the probe that long an interval instead would leave its
 -- status unknown for hours after a start.
-local function wrap_with_timed_cache(every, query)
+local function cache_query(every, query)
     local cached, at, node_name
     return function(node)
         if not cached or cached[1] == nil or node_name ~= node.name or now() - at >= every then
@@ -310,7 +309,7 @@ local function wrap_with_timed_cache(every, query)
 end
 
 -- Wraps `query` so that it logs an alert when it begins to fail, and once a day while it fails.
-local function wrap_with_failure_alert(what, query)
+local function add_failure_alert(what, query)
     local alerted
     return function(node)
         local passed, detail, value = query(node)
@@ -333,8 +332,7 @@ end
 function smartermail.make_licence_check(set, days)
     local query = new_api_client(set)
     return query and function(node)
-        return query(node, "settings/sysadmin/license-notifications", "licence.valid",
-            make_licence_expiry_evaluator(days))
+        return query(node, "settings/sysadmin/license-notifications", "licence.valid", make_licence_evaluator(days))
     end
 end
 
@@ -342,7 +340,7 @@ end
 ---@param date string  "2027-06-30"
 ---@return integer
 function smartermail.days_until(date)
-    return #date == 10 and days_until_date_string(date)
+    return #date == 10 and days_until(date)
         or error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
 end
 
@@ -366,16 +364,16 @@ function smartermail.api_probes(set)
     end
 
     local probes = { api = make_api_probe(make_api_query("services", "api.running",
-        make_services_running_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
+        make_services_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
     if set.spool_growth > 0 then
-        probes.spool = make_api_probe(wrap_with_failure_alert("the spool grows",
+        probes.spool = make_api_probe(add_failure_alert("the spool grows",
             make_api_query("spool-message-counts", "spool.short",
-                make_spool_growth_detector(set.spool_growth, set.spool_over))))
+                make_spool_evaluator(set.spool_growth, set.spool_over))))
     end
     if set.licence_days > 0 then
-        probes.licence = make_api_probe(wrap_with_failure_alert("the licence runs out",
-            wrap_with_timed_cache(set.licence_every, make_api_query("license-notifications", "licence.valid",
-                make_licence_expiry_evaluator(set.licence_days)))))
+        probes.licence = make_api_probe(add_failure_alert("the licence runs out",
+            cache_query(set.licence_every, make_api_query("license-notifications", "licence.valid",
+                make_licence_evaluator(set.licence_days)))))
     end
     return probes
 end

@@ -58,7 +58,7 @@ local function trim(text)
 end
 
 -- Returns a check function that passes the result of `query` to `run`. The check is unknown if the query fails.
-local function make_check_from_query(query, run)
+local function make_check(query, run)
     return function(node)
         local found, why = query(node)
         if found == nil then
@@ -70,7 +70,7 @@ end
 
 -- ---- failoverConfig.xml ------------------------------------------------------------------------
 
-local function check_json_failover_settings(node, found)
+local function check_failover_json(node, found)
     if not found.lines then
         return true, "not checked: this version has JSON settings, whose failover format is not documented"
     end
@@ -79,7 +79,7 @@ local function check_json_failover_settings(node, found)
             :format(found.path, node.name)
 end
 
-local function add_failover_config_checks(spec, add)
+local function add_failover_checks(spec, add)
     -- Returns a node's SmarterMail failover settings: the text of the XML file, or a JsonFailover.
     local read_failover = cache_per_node(function(node)
         local found, why = smartermail_files.read_json_failover(node, spec)
@@ -90,9 +90,9 @@ local function add_failover_config_checks(spec, add)
     end)
 
     add { name = "failover-config", title = "SmarterMail's failover settings name the share and the floating IP",
-        timeout = 60, run = make_check_from_query(read_failover, function(node, text)
+        timeout = 60, run = make_check(read_failover, function(node, text)
             if type(text) == "table" then
-                return check_json_failover_settings(node, text)
+                return check_failover_json(node, text)
             end
             local path = smartermail_files.failover_xml_path(node, spec)
             local advice = ("baton init %s writes this "
@@ -164,7 +164,7 @@ local function make_path_scanner(rules)
 end
 
 -- Scans the files of the shared Service folder. Returns their number, those with old paths, and paths to local disks.
-local function scan_system_files_for_paths(node, folder, count)
+local function scan_system_files(node, folder, count)
     local list, why = smartermail_files.list_system_files(node, folder)
     if not list then
         return nil, why
@@ -177,7 +177,7 @@ local function scan_system_files_for_paths(node, folder, count)
         elseif counts.old > 0 then
             found.old[#found.old + 1] = ("%s %d"):format(path:match "[^/\\]*$", counts.old)
         end
-        local own, unseen = smartermail_files.filter_local_disk_paths(node, counts.others, folder)
+        local own, unseen = smartermail_files.filter_local_paths(node, counts.others, folder)
         if not own then
             return nil, unseen
         end
@@ -194,7 +194,7 @@ local function evaluate_path_scan(found, spec)
     end
     if #found.own > 0 then
         wrong[#wrong + 1] = "paths on a local disk, not on the share: " .. table.concat(found.own, ", ")
-        to_do[#to_do + 1] = smartermail_files.format_local_path_advice(found.own, group.share)
+        to_do[#to_do + 1] = smartermail_files.format_path_advice(found.own, group.share)
     end
     if #wrong > 0 then
         return false, table.concat(wrong, "; "), table.concat(to_do, "; ")
@@ -202,15 +202,14 @@ local function evaluate_path_scan(found, spec)
     return true, ("%d files, no path to %s"):format(found.files, table.concat(spec.old_paths, ", "))
 end
 
-local function add_paths_on_share_check(spec, add)
+local function add_paths_check(spec, add)
     local count = make_path_scanner(smartermail_files.make_path_rules(spec))
     add { name = "paths", title = "the paths of domains and settings are on the share", on = "group", timeout = 300,
         run = function()
             -- All servers see the same share, so its files are scanned on the first server that answers.
             local found, why, advice
             for _, node in ipairs(group.nodes) do
-                found, why, advice =
-                    scan_system_files_for_paths(node, smartermail_files.shared_service_path(node), count)
+                found, why, advice = scan_system_files(node, smartermail_files.shared_service_path(node), count)
                 if found then
                     break
                 end
@@ -225,7 +224,7 @@ local function add_paths_on_share_check(spec, add)
         end }
 end
 
-local function add_port_binding_check(spec, add)
+local function add_binding_check(spec, add)
     local address = bindings.format_floating_ips()
     if not address or #spec.ports == 0 then
         return
@@ -275,20 +274,20 @@ end
 -- ---- Windows -----------------------------------------------------------------------------------
 
 -- Returns the check result "unknown" for a property that a PowerShell cmdlet did not report.
-local function unknown_for_missing_property(what)
+local function report_missing_property(what)
     return nil, "can't say: Windows reports no " .. what
 end
 
-local function is_nlb_mode_multicast(mode)
+local function is_multicast(mode)
     return mode:lower() == "multicast" or mode:lower() == "igmpmulticast"
 end
 
-local function check_nlb_single_host_mode(facts)
+local function check_nlb_mode(facts)
     local wrong = {}
     for _, rule in ipairs(facts.rule) do
         local mode = (rule[2] or ""):lower()
         if mode == "" then
-            return unknown_for_missing_property("FilteringMode of the port rule " .. rule[1])
+            return report_missing_property("FilteringMode of the port rule " .. rule[1])
         elseif mode == "multiple" then
             wrong[#wrong + 1] = ("%s: %s"):format(rule[1], rule[2])
         end
@@ -310,7 +309,7 @@ local function list_client_ports(spec)
 end
 
 -- Checks that the NLB port rules pass each wanted TCP port. A rule that is disabled or for UDP only does not count.
-local function check_nlb_rules_cover_ports(facts, wanted)
+local function check_nlb_ports(facts, wanted)
     local missing = {}
     for _, port in ipairs(wanted) do
         local is_covered = false
@@ -325,7 +324,7 @@ local function check_nlb_rules_cover_ports(facts, wanted)
         or table.concat(wanted, ", ")
 end
 
-local function check_nlb_has_floating_ips(facts)
+local function check_nlb_addresses(facts)
     local has, missing = {}, {}
     for i, vip in ipairs(facts.vip) do
         has[i], has[vip[1]:lower()] = vip[1], true
@@ -356,7 +355,7 @@ local function check_subnet_masks(facts)
     end
     for _, vip in ipairs(own[1] and facts.vip or {}) do
         if vip[1]:find "^[%d.]+$" and not vip[2] then
-            return unknown_for_missing_property("SubnetMask of an address of the cluster")
+            return report_missing_property("SubnetMask of an address of the cluster")
         elseif vip[1]:find "^[%d.]+$" and not own[vip[2]] then
             return false, ("%s has the subnet mask %s, but the server has %s"):format(vip[1], vip[2], own[1])
         end
@@ -366,50 +365,50 @@ end
 
 local function add_nlb_checks(spec, add)
     local read_facts = cache_per_node(function(node) return nlb.read_settings(node, spec.interface) end)
-    local function format_nlb_manager_advice(node, what)
+    local function format_nlb_advice(node, what)
         return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
     end
     -- Adds a check of one NLB node setting. Its advice names the node, or Set-NlbClusterNode would change all nodes.
-    local function add_nlb_node_check(name, title, what, run)
+    local function add_node_check(name, title, what, run)
         add { name = "nlb-" .. name, title = title, timeout = 60,
-              run = make_check_from_query(read_facts, function(node, facts)
+              run = make_check(read_facts, function(node, facts)
             if not facts[name] then
-                return unknown_for_missing_property(what)
+                return report_missing_property(what)
             end
             return run(node, facts[name], ("on %s: Get-NlbClusterNode -NodeName %s | Set-NlbClusterNode "):format(
                 node.name, facts.computer or node.name))
         end) }
     end
 
-    add_nlb_node_check("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster",
+    add_node_check("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster",
         function(node, mode)
-            return is_nlb_mode_multicast(mode), mode, format_nlb_manager_advice(node,
+            return is_multicast(mode), mode, format_nlb_advice(node,
                 "Cluster Properties, Cluster Parameters; or: Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
         end)
-    local function add_nlb_cluster_check(name, title, evaluate, advice)
+    local function add_cluster_check(name, title, evaluate, advice)
         add { name = "nlb-" .. name, title = title, timeout = 60,
-              run = make_check_from_query(read_facts, function(node, facts)
+              run = make_check(read_facts, function(node, facts)
             local passed, detail = evaluate(facts)
-            return passed, detail, format_nlb_manager_advice(node, advice)
+            return passed, detail, format_nlb_advice(node, advice)
         end) }
     end
     local wanted = list_client_ports(spec)
-    add_nlb_cluster_check("address", "the NLB cluster has the clients' address", check_nlb_has_floating_ips,
+    add_cluster_check("address", "the NLB cluster has the clients' address", check_nlb_addresses,
         "Cluster IP Addresses; or correct ip= of <address> in the configuration")
-    add_nlb_cluster_check("mask", "the cluster's subnet mask is that of the server", check_subnet_masks,
+    add_cluster_check("mask", "the cluster's subnet mask is that of the server", check_subnet_masks,
         "Cluster IP Addresses, Edit")
-    add_nlb_cluster_check("rules", "the port rules are Single Host", check_nlb_single_host_mode,
+    add_cluster_check("rules", "the port rules are Single Host", check_nlb_mode,
         "Port Rules, Edit, Filtering Mode: Single Host; or: Get-NlbClusterPortRule | Set-NlbClusterPortRule "
         .. "-NewMode Single")
-    add_nlb_cluster_check("ports", "the port rules cover the clients' ports",
-        function(facts) return check_nlb_rules_cover_ports(facts, wanted) end,
+    add_cluster_check("ports", "the port rules cover the clients' ports",
+        function(facts) return check_nlb_ports(facts, wanted) end,
         'Port Rules, Edit, Port range. If clients do not use a port: <set name="tls_ports" value="…"/>, or 0 for '
         .. "smtp_port and the like")
-    add_nlb_node_check("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
+    add_node_check("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
         function(_, initial, set)
             return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
         end)
-    add_nlb_node_check("priority", "the NLB host priority matches the server's position in the group",
+    add_node_check("priority", "the NLB host priority matches the server's position in the group",
         "HostPriority of an NLB node", function(node, priority, set)
             local passed = tonumber(priority) == node.index
             return passed, passed and priority or ("%s, not %d"):format(priority, node.index),
@@ -429,7 +428,7 @@ end
 
 -- Returns the trustee of an access rule that lets the account write: Everyone, Authenticated Users, or one for which
 -- `is_account` returns true.
-local function find_trustee_with_write_access(access, is_account)
+local function find_writer(access, is_account)
     for _, one in ipairs(access) do
         local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_account(one)
         if one.allows and one.writes and counts then
@@ -438,9 +437,9 @@ local function find_trustee_with_write_access(access, is_account)
     end
 end
 
-local function check_service_may_write_share(node, facts)
+local function check_share_access(node, facts)
     if not facts.account then
-        return unknown_for_missing_property("StartName of a service")
+        return report_missing_property("StartName of a service")
     end
     local who, computer = facts.account:lower(), (facts.computer or node.name):lower()
     local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
@@ -452,7 +451,7 @@ local function check_service_may_write_share(node, facts)
     if not access then
         return nil, why
     end
-    local by = find_trustee_with_write_access(access, function(one)
+    local by = find_writer(access, function(one)
         if who == "localsystem" or MACHINE[facts.sid] then
             return is_machine_account(one, computer)
         end
@@ -468,14 +467,14 @@ local function check_service_may_write_share(node, facts)
 end
 
 -- Checks that all servers have the same version: a newer one may convert the shared files, which an older can't read.
-local function check_same_version_on_all_nodes(read_facts)
+local function check_versions(read_facts)
     local words, versions = {}, {}
     for i, node in ipairs(group.nodes) do
         local facts, why = read_facts(node)
         if not facts then
             return nil, ("%s: %s"):format(node.name, why)
         elseif not facts.version then
-            return unknown_for_missing_property("FileVersion of the service's program")
+            return report_missing_property("FileVersion of the service's program")
         end
         words[i], versions[i] = ("%s has %s"):format(node.name, facts.version), facts.version
     end
@@ -489,8 +488,8 @@ local function check_same_version_on_all_nodes(read_facts)
 end
 
 -- Checks the IIS site's bindings. IIS answers only for their ports and host names, so the web probe must match one.
-local function check_iis_site_bindings(node, set)
-    local passed, detail, list = bindings.sites_use_only_floating_ip(node)
+local function check_iis_bindings(node, set)
+    local passed, detail, list = bindings.check_sites(node)
     if not passed then
         return passed, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
             bindings.format_floating_ips())
@@ -517,14 +516,14 @@ local function add_windows_checks(spec, add)
     add_nlb_checks(spec, add)
     if group.share and not spec.apart then
         add { name = "account", title = "the service's account may write the share", timeout = 90,
-            run = make_check_from_query(read_facts, check_service_may_write_share) }
+            run = make_check(read_facts, check_share_access) }
     end
     add { name = "remoting", title = "PowerShell has the modules that the policy needs", timeout = 60,
         run = function(node)
             local result = windows.check_modules(node, spec.web ~= nil)
             local output = trim(result.out)
             if result.ok and output == "" then
-                return unknown_for_missing_property("execution policy")
+                return report_missing_property("execution policy")
             elseif result.ok then
                 return output ~= "Restricted", "modules loaded, execution policy " .. output,
                     ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)
@@ -544,10 +543,10 @@ local function add_windows_checks(spec, add)
             return not result.out:find "Core", trim(result.out)
         end }
     add { name = "version", title = "all servers have the same version of SmarterMail", on = "group", timeout = 90,
-        run = function() return check_same_version_on_all_nodes(read_facts) end }
+        run = function() return check_versions(read_facts) end }
     if spec.web and group.floating then
         add { name = "iis", title = "the web site is bound to the clients' address", timeout = 60,
-            run = function(node) return check_iis_site_bindings(node, spec.api) end }
+            run = function(node) return check_iis_bindings(node, spec.api) end }
     end
 end
 
@@ -556,7 +555,7 @@ end
 local NONLOCAL = '[ "$(cat /proc/sys/net/$1/ip_nonlocal_bind)" = 1 ] || exit 3'
 local LINK = '[ -e "/sys/class/net/$1" ] || exit 3'
 
-local function run_yes_no_script(node, script, yes, no, value)
+local function run_check_script(node, script, yes, no, value)
     local result = node:exec { command = remote.shell(script, value), timeout = 25 }
     return remote.to_yes_no(result, { [3] = true }, { yes = yes, no = no })
 end
@@ -568,7 +567,7 @@ local function add_linux_checks(spec, add)
                 local passed, detail
                 for _, one in ipairs(group.addresses) do
                     local family = one.ip:find(":", 1, true) and "ipv6" or "ipv4"
-                    passed, detail = run_yes_no_script(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0",
+                    passed, detail = run_check_script(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0",
                         family)
                     if not passed then
                         return passed, detail, passed == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
@@ -582,7 +581,7 @@ local function add_linux_checks(spec, add)
         add { name = "interface", title = "the interface for the clients' address exists",
             run = function(node)
                 local passed, detail =
-                    run_yes_no_script(node, LINK, group.interface, group.interface .. " does not exist",
+                    run_check_script(node, LINK, group.interface, group.interface .. " does not exist",
                     group.interface)
                 return passed, detail, passed == false and ("on %s: ip link; correct interface= of <address>")
                     :format(node.name) or nil
@@ -593,9 +592,9 @@ end
 -- SmarterMail's IDS rules never block these networks. Baton can't read SmarterMail's whitelist.
 local PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8"
 
-local function add_ids_whitelist_reminder(add)
+local function add_whitelist_reminder(add)
     local ip = group.addresses[1] and group.addresses[1].ip
-    if ip and not group.peers and not limits.is_ip_in_network_list(ip, PRIVATE) then
+    if ip and not group.peers and not limits.is_in_networks(ip, PRIVATE) then
         add { name = "ids", title = "a reminder about SmarterMail's IDS rules", on = "group",
             run = function()
                 return true, "not checked: unless the controller has a private IPv4 address, add it to "
@@ -620,14 +619,14 @@ function smartermail_checks.checks(spec)
         add_linux_checks(spec, add_check)
     end
     if group.share then
-        add_failover_config_checks(spec, add_check)
+        add_failover_checks(spec, add_check)
     end
     if group.share and not spec.apart then
-        add_paths_on_share_check(spec, add_check)
+        add_paths_check(spec, add_check)
     end
-    add_port_binding_check(spec, add_check)
+    add_binding_check(spec, add_check)
     add_licence_check(spec, add_check)
-    add_ids_whitelist_reminder(add_check)
+    add_whitelist_reminder(add_check)
     return list
 end
 
@@ -636,21 +635,21 @@ end
 ---@return Check[]
 function smartermail_checks.columns(spec)
     local list = {}
-    local function add_running_state_column(name, title, r, yes, no)
+    local function add_state_column(name, title, r, yes, no)
         list[#list + 1] = check { name = name, title = title, run = function(node)
             local passed, detail = resource.is_running(r, node)
             return passed, passed == nil and detail or passed and yes or no
         end }
     end
     if spec.cluster then
-        add_running_state_column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
+        add_state_column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
     end
     if spec.address and group.floating then
-        add_running_state_column("floating", "ADDRESS HERE", spec.address, "yes", "no")
+        add_state_column("floating", "ADDRESS HERE", spec.address, "yes", "no")
     end
-    add_running_state_column("service", "SERVICE", spec.mail, "runs", "stopped")
+    add_state_column("service", "SERVICE", spec.mail, "runs", "stopped")
     if spec.web then
-        add_running_state_column("pool", "POOL", spec.web, "started", "stopped")
+        add_state_column("pool", "POOL", spec.web, "started", "stopped")
     end
     return list
 end

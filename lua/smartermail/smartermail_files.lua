@@ -21,7 +21,7 @@ function smartermail_files.shared_service_path(node)
 end
 
 -- Returns the settings that failoverConfig.xml must have on the node.
-local function get_required_failover_settings(node)
+local function get_required_settings(node)
     return {
         SharedSystemFilesPath = smartermail_files.shared_service_path(node),
         FailoverIPAddress = group.floating and group.floating:match "^[^/]*" or nil,
@@ -35,7 +35,7 @@ local function format_setting_value(value)
 end
 
 -- Compares two values of a setting. Paths are normalised first.
-local function is_same_setting_value(node, name, one, other)
+local function is_same_value(node, name, one, other)
     if name == "SharedSystemFilesPath" and one and other then
         return files.normalize_path(node, one) == files.normalize_path(node, other)
     end
@@ -55,9 +55,9 @@ function smartermail_files.diff_xml_settings(node, text)
     if not current then
         return nil, why
     end
-    local lines, changes, wanted = {}, {}, get_required_failover_settings(node)
+    local lines, changes, wanted = {}, {}, get_required_settings(node)
     for _, name in ipairs(SETTINGS) do
-        if wanted[name] ~= nil and not is_same_setting_value(node, name, current[name], wanted[name]) then
+        if wanted[name] ~= nil and not is_same_value(node, name, current[name], wanted[name]) then
             lines[#lines + 1] = ("%s %s → %s"):format(name, format_setting_value(current[name]),
                 format_setting_value(wanted[name]))
             changes[name] = wanted[name]
@@ -77,33 +77,33 @@ function smartermail_files.read_failover_file(node, path)
 end
 
 -- Collects the JSON members that have the names in SETTINGS, in any letter case and at any depth.
-local function find_json_failover_settings(value, found)
+local function find_json_settings(value, found)
     for key, item in pairs(type(value) == "table" and value or {}) do
         for _, name in ipairs(SETTINGS) do
             if type(item) ~= "table" and tostring(key):lower() == name:lower() then
                 found[name] = tostring(item)
             end
         end
-        find_json_failover_settings(item, found)
+        find_json_settings(item, found)
     end
     return found
 end
 
 -- Compares JSON failover settings with the required ones. Returns the differences and whether the share is used; nil if
 -- the file lacks IsEnabled or SharedSystemFilesPath.
-local function diff_json_against_required_settings(node, text)
-    local found = find_json_failover_settings(json.parse((text:gsub("^\xEF\xBB\xBF", ""))), {})
-    local wanted, lines = get_required_failover_settings(node), {}
+local function diff_json_settings(node, text)
+    local found = find_json_settings(json.parse((text:gsub("^\xEF\xBB\xBF", ""))), {})
+    local wanted, lines = get_required_settings(node), {}
     if not (found.IsEnabled and found.SharedSystemFilesPath) then
         return nil
     end
-    local function is_configured_path_inside(folder)
+    local function is_inside(folder)
         folder = files.normalize_path(node, folder) .. "/"
         return (files.normalize_path(node, found.SharedSystemFilesPath) .. "/"):sub(1, #folder) == folder
     end
     local is_right = {
         IsEnabled = found.IsEnabled:lower() == "true",
-        SharedSystemFilesPath = is_configured_path_inside(wanted.SharedSystemFilesPath),
+        SharedSystemFilesPath = is_inside(wanted.SharedSystemFilesPath),
         FailoverIPAddress = not (found.FailoverIPAddress and wanted.FailoverIPAddress)
             or found.FailoverIPAddress == wanted.FailoverIPAddress,
     }
@@ -112,7 +112,7 @@ local function diff_json_against_required_settings(node, text)
             and ("%s %s → %s"):format(name, format_setting_value(found[name]), format_setting_value(wanted[name]))
             or nil
     end
-    return lines, is_right.IsEnabled and is_configured_path_inside(group.share)
+    return lines, is_right.IsEnabled and is_inside(group.share)
 end
 
 --- Returns the path of failoverConfig.xml.
@@ -158,7 +158,7 @@ function smartermail_files.read_json_failover(node, spec)
     if not is_json then
         return is_json, why
     end
-    local lines, uses_share = diff_json_against_required_settings(node, text)
+    local lines, uses_share = diff_json_settings(node, text)
     return { path = path, lines = lines, uses_share = uses_share }
 end
 
@@ -191,7 +191,7 @@ local FOLDERS = script_file "smartermail_files/folders.sh"
 ---@param service_folder string  the folder of SmarterMail's settings on that server
 ---@return string[]? folders  nil on an error
 ---@return string? why
-function smartermail_files.filter_local_disk_paths(node, paths, service_folder)
+function smartermail_files.filter_local_paths(node, paths, service_folder)
     if remote.is_windows(node) then
         return paths
     end
@@ -213,7 +213,7 @@ end
 ---@param paths string[]
 ---@param folder string  the folder to which the data should be moved
 ---@return string
-function smartermail_files.format_local_path_advice(paths, folder)
+function smartermail_files.format_path_advice(paths, folder)
     return ('move the data to %s and correct the path in SmarterMail; or, if each server has its own copy: <set '
         .. 'name="local_paths" value="%s"/>'):format(folder, paths[1])
 end

@@ -70,7 +70,7 @@ local function read_number(text, at)
 end
 
 -- Parses a comma-separated list up to the bracket `last`, calling `item` for each element. Returns the next offset.
-local function parse_comma_separated_items(text, at, last, item)
+local function read_items(text, at, last, item)
     at = skip_whitespace(text, at + 1)
     if text:sub(at, at) == last then
         return at + 1
@@ -89,7 +89,7 @@ end
 
 local function read_object(text, at, depth)
     local object = {}
-    local next_at = parse_comma_separated_items(text, at, "}", function(from)
+    local next_at = read_items(text, at, "}", function(from)
         if text:sub(from, from) ~= '"' then
             raise_syntax_error(from, "a quoted JSON key is missing")
         end
@@ -107,7 +107,7 @@ end
 
 local function read_array(text, at, depth)
     local array = {}
-    local next_at = parse_comma_separated_items(text, at, "]", function(from)
+    local next_at = read_items(text, at, "]", function(from)
         local value, rest = read_value(text, from, depth + 1)
         if value == nil then
             value = json.null -- nil would truncate the array

@@ -44,10 +44,9 @@ end
 
 -- Returns the fence that a <fence> element configures for these resources, in the state of a first start.
 local function make_fence(host, attributes, resources, settings)
-    local record = { share_boots = {}, set_share_access_boot_id = function() end }
+    local record = { share_boots = {}, set_boot_id = function() end }
     resources.settings, resources.seen = { every = 2 }, setmetatable({}, { __index = function() return {} end })
-    resources.get_start_record, resources.resources_maybe_started_on =
-        function() return record end, function(list) return list end
+    resources.get_start_record, resources.list_started = function() return record end, function(list) return list end
     return host.require("fence_" .. attributes.kind).from_xml(
         { tag = "fence", attributes = attributes, settings = settings or {}, where = "baton.xml:9" }, resources)
 end
@@ -166,8 +165,7 @@ test("nlb: the fence fails unless the service is seen stopped", function()
     local mail = stub_resource(host, function() return runs end)
     local level = host.require "fence".nlb { interface = "WAN" }
     host.require "fence_levels".require_writers_stopped(level,
-        { mail, seen = { [node] = { { state = "stopped" } } },
-            resources_maybe_started_on = function(list) return list end })
+        { mail, seen = { [node] = { { state = "stopped" } } }, list_started = function(list) return list end })
     equal({ level.run(node) }, { false,
         "MailService is running: after this fence the service would keep running, cut off from its clients" })
     runs = nil

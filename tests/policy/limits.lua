@@ -12,18 +12,18 @@ local function run_limit_check(probes, settings, jails)
         return { out = reads_settings and "client = 10.9.0.5\n" .. settings or jails }
     end }
     local node = host.node "server01"
-    return host.require "limits".make_rate_limit_checks { probes = probes }[1].run(node)
+    return host.require "limits".make_checks { probes = probes }[1].run(node)
 end
 
 test("addresses are found in the lists of Postfix and fail2ban", function()
-    local is_ip_in_network_list = minihost.new {}.require "limits".is_ip_in_network_list
-    equal(is_ip_in_network_list("10.9.0.5", "127.0.0.0/8, 10.9.0.0/29"), true)
-    equal(is_ip_in_network_list("10.9.0.5", "10.9.0.0/30 10.9.0.50 [::1]/128 ::/0"), false)
-    equal(is_ip_in_network_list("10.9.0.5", ""), false)
-    equal(is_ip_in_network_list("10.9.0.5", "cidr:/etc/postfix/trusted"), nil)
-    equal(is_ip_in_network_list("fd00:9::5", "[fd00:9::]/64"), true)
-    equal(is_ip_in_network_list("fd00:9::5", "fd00:9:0:0:0:0:0:5"), true)
-    equal(is_ip_in_network_list("fd00:9::5", "fd00:8::/32 0.0.0.0/0"), false)
+    local is_in_networks = minihost.new {}.require "limits".is_in_networks
+    equal(is_in_networks("10.9.0.5", "127.0.0.0/8, 10.9.0.0/29"), true)
+    equal(is_in_networks("10.9.0.5", "10.9.0.0/30 10.9.0.50 [::1]/128 ::/0"), false)
+    equal(is_in_networks("10.9.0.5", ""), false)
+    equal(is_in_networks("10.9.0.5", "cidr:/etc/postfix/trusted"), nil)
+    equal(is_in_networks("fd00:9::5", "[fd00:9::]/64"), true)
+    equal(is_in_networks("fd00:9::5", "fd00:9:0:0:0:0:0:5"), true)
+    equal(is_in_networks("fd00:9::5", "fd00:8::/32 0.0.0.0/0"), false)
 end)
 
 test("a rate limit below the probes' rate needs an exception", function()

@@ -16,8 +16,8 @@ local function load_policy(file, options)
     local spec = host.load("policies/" .. file)
     local list = host.require "defaults".complete(spec, { changed = function() end, run_probe = function() end })
     local record = { old = {}, recovery_ends = {}, inherited = {} }
-    function record:set_outage_recovery_end(name, ends) self.recovery_ends[name] = ends end
-    list.get_start_record, list.has_probe_ever_passed = function() return record end, function() return true end
+    function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
+    list.get_start_record, list.has_ever_passed = function() return record end, function() return true end
     return host, spec, list
 end
 
@@ -179,7 +179,7 @@ test("postfix: a probe that has never passed on any node only warns", function()
     prepare_node(host, policy, "server01", { owns_group = true, imap = refused })
     local standby = prepare_node(host, policy, "server02", { imap = refused })
     equal((policy.health(standby)), false)
-    list.has_probe_ever_passed = function(_, name) return name ~= "imap" end
+    list.has_ever_passed = function(_, name) return name ~= "imap" end
     equal(policy.health(standby), true)
 end)
 
@@ -276,7 +276,7 @@ test("a node that terminates its status checks is hung only if its service fails
         list.seen[host.group.nodes[2]].answers = true
         for _ = 1, 10 do
             host.time = host.time + 5
-            list:store_failed_status_check(node, host.time - 5, "timed out", true)
+            list:store_status_error(node, host.time - 5, "timed out", true)
         end
         return list:explain_hang(node) ~= nil
     end

@@ -21,7 +21,7 @@ end
 test("nlb: the resources are in the order of the document's scripts", function()
     local resources = make_host({}).load "policies/smartermail-nlb.lua".resources
     equal(names(resources), { "NLB node", "MailService", "pool SmarterMail" })
-    equal(names(make_host({}).require "setup".sort_into_stop_order(resources)), { "NLB node", "pool SmarterMail",
+    equal(names(make_host({}).require "setup".sort_for_stop(resources)), { "NLB node", "pool SmarterMail",
         "MailService" })
 end)
 
@@ -67,9 +67,9 @@ test("iis: a site is bound to the clients' address, and to no other", function()
     local host = minihost.new { group = { floating = "10.9.0.100/24 2001:db8::100/64" },
         answer = function() return { out = out } end }
     local bindings, node = host.require "bindings", host.node("server01", {})
-    equal({ (bindings.sites_use_only_floating_ip(node)) }, { true })
+    equal({ (bindings.check_sites(node)) }, { true })
     out = "binding 10.9.0.100:80:\r\nbinding *:443:\r\n"
-    equal({ bindings.sites_use_only_floating_ip(node) }, { false, "bound to *:443:" })
+    equal({ bindings.check_sites(node) }, { false, "bound to *:443:" })
 end)
 
 test("several addresses: the ports are bound to each, and the cluster has each", function()
@@ -79,8 +79,8 @@ test("several addresses: the ports are bound to each, and the cluster has each",
     local bindings = host.require "bindings"
     local node = host.node("server01", { transport = "winrm" })
     out = "10.9.0.100 25\r\nfd00::100 25\r\n10.9.0.100 143\r\n"
-    equal({ bindings.ports_use_only_floating_ip(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
-    equal({ bindings.ports_use_only_floating_ip(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
+    equal({ bindings.check_ports(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
+    equal({ bindings.check_ports(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
     local spec = { cluster = {}, mail = {}, ports = {}, licence_days = 1, api = { tls_ports = "", web_port = 0 } }
     for _, one in ipairs(host.require "smartermail_checks".checks(spec)) do
         if one.name == "nlb-address" then

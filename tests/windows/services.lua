@@ -144,7 +144,7 @@ function functions.error_message(_, code)
     return code == 1067 and "The process terminated unexpectedly" or "Unknown error"
 end
 
-local function control_and_wait(host, args, verb, wanted)
+local function change_state(host, args, verb, wanted)
     local service = find(host, args.name)
     if service.status ~= wanted then
         functions.control_service(host, args.name, verb)
@@ -154,8 +154,8 @@ local function control_and_wait(host, args, verb, wanted)
     end
 end
 
-cmdlets["start-service"] = function(host, args) control_and_wait(host, args, "start", "Running") end
-cmdlets["stop-service"] = function(host, args) control_and_wait(host, args, "stop", "Stopped") end
+cmdlets["start-service"] = function(host, args) change_state(host, args, "start", "Running") end
+cmdlets["stop-service"] = function(host, args) change_state(host, args, "stop", "Stopped") end
 cmdlets["set-service"] = function(host, args) find(host, args.name).start = args.startuptype end
 
 cmdlets["get-service"] = function(host, args)

@@ -36,7 +36,7 @@ local function wrap_copies(_, m)
     return { function(node) m.run(node, copy) end, function(node) m.remove_state_files(node, HOSTILE, HOSTILE) end,
         function(node) m.is_source_unchanged(node, copy) end,
         function(node) m.run(node, { from = "C:\\", to = HOSTILE, only = { HOSTILE, "dat" } }) end,
-        function(node) m.measure_backups_of_replaced_files(node, HOSTILE) end,
+        function(node) m.measure_replaced_files(node, HOSTILE) end,
         function(node) m.remove_replaced_files(node, HOSTILE) end }
 end
 
@@ -57,15 +57,14 @@ local made = {
     file_server = function(_, m)
         return function(node)
             local addresses = { [node] = "10.9.0.1 fe80::1" }
-            return m.make_fence_preflight_check { server = "nas01", system = "windows", timeout = 5,
-                addresses = addresses }.run(node)
+            return m.make_check { server = "nas01", system = "windows", timeout = 5, addresses = addresses }.run(node)
         end
     end,
     watcher_windows = function(_, m)
         local lease = { share = HOSTILE, node = HOSTILE, seconds = 20, watchdog = 5 }
         return function()
             for _, make_request in ipairs { m.make_arm_request, m.make_renew_request, m.make_disarm_request,
-                m.make_revoke_request, m.make_revocation_check_request } do
+                m.make_revoke_request, m.make_confirm_request } do
                 make_request(lease, 1000000000000000, "1")
                 make_request(lease, 10000000000000000, "1")
             end

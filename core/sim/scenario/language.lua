@@ -130,7 +130,7 @@ local function check_options(value, fn, keys)
     return value or {}
 end
 
-local function parse_if_set(read, value, ...)
+local function parse_optional(read, value, ...)
     if value ~= nil then return read(value, ...) end
 end
 
@@ -172,17 +172,17 @@ local function parse_network_link(row, one, other, given)
     return { place = a, other = b, one_way = check_options(given, row.name, { "one_way" }).one_way }
 end
 
-local function parse_command_fault_args(row, effect, given)
+local function parse_command_fault(row, effect, given)
     if not match(check_string(effect, row.name, "an effect", host.what_size), ".%.[^.]+$") then
         fail("%s: '%s' does not name an action; write RESOURCE.VERB: \"address.add\"", row.name, effect)
     end
     given = check_options(given, row.name, { "on", "times" })
-    return { what = effect, place = parse_if_set(parse_host_name, given.on, row.name, 0),
-        times = parse_if_set(check_integer, given.times, "times", 1) }
+    return { what = effect, place = parse_optional(parse_host_name, given.on, row.name, 0),
+        times = parse_optional(check_integer, given.times, "times", 1) }
 end
 
 local function parse_optional_node(row, name)
-    return { place = parse_if_set(parse_host_name, name, row.name, 0) }
+    return { place = parse_optional(parse_host_name, name, row.name, 0) }
 end
 
 -- For each form of a fault's arguments (enum sim_shape): the minimum and maximum count, and the parser.
@@ -193,7 +193,7 @@ local shapes = {
     end },
     { 1, 2, function(row, name, service)
         local at = parse_host_name(name, row.name, 0)
-        return { place = at, what = parse_if_set(check_string, service, row.name, "a service", host.what_size) }
+        return { place = at, what = parse_optional(check_string, service, row.name, "a service", host.what_size) }
     end },
     { 2, 2, function(row, name, resource)
         return { place = parse_host_name(name, row.name, 0),
@@ -207,18 +207,18 @@ local shapes = {
     { 2, 2, function(row, name, value)
         return set_fault_magnitude({ place = parse_host_name(name, row.name, 1) }, row, value)
     end },
-    { 1, 2, parse_command_fault_args },
+    { 1, 2, parse_command_fault },
     { 2, 3, function(row, effect, value, given)
-        return set_fault_magnitude(parse_command_fault_args(row, effect, given), row, value)
+        return set_fault_magnitude(parse_command_fault(row, effect, given), row, value)
     end },
     { 1, 1, function(row, value) return set_fault_magnitude({}, row, value) end },
     { 0, 1, parse_optional_node },
     { 0, 1, function(row, ip)
-        return { what = parse_if_set(check_string, ip, row.name, "an address", host.what_size) }
+        return { what = parse_optional(check_string, ip, row.name, "an address", host.what_size) }
     end },
     { 2, 3, function(row, name, value, service)
         local at = parse_host_name(name, row.name, 0)
-        local what = parse_if_set(check_string, service, row.name, "a service", host.what_size)
+        local what = parse_optional(check_string, service, row.name, "a service", host.what_size)
         return set_fault_magnitude({ place = at, what = what }, row, value)
     end },
 }
@@ -268,8 +268,8 @@ end
 local EDITS = { "commands", "names" }
 
 -- Adds the options for a configuration edit, `edit` and `set`, to the fields of a scenario action.
-local function add_config_edit_options(fields, given, fn)
-    local edit, lines = parse_if_set(check_string, given.edit, fn, "edit", host.name_size), {}
+local function add_edit_options(fields, given, fn)
+    local edit, lines = parse_optional(check_string, given.edit, fn, "edit", host.name_size), {}
     fields.edit = edit and 1 + (find_index(EDITS, edit) or fail_unknown_name("edit", edit, EDITS))
     if given.set ~= nil and (get_type_name(given.set) ~= "table" or #given.set > 0) then
         fail("%s: write set = { NAME = VALUE, … }", fn)
@@ -288,7 +288,7 @@ function api.reload(...)
     if type(given) == "string" then at, given = parse_daemon_args("reload", 1, ...)
     else check_args("reload", 0, 1, ...) end
     given = check_options(given, "reload", { "edit", "set" })
-    return new_action("reload", add_config_edit_options({ at = at }, given, "reload"))
+    return new_action("reload", add_edit_options({ at = at }, given, "reload"))
 end
 
 function api.second_group(...)
@@ -304,10 +304,10 @@ end
 function api.kill_daemon(...)
     local at, given = parse_daemon_args("kill_daemon", 1, ...)
     given = check_options(given, "kill_daemon", { "restart", "records", "edit", "set" })
-    local restart_ms = parse_if_set(parse_time, given.restart, "restart")
-    local records = parse_if_set(check_string, given.records, "kill_daemon", "records", host.name_size) or "lost"
+    local restart_ms = parse_optional(parse_time, given.restart, "restart")
+    local records = parse_optional(check_string, given.records, "kill_daemon", "records", host.name_size) or "lost"
     if records ~= "kept" and records ~= "lost" then fail_unknown_name("records value", records, { "kept", "lost" }) end
-    return new_action("kill", add_config_edit_options(
+    return new_action("kill", add_edit_options(
         { at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
 end
 
@@ -322,10 +322,10 @@ local function define_operator_command(fn, name, of_node, keys)
         if of_node then about = parse_node(about, fn) else about, given = nil, about end
         given = check_options(given, fn, keys or { "at", "reason" })
         local made = { command = find_index(host.commands, name), force = given.force,
-            node = parse_if_set(parse_node, given.to, "to") or about, at = parse_if_set(parse_node, given.at, "at"),
-            ends_ms = parse_if_set(parse_time, given.ends, "ends") or -1 }
+            node = parse_optional(parse_node, given.to, "to") or about, at = parse_optional(parse_node, given.at, "at"),
+            ends_ms = parse_optional(parse_time, given.ends, "ends") or -1 }
         if made.at and not host.peers then fail("the command option 'at' needs peer mode (a batond on each node)") end
-        made.reason = parse_if_set(check_string, given.reason, "reason", "the value", host.text_size)
+        made.reason = parse_optional(check_string, given.reason, "reason", "the value", host.text_size)
         return new_action("command", made)
     end
 end
@@ -347,10 +347,10 @@ local function make_alert_injector(fn, down)
         local about, given = check_args(fn, 0, of_node and 2 or 1, ...)
         if of_node then about = parse_node(about, fn) else about, given = nil, about end
         given = check_options(given, fn, { "at", "name", "text", "since" })
-        return new_action("alert", { down = down, node = about, at = parse_if_set(parse_node, given.at, "at"),
-            name = parse_if_set(check_string, given.name, fn, "name", host.name_size),
-            reason = parse_if_set(check_string, given.text, fn, "text", host.text_size),
-            since_ms = parse_if_set(parse_time, given.since, "since") or -1 })
+        return new_action("alert", { down = down, node = about, at = parse_optional(parse_node, given.at, "at"),
+            name = parse_optional(check_string, given.name, fn, "name", host.name_size),
+            reason = parse_optional(check_string, given.text, fn, "text", host.text_size),
+            since_ms = parse_optional(parse_time, given.since, "since") or -1 })
     end
 end
 
@@ -370,8 +370,8 @@ local function new_expectation(kind, fields)
 end
 
 local function parse_time_range(given)
-    local at, from = parse_if_set(parse_time, given.at, "at"), parse_if_set(parse_time, given.from, "from")
-    local to, by = parse_if_set(parse_time, given.to, "to"), parse_if_set(parse_time, given.by, "by")
+    local at, from = parse_optional(parse_time, given.at, "at"), parse_optional(parse_time, given.from, "from")
+    local to, by = parse_optional(parse_time, given.to, "to"), parse_optional(parse_time, given.by, "by")
     if to and by or at and (from or to or by) then
         fail("a time range must be exactly one of { from =, to = }, { from =, by = } and { at = }")
     elseif from and (to or by or from) < from then
@@ -435,7 +435,7 @@ end)
 
 function expect.outage(...)
     local given = check_options(check_args("expect.outage", 1, 1, ...), "expect.outage", { "at_most", "from", "to" })
-    local at_most_ms = parse_if_set(parse_time, given.at_most, "at_most")
+    local at_most_ms = parse_optional(parse_time, given.at_most, "at_most")
         or fail("expect.outage needs a limit: expect.outage { at_most = SECONDS }")
     local fields = parse_time_range(given)
     fields.at_most_ms = at_most_ms
@@ -445,9 +445,9 @@ end
 function expect.moves(...)
     local given = check_options(check_args("expect.moves", 1, 1, ...), "expect.moves",
         { "at_least", "at_most", "exactly" })
-    local exactly = parse_if_set(check_integer, given.exactly, "exactly", 0)
-    local least = parse_if_set(check_integer, given.at_least, "at_least", 0)
-    local most = parse_if_set(check_integer, given.at_most, "at_most", 0)
+    local exactly = parse_optional(check_integer, given.exactly, "exactly", 0)
+    local least = parse_optional(check_integer, given.at_least, "at_least", 0)
+    local most = parse_optional(check_integer, given.at_most, "at_most", 0)
     if exactly and (least or most) then
         fail("expect.moves: exactly can't be combined with at_least or at_most")
     elseif not (exactly or least or most) then
@@ -470,9 +470,9 @@ function api.step(...)
     local name, given = check_args("step", 1, 2, ...)
     check_string(name, "step", "its name", host.name_size)
     given = check_options(given, "step", { "on", "nth", "ends", "after" })
-    return new_scenario_item("step", { step = name, step_node = parse_if_set(parse_node, given.on, "step: on"),
-        nth = parse_if_set(check_integer, given.nth, "step: nth", 1) or 1,
-        when = given.ends and STEP_ENDS or STEP_BEGINS, at_ms = parse_if_set(parse_time, given.after, "after") or 0 })
+    return new_scenario_item("step", { step = name, step_node = parse_optional(parse_node, given.on, "step: on"),
+        nth = parse_optional(check_integer, given.nth, "step: nth", 1) or 1,
+        when = given.ends and STEP_ENDS or STEP_BEGINS, at_ms = parse_optional(parse_time, given.after, "after") or 0 })
 end
 
 function api.at(when, ...)
@@ -627,7 +627,7 @@ end
 -- The sandbox omits all that could make two runs differ (pairs, random, memory addresses), catch the error of an
 -- exhausted budget (pcall), or loop in C where the instruction count does not apply.
 
-local function copy_allowed_library_fields(library, names)
+local function copy_library(library, names)
     local kept = {}
     for name in string.gmatch(names, "%w+") do kept[name] = library[name] end
     return kept
@@ -643,11 +643,11 @@ local function export_functions(functions, into, on_unknown, call)
     return setmetatable(into, { __index = function(_, name) on_unknown(sandbox_tostring(name)) end, __call = call })
 end
 
-local env = copy_allowed_library_fields(_G, "error ipairs select tonumber type")
+local env = copy_library(_G, "error ipairs select tonumber type")
 env.tostring = sandbox_tostring
-env.math = copy_allowed_library_fields(math, "abs ceil floor fmod huge max min pi tointeger type")
-env.table = copy_allowed_library_fields(table, "concat insert remove sort unpack")
-env.string = copy_allowed_library_fields(string, "byte char len lower rep reverse sub upper")
+env.math = copy_library(math, "abs ceil floor fmod huge max min pi tointeger type")
+env.table = copy_library(table, "concat insert remove sort unpack")
+env.string = copy_library(string, "byte char len lower rep reverse sub upper")
 getmetatable("").__index = env.string
 
 function env.string.format(form, ...)
@@ -676,7 +676,7 @@ export_functions(api, env, function(name)
 end)
 
 -- Checks the value that the scenario file returned, and returns the scenario for read.c.
-local function check_scenario_return_value(result, last_line)
+local function check_scenario(result, last_line)
     if not made or items[result] ~= made or not made.end_ms then
         fail_at_line(last_line, "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s",
             made and not made.end_ms and "a scenario name without its { … }" or result == nil and "nothing"
@@ -685,4 +685,4 @@ local function check_scenario_return_value(result, last_line)
     return made
 end
 
-return env, check_scenario_return_value
+return env, check_scenario

@@ -359,7 +359,7 @@ static int run_scenario_file(lua_State *L)
     lua_settop(L, 0);
     load_chunk(L, scenario_language, strlen(scenario_language), "=language.lua");
     push_definitions(L, reader->site);
-    lua_call(L, 1, 2); /* returns the sandbox environment and check_scenario_return_value */
+    lua_call(L, 1, 2); /* returns the sandbox environment and check_scenario */
     load_chunk(L, reader->text, reader->len, "=" CHUNK_NAME);
     lua_pushvalue(L, 1);
     lua_setupvalue(L, -2, 1); /* _ENV */

@@ -22,12 +22,12 @@ fi
 . "$(dirname "$0")/../support/files-lab"
 
 # shellcheck disable=SC2317 # called by wait_for
-up_or_gone() {
+start_settled() {
     gone || [ -S "$work/control.sock" ]
 }
 
 # shellcheck disable=SC2317
-gone_or_on() {
+move_settled() {
     gone || owner_is "$1"
 }
 
@@ -47,15 +47,15 @@ kill_at() { # N
     rm -rf "$work/state" "$work/control.sock"
     fresh_nodes
     start_daemon first.log env LD_PRELOAD="$build/tests/live/libkill_at_write.so" KILL_AT_WRITE="$n"
-    wait_for 20 up_or_gone || fail "kill at write $n: neither up nor killed"
-    wait_for 20 gone_or_on server01 || fail "kill at write $n: neither killed nor adopted"
+    wait_for 20 start_settled || fail "kill at write $n: neither up nor killed"
+    wait_for 20 move_settled server01 || fail "kill at write $n: neither killed nor adopted"
     rm -f "$work/nodes/server01.ok"
-    wait_for 20 gone_or_on server02 || fail "kill at write $n: neither killed nor moved"
+    wait_for 20 move_settled server02 || fail "kill at write $n: neither killed nor moved"
     if ! gone; then
         touch "$work/nodes/server01.ok"
         wait_for 20 is_healthy_again || fail "kill at write $n: server01 is not healthy again"
         run_baton failback files --reason "back again" >/dev/null
-        wait_for 20 gone_or_on server01 || fail "kill at write $n: neither killed nor moved back"
+        wait_for 20 move_settled server01 || fail "kill at write $n: neither killed nor moved back"
         end=either
     fi
     [ "$(count_running)" -le 1 ] || fail "kill at write $n: two nodes serve"

@@ -14,7 +14,7 @@ listeners() { # prints the PIDs of Baton's remote shells on server02
         ! grep -qsa '^sh.-s.baton-node' "/proc/$pid/cmdline" || echo "$pid"
     done
 }
-all_wait_or_ended() { ! ps -o stat= -p "${frozen[*]}" | grep -v '^[SZ]'; }
+are_all_idle() { ! ps -o stat= -p "${frozen[*]}" | grep -v '^[SZ]'; }
 times_on_server02() { grep -c "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"; }
 
 # False if the frozen shell received another request first, so that a new shell ran the operation.
@@ -34,7 +34,7 @@ arrives_late() { # WHEN
     until move_gets_stuck || [ $((tries += 1)) -gt 9 ]; do :; done
     require "server01 serves again$1" wait_for 60 lab_is_active server01
     kill -CONT "${frozen[@]}"
-    check "the sessions have read their requests$1" wait_for 10 all_wait_or_ended
+    check "the sessions have read their requests$1" wait_for 10 are_all_idle
     check "server02 never had the address$1" test "$(times_on_server02)" = "$before"
 }
 

@@ -44,10 +44,10 @@ cut_share() { lab_cut "$1" files && persist "$1" $(($2 * 3)) && lab_reconnect; }
 kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_start_batond || lab_broken "batond does not start"; }
 
 # Baton may fence a server while it boots, so nothing waits for a boot.
-boot_if_off() { lab_is_on "$1" || lab_power_on "$1"; }
+ensure_on() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
 is_well_again() { # RECORDS: the number of acknowledged records when the fault ended
-    { lab_client_writes || ! lab_status '.move != null'; } && lab_each boot_if_off &&
+    { lab_client_writes || ! lab_status '.move != null'; } && lab_each ensure_on &&
         [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
 }
 count_records() { wc -l <"$LAB_DIR/evidence/acknowledged"; }

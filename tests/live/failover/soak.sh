@@ -9,9 +9,9 @@ seconds=${BATON_SOAK_SECONDS:-3600}
 RANDOM=${BATON_SOAK_SEED:-1}
 
 # A fenced server stays off until somebody switches it on.
-boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
+ensure_on() { lab_is_on "$1" || lab_boot "$1"; }
 # Either server may be active: each unplanned move delays the next failback further.
-is_well_again() { lab_each boot_if_off && { lab_all_well server01 || lab_all_well server02; }; }
+is_well_again() { lab_each ensure_on && { lab_all_well server01 || lab_all_well server02; }; }
 
 probes() { # prints "PROBE@NODE COUNT" lines
     lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{

@@ -10,8 +10,8 @@ guard_with_watcher
 before=$(boot_of server01)
 
 require "the drill passes" lab_baton drill mail --fence --yes --wait
-has_warning_and_proof() { output_has "server01 will be RESET" && output_has "server01 was fenced, and has booted again"; }
-check "the drill warns of the reset, and reports that the node was fenced" has_warning_and_proof
+reports_fence() { output_has "server01 will be RESET" && output_has "server01 was fenced, and has booted again"; }
+check "the drill warns of the reset, and reports that the node was fenced" reports_fence
 check "the node has booted" has_rebooted server01 "$before"
 check "the node was reset because its lease expired" grep "neither the controller nor the share" "$LAB_DIR/server01/console"
 check "the controller has waited for the lease" lab_log_has "is revoked; waiting 28 s"

@@ -141,7 +141,7 @@ draw_strikes() {
     done
 }
 
-strike_if_due() { # STEP
+inject_due_faults() { # STEP
     local i
     for i in "${!way[@]}"; do
         if { [ "$verb" = migrate ] && [ "$1" -ge "${at[i]}" ]; } || { [ "$verb" = undo ] && [ "$1" -le "${at[i]}" ]; }; then
@@ -174,7 +174,7 @@ run_once() { # ARGUMENT…: sets `code` to the exit status
     exec 4<"$LAB_DIR/out" # a file, not a pipe: bash may crash if a signal arrives during a blocking read
     wait_for 20 test -s "$LAB_DIR/controller/pid1"
     while [ -z "$code" ]; do
-        strike_if_due $step
+        inject_due_faults $step
         if read -r line <&4; then
             line=$part${line%$'\r'} part=
             [ "$line" = y ] || echo "$line" >>"$LAB_DIR/said"

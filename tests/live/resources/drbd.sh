@@ -57,8 +57,8 @@ check "... and writes" wait_for 60 lab_client_writes
 lab_boot server02
 require "the old primary comes back as a standby" is_mirrored server01
 
-# cut_and_crash HOST [OTHER]: cuts the link, waits until the primary continues without its peer, then powers it off.
-cut_and_crash() {
+# crash_disconnected HOST [OTHER]: cuts the link, waits until the primary continues without its peer, then powers it off.
+crash_disconnected() {
     local releases
     releases=$(count_log 'continues without its peer')
     lab_cut "$@"
@@ -78,7 +78,7 @@ is_not_promoted() {
     check "... it is still secondary" lab_on server02 sh -c 'drbdadm role books | grep ^Secondary'
 }
 
-cut_and_crash server01 server02
+crash_disconnected server01 server02
 is_not_promoted
 lab_boot server01
 require "the primary serves again after its boot, still without its peer" wait_for 300 lab_is_active server01
@@ -86,7 +86,7 @@ lab_reconnect
 require "the copies are mirrored again" is_mirrored server01
 
 # Only Baton's journal records that this copy is stale: Baton can't reach server02 until the primary is dead.
-cut_and_crash server02
+crash_disconnected server02
 lab_stop_batond KILL 2>/dev/null
 lab_reconnect
 check "an isolated secondary still reports its copy as UpToDate" copy_is server02 UpToDate

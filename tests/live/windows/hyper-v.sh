@@ -8,7 +8,7 @@ is_ready() { # SERVER: it is active, and the other node is a standby
     status_is ".active_node == \"$1\" and .move == null and ([.nodes[].state] | sort) == [\"Active\", \"Standby\"] and
         any(.nodes[] | select(.owns_group) | .probes[]; .name == \"service\" and .status == \"ok\")"
 }
-powered_and_started() { # LIST: the expected sequence of VM power changes and service starts
+has_sequence() { # LIST: the expected sequence of VM power changes and service starts
     lua 'local list = {}
         for _, line in ipairs(lab.log) do list[#list + 1] = line:match ": vm " and line or line:match ".* Running$" end
         return table.concat(list, "; ")' | tee /dev/stderr | grep -qxF -- "$1"
@@ -74,7 +74,7 @@ require "preflight with batond finds a wrong password" preflight_reports failed 
 
 fence_has_logged() { grep -F 'not proven off' "$work/batond.log" | grep -F -- "$1"; }
 is_blocked_by() { # TEXT
-    wait_for 60 fence_has_logged "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && powered_and_started ''
+    wait_for 60 fence_has_logged "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && has_sequence ''
 }
 retry_with() { lua "$1" >/dev/null && run_baton resume mail >/dev/null; }
 
@@ -93,13 +93,13 @@ retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, 
 require "a saved state that can't be deleted blocks the failover" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'
 require "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
-require "... in this order" powered_and_started "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
+require "... in this order" has_sequence "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
 
 # ---- server02 runs on the other host, and is cut off ----------------------------------------------
 
 lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
 require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
-require "... in this order" powered_and_started "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
+require "... in this order" has_sequence "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
 require "preflight with batond" preflight_reports ok "the power is on"
 
 stop_batond

@@ -130,8 +130,8 @@ bool new_set_address(struct wizard *wizard, const char *answer)
     json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
            (new_inspect_server(
-                wizard, wizard->server, "probe the address", "report_if_ip_in_use",
-                wizard->floating, wizard->interface) &&
+                wizard, wizard->server, "probe the address", "print_address_use", wizard->floating,
+                wizard->interface) &&
             (!new_has_property(wizard->server, "answers", "yes") ||
              new_fail(
                  wizard, BATON_REFUSED, "another machine answers at %s. Choose a free address",

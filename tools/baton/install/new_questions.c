@@ -517,7 +517,7 @@ static bool set_share_path(struct wizard *wizard, const char *answer)
     for (i = 0; i < wizard->n_servers; i++) {
         json_object_del(wizard->server[i].facts, "mounted");
         if (!new_inspect_server(
-                wizard, &wizard->server[i], "use the shared directory", "report_if_mounted", answer,
+                wizard, &wizard->server[i], "use the shared directory", "print_mount_state", answer,
                 "")) {
             return false;
         }

@@ -1,18 +1,18 @@
 # The functions that `baton new` runs on a Windows server. $env:BATON_FUNCTION names a function of new_server.sh, and
 # $env:BATON_FIRST and $env:BATON_SECOND are its arguments. A report consists of lines of "KIND TEXT".
 
-function Import-ModuleIfPresent($name) { try { Import-Module $name; $true } catch { $false } }
+function Import-OptionalModule($name) { try { Import-Module $name; $true } catch { $false } }
 
 function Get-ServiceExecutable($service) { if ($service.PathName -match '^"?(.*?\.exe)') { $Matches[1] } }
 
-function Test-IsSmarterMailService($service) { (Get-ServiceExecutable $service) -like '*\MailService.exe' }
+function Test-SmarterMailService($service) { (Get-ServiceExecutable $service) -like '*\MailService.exe' }
 
-function Read-FileOrEmpty($path) { if ([IO.File]::Exists($path)) { [IO.File]::ReadAllText($path) } else { '' } }
+function Read-OptionalFile($path) { if ([IO.File]::Exists($path)) { [IO.File]::ReadAllText($path) } else { '' } }
 
 # Prints "cluster ADDRESS/PREFIX INTERFACE" for each NLB cluster address, and "started ADDRESS" if this node serves it.
 # The state codes are those of lua/scripts/nlb/state.ps1.
 function Write-NlbAddresses($computer) {
-    if (-not (Import-ModuleIfPresent NetworkLoadBalancingClusters)) { return }
+    if (-not (Import-OptionalModule NetworkLoadBalancingClusters)) { return }
     $nodes = try { Get-NlbClusterNode -HostName $computer -ErrorAction SilentlyContinue } catch { }
     foreach ($node in $nodes) {
         if ("$($node.Name)".Split('.')[0] -ne $computer) { continue }
@@ -38,7 +38,7 @@ function Write-ServerFacts {
     $guest = 'HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Virtual Machine\Guest\Parameters'
     if ([Microsoft.Win32.Registry]::GetValue($guest, 'HostName', $null)) { 'hypervisor microsoft' }
     $services = @(Get-CimInstance -ClassName Win32_Service | Where-Object { $_.PathName -and $_.PathName -notlike '*:\Windows\*' })
-    foreach ($service in $services | Where-Object { Test-IsSmarterMailService $_ }) { "smartermail $($service.Name)"; "unit $($service.Name)" }
+    foreach ($service in $services | Where-Object { Test-SmarterMailService $_ }) { "smartermail $($service.Name)"; "unit $($service.Name)" }
     $listeners = @(Get-NetTCPConnection -State Listen | Where-Object { $_.LocalAddress -notin '127.0.0.1', '::1' } |
             Sort-Object LocalPort)
     foreach ($service in $services) {
@@ -57,7 +57,7 @@ function Write-ServerFacts {
 
 # Reports SmarterMail's IIS site, which is in the folder MRS beside Service, or below Service in newer versions.
 function Write-IisSiteFacts($folder) {
-    if (-not (Import-ModuleIfPresent WebAdministration)) { return }
+    if (-not (Import-OptionalModule WebAdministration)) { return }
     $top = $folder.Substring(0, $folder.LastIndexOf('\') + 1)
     $site = Get-Website | Where-Object { "$($_.physicalPath)\".StartsWith($top, 'OrdinalIgnoreCase') -or $_.name -eq 'SmarterMail' } |
         Select-Object -First 1
@@ -75,11 +75,11 @@ function Write-IisSiteFacts($folder) {
 # Reports SmarterMail's folders and share. Its files are searched as text, because their formats are only partly known.
 function Write-SmarterMailFacts($folder) {
     "service_folder $folder"
-    $failover = (Read-FileOrEmpty "$folder\Settings\failoverConfig.json").Replace('\\', '\') + (Read-FileOrEmpty "$folder\failoverConfig.xml")
+    $failover = (Read-OptionalFile "$folder\Settings\failoverConfig.json").Replace('\\', '\') + (Read-OptionalFile "$folder\failoverConfig.xml")
     if ($failover -match 'SharedSystemFilesPath"?\s*[>:]\s*"?(\\\\[^<"]*?)(\\Service(\\Settings)?)?\\?\s*[<"]') {
         "share $([Net.WebUtility]::HtmlDecode($Matches[1]))"
     }
-    $domains = (Read-FileOrEmpty "$folder\Settings\domains.json").Replace('\\', '\') + (Read-FileOrEmpty "$folder\domainlist.xml")
+    $domains = (Read-OptionalFile "$folder\Settings\domains.json").Replace('\\', '\') + (Read-OptionalFile "$folder\domainlist.xml")
     if ($domains -match '[">]([A-Za-z]:[^<"]*?)\\Domains\\' -or $domains -match '[">]([A-Za-z]:[^<"]*)\\[^\\<"]+\\?[<"]') {
         "mail_folder $([Net.WebUtility]::HtmlDecode($Matches[1]) -replace ':$', ':\')"
     }
@@ -95,14 +95,14 @@ function Write-ServiceFacts($name) {
     'LoadState loaded'
     if ($service.State -eq 'Stopped') { 'ActiveState inactive' } else { 'ActiveState active' }
     if ($service.StartMode -eq 'Auto') { 'UnitFileState enabled' } else { 'UnitFileState disabled' }
-    if (Test-IsSmarterMailService $service) { Write-SmarterMailFacts ((Get-ServiceExecutable $service) -replace '\\[^\\]*$') }
+    if (Test-SmarterMailService $service) { Write-SmarterMailFacts ((Get-ServiceExecutable $service) -replace '\\[^\\]*$') }
 }
 
 $first = $env:BATON_FIRST; $second = $env:BATON_SECOND
 switch ($env:BATON_FUNCTION) {
     'print_server_facts' { Write-ServerFacts }
     'print_unit_state' { Write-ServiceFacts $first }
-    'report_if_ip_in_use' { if (Test-Connection -ComputerName $first -Count 1 -Quiet) { 'answers yes' } }
+    'print_address_use' { if (Test-Connection -ComputerName $first -Count 1 -Quiet) { 'answers yes' } }
     'control_unit' {
         if ($first -eq 'stop') { Stop-Service -Name $second -WarningAction SilentlyContinue }
         elseif ($first -eq 'enable') { Set-Service -Name $second -StartupType Automatic }

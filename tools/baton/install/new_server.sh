@@ -58,8 +58,8 @@ print_unit_state() {
         echo 'hollow yes' || echo 'hollow no'
 }
 
-# report_if_ip_in_use ADDRESS INTERFACE: reports whether another machine has the address, by ARP or else ping.
-report_if_ip_in_use() {
+# print_address_use ADDRESS INTERFACE: reports whether another machine has the address, by ARP or else ping.
+print_address_use() {
     manage_address unique "$1" "$2"
     case $? in
     0) ;;
@@ -68,7 +68,7 @@ report_if_ip_in_use() {
     esac
 }
 
-report_if_mounted() {
+print_mount_state() {
     [ -d "$1" ] || { echo "$1 is not a directory" >&2; exit 1; }
     ! mountpoint -q "$1" || echo 'mounted yes'
 }

@@ -132,7 +132,7 @@ end
 local KEYWORDS = " and do else elseif end for function if in local not or return then while "
 
 -- Explains a syntax error on a line that has another language's syntax, or a misspelt Lua keyword.
-local function find_syntax_mistake_in_line(code)
+local function find_syntax_mistake(code)
     local cause, first = explain_by_patterns(code, FOREIGN_SYNTAX), code:match "^%s*(%a+) +[%w_]+ *=[^=]"
     for word, after in code:gmatch "%f[%w_.:]([%a_][%w_]*)%s*()" do
         local is_keyword, following = KEYWORDS:find(" " .. word:lower() .. " "), code:sub(after, after)
@@ -153,9 +153,9 @@ local function explain_syntax_error()
     local before = token and previous > 0
         and code:find(token:find "^[\"']" and '""' or token, 1, true) == code:find "%S"
     if code:gsub('""', ""):find '"' then return "a closing quote is missing; end each string on this line", line end
-    local cause = not message:find "^unfinished" and not message:find "^invalid" and find_syntax_mistake_in_line(code)
+    local cause = not message:find "^unfinished" and not message:find "^invalid" and find_syntax_mistake(code)
     if cause then return cause, line end
-    cause = find_syntax_mistake_in_line(lines[previous] or "")
+    cause = find_syntax_mistake(lines[previous] or "")
     if cause and before then return cause, previous end
     cause = explain_by_patterns(message, SYNTAX_MESSAGES)
     if cause then return cause, before and message:find "^'" and previous or line end
@@ -214,17 +214,17 @@ local function get_module_fields(name)
     return type(fields) == "table" and fields or {}
 end
 
-local function find_first_line_matching(pattern, first)
+local function find_line(pattern, first)
     for n = first, #lines do
         if lines[n]:find(pattern) then return n end
     end
 end
 
 -- Finds a mistake, such as an uncalled guard function, that causes an error only after the policy file has returned.
-local function find_missing_call_or_comma()
+local function find_late_mistake()
     for n, code in ipairs(lines) do
         for owner, name in (code .. ","):gmatch "%f[%w_.]([%w_]*)%.?%f[%w_]([%w_]+)%s*[,})]" do
-            local fields = owner == "" and not find_first_line_matching("local " .. name, 1) and modules.guards
+            local fields = owner == "" and not find_line("local " .. name, 1) and modules.guards
                 or get_module_fields(owner)
             if fields[name] == "function" and not code:find "^%s*local " then
                 return ("%s is not called; add its arguments in ( ) or { }"):format(name), n
@@ -250,8 +250,7 @@ end
 
 local function explain_runtime_error()
     local in_library = where ~= file
-    local n = not in_library and line or call_line > 0 and call_line
-        or find_first_line_matching("%f[%w_]policy%s*[{(]", 1) or 1
+    local n = not in_library and line or call_line > 0 and call_line or find_line("%f[%w_]policy%s*[{(]", 1) or 1
     local code = lines[n] or ""
     for owner, name in code:gmatch "%f[%w_]([%w_]+):([%w_]+)" do
         if get_module_fields(owner)[name] then return ("a colon is wrong here; write %s.%s"):format(owner, name), n end
@@ -263,7 +262,7 @@ local function explain_runtime_error()
         return ("%s can't run here; for a probe, write probe.%s"):format(kind, kind), n
     end
     if call_line == 0 or message:find " is a function" or message:find "^attempt to call a table" then
-        local cause, found = find_missing_call_or_comma()
+        local cause, found = find_late_mistake()
         if cause then return cause, found end
     end
     if in_library and explain_by_patterns(message, RUNTIME_MESSAGES) then
@@ -289,23 +288,23 @@ local function explain_runtime_error()
     local key = message:match "has no key '([%w_]+)'" or not message:find "%f[%w]nil$"
         and explain_by_patterns(message, { "%f[%w_]([%w_]+) must ", "%1", "^([%w_]+) = ", "%1" })
     local start = message:find "^policy" and "^%s*" or "%f[%w_]"
-    return cause, message:find "^the file must return" and find_first_line_matching("%f[%w_]policy%s*[{(]", 1)
-        or key and not globals[key] and find_first_line_matching(start .. key .. "%s*=[^=]", n) or n
+    return cause, message:find "^the file must return" and find_line("%f[%w_]policy%s*[{(]", 1)
+        or key and not globals[key] and find_line(start .. key .. "%s*=[^=]", n) or n
 end
 
 -- Inserts a suggestion into Baton's own message about an unknown name, which ends in the list of valid names.
-local function add_did_you_mean_suggestion(sentence)
+local function add_suggestion(sentence)
     local unknown, intro, choices = sentence:match "^([^;]*); (the[%a ]* are:? )(.*)"
     local name = unknown and (unknown:match "= ([%w_-]+): there is no" or unknown:match "%f[%w_]([%w_-]+)['\"]?$")
     local suggestion = name and suggest_similar_name(name, choices)
     return suggestion and ("%s; %s T%s%s"):format(unknown, suggestion, intro:sub(2), choices) or sentence
 end
 
-if file and message:find "^[^%s:]+%.xml:%d+: " then return add_did_you_mean_suggestion(message) end
+if file and message:find "^[^%s:]+%.xml:%d+: " then return add_suggestion(message) end
 local cause, n, sentence = (file and explain_runtime_error or explain_syntax_error)()
-cause = cause or sentence and add_did_you_mean_suggestion(sentence)
+cause = cause or sentence and add_suggestion(sentence)
 if cause then
     local origin = file and where ~= file and ("%s:%d: "):format(where, line) or ""
     message = ("%s%s (Lua: %s%s)"):format(cause, cause:find "?$" and "" or ".", origin, message)
 end
-return ("%s:%d: %s%s"):format(file or where, n, cause and message or add_did_you_mean_suggestion(message), traceback)
+return ("%s:%d: %s%s"):format(file or where, n, cause and message or add_suggestion(message), traceback)
