@@ -168,6 +168,9 @@ static void add_hint(struct policy *policy, lua_State *co, char text[BATON_ERROR
                                    host_current_line(co), co,          policy->modules_ref};
     uint64_t hash = text_hash(TEXT_HASH, text);
 
+    if (policy->fetches != NULL) {
+        return; /* lint provokes thousands of errors, and discards their text */
+    }
     if (hash != policy->hint_hash) {
         policy->hint_hash = hash;
         text_copy(policy->hint, sizeof policy->hint, text);

@@ -247,9 +247,18 @@ char *command_text_format_full(const struct world_request *request)
     return line.text;
 }
 
+/* Hashes eight bytes at a time, because each status check carries many kilobytes of scripts. */
 static uint64_t hash_string(uint64_t hash, const char *text)
 {
-    return text_hash(text_hash(hash, text), "\xff");
+    size_t len = text != NULL ? strlen(text) : 0;
+    uint64_t word;
+
+    hash = hash_mix(hash, len);
+    for (; len >= sizeof word; text += sizeof word, len -= sizeof word) {
+        memcpy(&word, text, sizeof word);
+        hash = hash_mix(hash, word);
+    }
+    return text_hash(hash, text);
 }
 
 uint64_t command_text_hash(const struct world_request *request, int node)

@@ -297,20 +297,21 @@ static void parse_item(struct parser *parser)
 /* Allocates a pattern that is large enough for the compiled form of `text`. [-0, +1] MAY_THROW */
 static struct pattern *allocate_pattern(lua_State *L, const char *text, size_t len)
 {
-    size_t sets = 0, choices = 0;
+    size_t captures = 0, sets = 0, choices = 0;
     struct pattern *pattern;
 
     for (size_t i = 0; i < len; i++) {
+        captures += text[i] == '(' && captures < PATTERN_CAPTURES_MAX;
         sets += text[i] == '[';
         choices += text[i] == '*' || text[i] == '+' || text[i] == '-' || text[i] == '?';
     }
     pattern = lua_newuserdatauv(
         L,
-        sizeof *pattern + choices * sizeof *pattern->choice + sets * sizeof *pattern->set +
-            (len + 1) * sizeof *pattern->item,
+        sizeof *pattern + captures * sizeof *pattern->capture + choices * sizeof *pattern->choice +
+            sets * sizeof *pattern->set + (len + 1) * sizeof *pattern->item,
         0);
     memset(pattern, 0, sizeof *pattern);
-    pattern->choice = (struct pattern_choice *)(pattern + 1);
+    pattern->choice = (struct pattern_choice *)(pattern->capture + captures);
     pattern->set = (struct pattern_set *)(pattern->choice + choices);
     pattern->item = (struct pattern_item *)(pattern->set + sets);
     pattern->choices_max = (uint32_t)choices;

@@ -73,7 +73,7 @@ struct pattern {
     struct pattern_set *set;
     struct pattern_choice *choice;
     char wrong[48]; /* error message that ITEM_ERROR raises */
-    struct pattern_capture capture[PATTERN_CAPTURES_MAX];
+    struct pattern_capture capture[];
 };
 
 /* ---- pattern.c --------------------------------------------------------------------------- */
