@@ -328,4 +328,15 @@ test("each shipped policy begins with its purpose and what to change", function(
     end
 end)
 
+test("a late check of the shutdown state sends the same command, as a restricted key requires", function()
+    local function request_with(seconds_left)
+        local host, _, list = postfix { standby = "hot" }
+        list:fetch_shutdown_state(host.group.nodes[1], {}, true, host.time + seconds_left)
+        return host.requests[#host.requests]
+    end
+    local late = request_with(0.5)
+    equal(late.timeout, 0.5)
+    equal(late.command, request_with(60).command)
+end)
+
 minihost.finish()
