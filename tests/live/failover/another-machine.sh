@@ -30,5 +30,6 @@ check "server01 has served without interruption" not grep " down$" "$LAB_DIR/evi
 check "the service moves away" lab_baton failover mail --to server02 --wait
 server01_is server03
 check "a server that was seen stopped may be replaced" lab_baton reload
+lab_event replaced server01 server03
 check "the service moves back" wait_for 60 lab_baton failback mail --wait
 check "the new machine serves" wait_for 60 lab_served_by server03
