@@ -24,6 +24,7 @@ void *config_realloc(struct config *config, void *block, size_t size)
     if (head != NULL) {
         DL_DELETE(config->blocks, head);
     }
+    /* cppcheck-suppress memleakOnRealloc ; a failed allocation ends the program */
     head = realloc(head, sizeof *head + size);
     DL_APPEND(config->blocks, head);
     return head + 1;

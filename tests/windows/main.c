@@ -172,6 +172,7 @@ static SSL_CTX *create_tls_context(const char *cert, const char *key)
 static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tls, int *port)
 {
     struct evhttp *http = evhttp_new(lab.base);
+    /* NOLINTNEXTLINE(*NonNullParamChecker): getopt provides a required argument */
     const char *colon = strrchr(place, ':');
     struct evhttp_bound_socket *bound;
     struct sockaddr_in address = {0};

@@ -647,8 +647,9 @@ static void send_unauthorized(struct host *host, struct evhttp_request *request,
     }
     if (wsman_has_fault(host, "skewed", text, sizeof text)) {
         time_t then = time(NULL) + atoi(text);
+        struct tm date;
 
-        evutil_date_rfc1123(text, sizeof text, gmtime(&then));
+        evutil_date_rfc1123(text, sizeof text, gmtime_r(&then, &date));
         evhttp_add_header(headers, "Date", text);
     }
     evhttp_send_reply(request, 401, "Unauthorized", NULL);

@@ -537,6 +537,7 @@ static void send_message(struct winrm_link *link)
         fail_connection(link, "%s", why);
     }
     explicit_bzero(password, sizeof password);
+    /* NOLINTNEXTLINE(*NonNullParamChecker): only a sealed body can be NULL */
     explicit_bzero(text, len);
     free(text);
     free(body);

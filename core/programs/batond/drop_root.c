@@ -156,6 +156,7 @@ enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
                              : privileges_switch_user(user, false, error);
     }
     if (err == BATON_OK) {
+        /* NOLINTNEXTLINE(*NullDereference): switch_from_root has loaded it again */
         err = check_directories(daemon->config->config, error);
     }
     if (err == BATON_OK) {

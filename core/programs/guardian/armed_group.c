@@ -63,6 +63,7 @@ static struct guarded_group *find_free_entry(struct guardian *g)
 {
     if (g->n_guarded < GUARDIAN_GROUPS_MAX) {
         char *memory =
+            /* cppcheck-suppress invalidFunctionArg ; an anonymous mapping has no descriptor */
             mmap(NULL, STOP_LIST_MAX, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
         if (memory != MAP_FAILED) {

@@ -11,6 +11,7 @@
 lab_enter systemd "$@"
 lab_load manual
 lab_load services/redis
+# shellcheck disable=SC2034  # for tests/lab/level-systemd
 LAB_IMAGE=$LAB_BUILD/lab/debian LAB_GROUP=redis
 page=baton-any-service.7 password=wonderland commands=0 lines=0
 lab_machines

@@ -17,17 +17,17 @@ unpack() {
     local manifest layer
     mkdir -p "$root" && tar -C "$image" -xf "$LAB_BUILD"/lab/image/baton-*.oci.tar || return
     manifest=$(blob '.manifests[0].digest' "$image/index.json")
-    settings=$(blob .config.digest "$manifest")
+    image_config=$(blob .config.digest "$manifest")
     for layer in $(jq -r '.layers[].digest' "$manifest"); do tar -C "$root" --numeric-owner -xf "$image/blobs/${layer/://}" || return; done
 }
 
 in_image() { # [COMMAND…]
     local command=("$@") entry
-    [ $# -gt 0 ] || mapfile -t command < <(jq -r '.config.Cmd[]' "$settings")
-    mapfile -t entry < <(jq -r '.config.Entrypoint[]' "$settings")
+    [ $# -gt 0 ] || mapfile -t command < <(jq -r '.config.Cmd[]' "$image_config")
+    mapfile -t entry < <(jq -r '.config.Entrypoint[]' "$image_config")
     lab_on controller unshare --mount --pid --fork --kill-child sh -ec 'mount --rbind /dev "$0/dev"; mount -t proc proc "$0/proc"
         user=$1; shift; exec env -i PATH=/usr/sbin:/usr/bin chroot --userspec="$user:$user" "$0" "$@"' \
-        "$root" "$(jq -r .config.User "$settings")" "${entry[@]}" "${command[@]}"
+        "$root" "$(jq -r .config.User "$image_config")" "${entry[@]}" "${command[@]}"
 }
 
 # shellcheck disable=SC2317  # called by the page's commands

@@ -233,7 +233,7 @@ TEST_EACH(a_bad_winrm_is_refused, COUNT(bad_winrm))
 {
     write_file("token", "x", 1, 0400);
     ck_assert_int_ne(load_config_bytes(bad_winrm[_i].xml, strlen(bad_winrm[_i].xml)), BATON_OK);
-    ck_assert_msg(strstr(error.text, bad_winrm[_i].message) != NULL, "%s", error.text);
+    ck_assert_msg(strstr(load_error.text, bad_winrm[_i].message) != NULL, "%s", load_error.text);
 }
 
 TEST(relative_paths_are_made_absolute)
@@ -243,7 +243,8 @@ TEST(relative_paths_are_made_absolute)
     write_file(
         "baton.xml", TOP("<state directory='s'/>"), strlen(TOP("<state directory='s'/>")), 0644);
     ck_assert_int_eq(chdir(directory), 0);
-    ck_assert_msg(config_load("baton.xml", &config, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        config_load("baton.xml", &config, &load_error) == BATON_OK, "%s", load_error.text);
     ck_assert_int_eq(chdir(before), 0);
     free(before);
     ck_assert_str_eq(config->state_directory, get_path("s"));
@@ -278,7 +279,7 @@ TEST(the_shipped_example_loads)
     len = fread(text, 1, sizeof text, example);
     fclose(example);
     write_file("postfix-floating-ip.lua", "return policy {}\n", 17, 0644);
-    ck_assert_msg(load_config_bytes(text, len) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_bytes(text, len) == BATON_OK, "%s", load_error.text);
     ck_assert_int_eq(config->group[0].n_nodes, 2);
     ck_assert_str_eq(config->group[0].node[1].ssh.user, "root");
 }
@@ -296,7 +297,7 @@ TEST(any_order_and_utf16_are_fine)
         wide[2 + 2 * i] = plain[i];
         wide[3 + 2 * i] = 0;
     }
-    ck_assert_msg(load_config_bytes(wide, 2 * sizeof plain) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_bytes(wide, 2 * sizeof plain) == BATON_OK, "%s", load_error.text);
 }
 
 /* ---- Invalid configurations ---- */
@@ -449,7 +450,7 @@ TEST(invalid_bytes_for_the_declared_encoding_are_reported)
     ck_assert_int_eq(
         load_config("<?xml version='1.0' encoding='EUC-JP'?><baton>\xe9\xff</baton>"),
         BATON_INVALID);
-    ck_assert_msg(strstr(error.text, "save the file as UTF-8") != NULL, "%s", error.text);
+    ck_assert_msg(strstr(load_error.text, "save the file as UTF-8") != NULL, "%s", load_error.text);
 }
 
 TEST(all_errors_are_collected_in_the_order_of_the_lines)
@@ -461,10 +462,10 @@ TEST(all_errors_are_collected_in_the_order_of_the_lines)
                           "<node name='a' address='nowhere' priority='1'><local/></node>\n"
                           "<frob/>\n")),
         BATON_INVALID);
-    first = strstr(error.text, ":3: <policy>: memory");
-    second = strstr(error.text, "\n");
-    third = strstr(error.text, ":5: unknown element <frob>");
-    ck_assert_msg(first && second && third, "%s", error.text);
+    first = strstr(load_error.text, ":3: <policy>: memory");
+    second = strstr(load_error.text, "\n");
+    third = strstr(load_error.text, ":5: unknown element <frob>");
+    ck_assert_msg(first && second && third, "%s", load_error.text);
     ck_assert_ptr_nonnull(strstr(second, ":4: <node>: address"));
     ck_assert(first < second && second < third);
 }
@@ -484,7 +485,7 @@ TEST(more_errors_than_fit_are_counted)
     ck_assert_int_eq(load_config(xml), BATON_INVALID);
     expect_error("baton.xml:2: unknown element");
     expect_error("\n… and 2");
-    ck_assert_uint_lt(strlen(error.text), BATON_ERROR_TEXT_MAX);
+    ck_assert_uint_lt(strlen(load_error.text), BATON_ERROR_TEXT_MAX);
 }
 
 /* ---- Files ---- */
@@ -493,21 +494,21 @@ TEST(unusable_configuration_files_are_reported)
 {
     char *big = malloc((16 << 20) + 10);
 
-    ck_assert_int_eq(config_load(get_path("gone.xml"), &config, &error), BATON_NOT_FOUND);
+    ck_assert_int_eq(config_load(get_path("gone.xml"), &config, &load_error), BATON_NOT_FOUND);
     expect_error("gone.xml: can't be opened");
-    ck_assert_int_eq(config_load(directory, &config, &error), BATON_INVALID);
+    ck_assert_int_eq(config_load(directory, &config, &load_error), BATON_INVALID);
     expect_error("is a directory");
     ck_assert_int_eq(load_config(""), BATON_INVALID);
     expect_error("is empty");
     ck_assert_int_eq(mkfifo(get_path("pipe"), 0600), 0);
-    ck_assert_int_eq(config_load(get_path("pipe"), &config, &error), BATON_INVALID);
+    ck_assert_int_eq(config_load(get_path("pipe"), &config, &load_error), BATON_INVALID);
     expect_error("not a regular file");
     memset(big, ' ', (16 << 20) + 10);
     ck_assert_int_eq(load_config_bytes(big, (16 << 20) + 10), BATON_LIMIT);
     expect_error("larger than 16 MiB");
     free(big);
     write_file("baton.xml", GOOD, strlen(GOOD), 0666);
-    ck_assert_int_eq(config_load(get_path("baton.xml"), &config, &error), BATON_INVALID);
+    ck_assert_int_eq(config_load(get_path("baton.xml"), &config, &load_error), BATON_INVALID);
     expect_error("written by everybody");
 }
 
@@ -538,7 +539,7 @@ TEST(secrets_that_others_can_read_are_refused)
         ck_assert_int_eq(chown(get_path("token"), 12345, 0), 0);
         expect_refused(xml, 2, "belongs to user 12345, neither root nor");
     }
-    ck_assert_ptr_null(strstr(error.text, "x\n"));
+    ck_assert_ptr_null(strstr(load_error.text, "x\n"));
 }
 
 TEST(keys_that_others_can_read_are_refused)
@@ -584,20 +585,21 @@ TEST(daemon_checks_permissions_of_every_referenced_file)
             write_file(file[i].name, "x", 1, file[i].good);
         }
     }
-    ck_assert_msg(load_config_as(xml, NULL) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_as(xml, NULL) == BATON_OK, "%s", load_error.text);
     config_free(config);
     config = NULL;
     for (size_t i = 0; i < sizeof file / sizeof file[0]; i++) {
         ck_assert_int_eq(chmod(get_path(file[i].name), file[i].good | 020), 0);
         ck_assert_int_eq(
-            config_load_for_daemon(get_path("baton.xml"), NULL, &config, &error), BATON_INVALID);
+            config_load_for_daemon(get_path("baton.xml"), NULL, &config, &load_error),
+            BATON_INVALID);
         snprintf(expected, sizeof expected, "): chmod g-w %s", get_path(file[i].name));
         expect_error(expected);
         ck_assert_int_eq(chmod(get_path(file[i].name), file[i].good), 0);
     }
     ck_assert_int_eq(chmod(directory, 0770), 0);
     ck_assert_int_eq(
-        config_load_for_daemon(get_path("baton.xml"), NULL, &config, &error), BATON_INVALID);
+        config_load_for_daemon(get_path("baton.xml"), NULL, &config, &load_error), BATON_INVALID);
     expect_error("can be written by its group (mode 0770): chmod g-w /");
     ck_assert_int_eq(chmod(directory, 0700), 0);
 }
@@ -615,7 +617,7 @@ TEST(a_doctype_is_refused_before_it_can_do_anything)
         "<baton><state directory='d'/>&x;</baton>",
         get_path("outside"));
     expect_refused(xml, 2, "a DOCTYPE isn't allowed");
-    ck_assert_ptr_null(strstr(error.text, "SEEN-IT"));
+    ck_assert_ptr_null(strstr(load_error.text, "SEEN-IT"));
     snprintf(xml, sizeof xml, "<!DOCTYPE baton SYSTEM 'http://127.0.0.1:9/x.dtd'>\n" GOOD);
     expect_refused(xml, 1, "a DOCTYPE isn't allowed");
     expect_refused(
@@ -872,12 +874,12 @@ TEST(a_failover_config_can_be_read_by_itself)
         "<f><FailoverIPAddress/><SharedSystemFilesPath>/x</SharedSystemFilesPath></f>";
     struct config_failover f;
 
-    ck_assert_int_eq(config_parse_smartermail(text, sizeof text - 1, &f, &error), BATON_OK);
+    ck_assert_int_eq(config_parse_smartermail(text, sizeof text - 1, &f, &load_error), BATON_OK);
     ck_assert_str_eq(f.shared_system_files_path, "/x");
     ck_assert_ptr_null(f.failover_ip_address);
     ck_assert(f.is_enabled);
     free(f.shared_system_files_path);
-    ck_assert_int_eq(config_parse_smartermail(text, 10, &f, &error), BATON_INVALID);
+    ck_assert_int_eq(config_parse_smartermail(text, 10, &f, &load_error), BATON_INVALID);
 }
 
 /* ---- The schema ---- */

@@ -23,7 +23,7 @@
 
 static void assert_loads_as(const char *text, const char *self)
 {
-    ck_assert_msg(load_config_as(text, self) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_as(text, self) == BATON_OK, "%s", load_error.text);
 }
 
 /* ---- Valid configurations ---- */
@@ -321,11 +321,12 @@ TEST(invalid_controller_name_is_refused)
 {
     ck_assert_int_ne(load_config_as(CONTROLLERS("", ETCD), "a b"), BATON_OK);
     ck_assert_msg(
-        strstr(error.text, "\"a b\" can't be this controller's name") != NULL, "%s", error.text);
+        strstr(load_error.text, "\"a b\" can't be this controller's name") != NULL, "%s",
+        load_error.text);
 }
 
 TEST_EACH(errors_in_controllers_are_reported, COUNT(bad_pool))
 {
     ck_assert_int_ne(load_config_as(bad_pool[_i].text, NULL), BATON_OK);
-    ck_assert_msg(strstr(error.text, bad_pool[_i].message) != NULL, "%s", error.text);
+    ck_assert_msg(strstr(load_error.text, bad_pool[_i].message) != NULL, "%s", load_error.text);
 }

@@ -209,7 +209,7 @@ bool is_name_listed(const char *name, const char *const *names)
 
 struct duration json_duration_text(const json_t *object, const char *key)
 {
-    struct duration duration;
+    struct duration duration = {0};
 
     date_format_duration(json_int_at(object, key), duration.text, sizeof duration.text);
     return duration;

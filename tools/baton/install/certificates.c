@@ -195,7 +195,7 @@ static bool add_alt_name(struct text_buffer *names, const char *name, size_t len
 static bool build_alt_names(const char *word, struct text_buffer *names)
 {
     size_t len = strspn(word, NAME_LETTERS);
-    bool good = word[len] == '=' && len <= NAME_LEN_MAX && add_alt_name(names, word, len);
+    bool good = len <= NAME_LEN_MAX && word[len] == '=' && add_alt_name(names, word, len);
 
     while (good && word[len] != '\0') {
         word += len + 1;

@@ -42,7 +42,7 @@ static void fill_grid(struct preflight_grid *grid, const json_t *group)
 /* Returns the check `name` of a node (-1: of the group), or NULL if there is none. */
 static const json_t *find_check(const struct preflight_grid *grid, const char *name, int node)
 {
-    const char *wanted = node >= 0 ? grid->node[node] : "";
+    const char *wanted = node >= 0 && node < grid->n_nodes ? grid->node[node] : "";
     const json_t *check;
     size_t i;
 
@@ -189,8 +189,8 @@ static void print_details(const struct preflight_grid *grid, const char *name, i
         }
         printf(
             "%*s%s%s%s%s%s\n", indent, "", ansi_status_colour(json_text_at(check, "outcome")),
-            node >= 0 ? grid->node[node] : "", node >= 0 ? ": " : "", json_text_at(check, "detail"),
-            ansi_reset());
+            node >= 0 && node < grid->n_nodes ? grid->node[node] : "", node >= 0 ? ": " : "",
+            json_text_at(check, "detail"), ansi_reset());
         if (advice[0] != '\0' && strcmp(advice, last_advice) != 0) {
             printf("%*sdo this: %s\n", indent, "", advice);
             last_advice = advice;

@@ -398,7 +398,7 @@ TEST(random_scenarios_change_no_node)
         s.status_check_ms = random_below(3) * 150;
         fixture_boot(&s);
         for (i = 0; i < 60; i++) {
-            bool served[4], up[4];
+            bool served[4] = {0}, up[4] = {0};
             int node = (int)random_below((unsigned)s.group->n_nodes), n;
             struct group_event ev = {.kind = GROUP_EV_REMEDIATION};
 

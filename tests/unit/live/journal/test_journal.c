@@ -816,7 +816,7 @@ static void tamper_with_files(int i)
     char command[900];
 
     snprintf(command, sizeof command, "cd '%s' && %s", bench.directory, tampering[i].command);
-    ck_assert_int_eq(system(command), 0);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c) */
 }
 
 static void expect_foreign_file_kept(const char *begins)
@@ -826,7 +826,7 @@ static void expect_foreign_file_kept(const char *begins)
     snprintf(
         command, sizeof command, "cat '%s'.found-* 2>&1 | head -c %zu | grep -qax '%s'", bench.file,
         strlen(begins), begins);
-    ck_assert_int_eq(system(command), 0);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c) */
 }
 
 TEST_EACH(deleted_or_replaced_file_is_recreated, COUNT(tampering))
@@ -920,7 +920,7 @@ TEST(record_is_checkpointed_into_the_main_file_soon)
     for (i = 0; i < 3000 && json_array_size(rows) == 0; i++) {
         json_decref(rows);
         usleep(10000);
-        ck_assert_int_eq(system(command), 0);
+        ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c) */
         rows = journal_read_history(copy, &(struct journal_query){0}, &error);
     }
     ck_assert_uint_eq(json_array_size(rows), 1);

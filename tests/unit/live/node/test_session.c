@@ -54,7 +54,10 @@ static void set_login_script(const char *script)
 
 static void run_script(const char *script)
 {
-    request.u.exec.argv = (const char *[]){"sh", "-c", script, NULL};
+    static const char *argv[] = {"sh", "-c", NULL, NULL};
+
+    argv[2] = script;
+    request.u.exec.argv = argv;
     fixture_run_request(&f, &request, &a);
 }
 

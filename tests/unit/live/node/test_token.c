@@ -140,7 +140,7 @@ TEST(malformed_token_is_unknown_and_left_unchanged)
     ck_assert_str_eq(fixture_read_file(&f, "marks/mail@server01"), "x7 a\n");
     memset(longest, 'a', sizeof longest - 2);
     longest[sizeof longest - 2] = '\n';
-    memcpy(longest, "10 ", 3);
+    memcpy(longest, "10 ", 3); /* NOLINT(bugprone-not-null-terminated-result) */
     fixture_write_file(&f, "marks/mail@server01", 0600, longest);
     run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);

@@ -468,7 +468,7 @@ TEST(persistent_connection_fails_when_the_server_closes_it)
 static int get_keepalive_idle_s(int port)
 {
     for (int fd = 0; fd < 256; fd++) {
-        struct sockaddr_in to;
+        struct sockaddr_in to = {0};
         socklen_t len = sizeof to, one = sizeof(int);
         int on = 0, idle = 0;
 

@@ -484,6 +484,7 @@ TEST(check_without_a_result_is_unknown_never_critical)
 TEST(check_reports_missing_socket_permission)
 {
     prctl(PR_CAPBSET_DROP, CAP_DAC_OVERRIDE); /* so that root is refused, too */
+    /* NOLINTNEXTLINE(*NonNullParamChecker): the fixture sets the variable */
     ck_assert_int_eq(chmod(getenv("BATON_SOCKET"), 0), 0);
     cli_run("check mail");
     cli_expect_exit(3);

@@ -589,7 +589,7 @@ static pid_t start_stub_daemon(const char *answer)
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
     ck_assert_int_eq(listen(fd, 4), 0);
     pid = fork();
-    while (pid == 0) {
+    while (pid == 0) { /* NOLINT(bugprone-infinite-loop): the test kills the child */
         int client = accept(fd, NULL, NULL);
         char request[512];
 
