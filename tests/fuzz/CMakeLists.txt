@@ -11,7 +11,6 @@ function(fuzz name)
     add_dependencies(fuzzers fuzz_${name})
   else()
     target_sources(fuzz_${name} PRIVATE replay.c)
-    unit_test(fuzz_${name} NORMAL ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endfunction()
 

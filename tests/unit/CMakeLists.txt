@@ -1,10 +1,10 @@
-# Each test_*.c in and below this folder is a test program, and needs no entry here. It is linked with the layers and
-# the fixtures whose headers it includes, and depends on the programs whose paths it uses.
-add_library(check_library STATIC unit.c)
+# Each test_*.c below this folder or ../live is a test program, and needs no entry here. It is linked with the layers
+# and the fixtures whose headers it includes, and depends on the programs whose paths it uses.
+add_library(check_library STATIC unit.c mark_point.c)
 target_link_libraries(check_library PUBLIC $<TARGET_NAME_IF_EXISTS:PkgConfig::CHECK> Threads::Threads util)
 target_include_directories(check_library PUBLIC .)
-add_compile_definitions(SOURCE_DIR="${PROJECT_SOURCE_DIR}" ONE_IN=$<IF:$<BOOL:${BATON_SANITIZE}>,8,1>
-                        SANITIZED=$<BOOL:${BATON_SANITIZE}>)
+target_link_options(check_library PUBLIC -Wl,--wrap=_mark_point)
+add_compile_definitions(SOURCE_DIR="${PROJECT_SOURCE_DIR}" SANITIZED=$<BOOL:${BATON_SANITIZE}>)
 # Halves the compile time of the tests. The code under test keeps the release flags.
 add_compile_options(-O0 -U_FORTIFY_SOURCE)
 
@@ -19,7 +19,7 @@ set(library_of_event2 PkgConfig::EVENT)
 set(library_of_jansson.h PkgConfig::JANSSON)
 set(library_of_seccomp.h PkgConfig::SECCOMP)
 file(GLOB_RECURSE fixtures CONFIGURE_DEPENDS fixtures/*.c)
-file(GLOB_RECURSE tests CONFIGURE_DEPENDS test_*.c)
+file(GLOB_RECURSE tests CONFIGURE_DEPENDS test_*.c ../live/test_*.c)
 foreach(file ${fixtures})
   get_filename_component(name ${file} NAME_WE)
   set(library_of_${name}.h ${name})
@@ -62,19 +62,10 @@ endforeach()
 
 foreach(file ${tests})
   get_filename_component(name ${file} NAME_WE)
-  file(STRINGS ${file} needs_windows REGEX "^#include .*windows_fixture")
   add_executable(${name} ${file})
   add_needs(${name} ${file})
-  if(needs_windows)
-    unit_test(${name} WINDOWS)
-    set_property(TEST ${ctest_name} APPEND PROPERTY LABELS all)
-  elseif(file MATCHES "/unit/(engine|sim|api/status)/") # These use virtual time.
-    unit_test(${name} NICE)
-  else()
-    unit_test(${name} NORMAL)
-  endif()
-  if(needs_windows OR name MATCHES "^test_(explore|ssh|daemon)$") # the longest begin first
-    set_tests_properties(${ctest_name} PROPERTIES COST 100)
+  if(NOT file MATCHES "/\\.\\./live/")
+    add_dependencies(unit ${name})
   endif()
 endforeach()
 

@@ -15,8 +15,12 @@
 
 #include <check.h>
 #include <stdbool.h>
+#include <stdlib.h>
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
+
+/* Divides the number of rounds of a long test. The suite "models" runs such tests in full. */
+#define ONE_IN (getenv("BATON_TEST_ALL") != NULL && !SANITIZED ? 1 : 8)
 
 /* Options for a group of tests. Every member is optional. */
 struct unit_fixture {

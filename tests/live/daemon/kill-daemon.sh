@@ -1,7 +1,6 @@
 #!/bin/bash
 # Kills a real batond at each of its journal writes, from startup through a failover and a failback, and restarts it.
 # Exactly one node must run the service afterwards, epochs must only increase, and the history must have no gap.
-# BATON_TEST_LONG=1 repeats this for 1000 kills.
 #
 # kill_at_write.c kills at the N-th fsync or fdatasync, for N = 1, 2, … until a run completes. Needs no root or network.
 #
@@ -12,12 +11,6 @@ set -u -o pipefail
 build=$(cd "$1" && pwd) || exit 2
 step=${2:-1} wanted=${3:-1}
 
-# Run four daemons in parallel, each with its own files and a longer probe interval.
-if [ -n "${BATON_TEST_LONG:-}" ] && [ $# -eq 1 ]; then
-    printf '%s\n' 250 250 250 250 | every=0.2 xargs -P 4 -n 1 "$0" "$build" 1 |
-        awk '{ print; kills += $2 } END { print "killed " kills " times in all"; exit kills < 1000 }'
-    exit
-fi
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
 

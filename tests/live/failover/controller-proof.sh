@@ -11,4 +11,4 @@ NEMESIS_FAULTS=(delay-packet{,,,,,,,} isolate kill-mail) NEMESIS_TARGETS=(active
 lab_up mail
 lab_guard every=0.5 timeout=0.5 fall=2 restarts=0 failback=false settle=1 share_every=5 deadline=1.2 status_deadline=1 \
     start_attempts=1
-nemesis_seeds "${@:2}"
+nemesis_run "${@:2}"

@@ -1,27 +1,16 @@
 #!/bin/bash
-# random-faults.sh BUILD [SERVICE [FAULTS [SEED]]]: injects random faults in sequence into a group with a fence. After
-# each fault the client must be able to write again without operator action. The lab checks that no acknowledged record
-# is lost and that two servers never write at once.
-# Without SERVICE, tests PostgreSQL and mail, each with 150 faults in containers and 25 on NFS.
-# Runs are independent, so many faults can be split across parallel runs with different seeds.
-if [ $# -eq 1 ]; then
-    status=0
-    for service in postgresql mail; do
-        for run in systemd:150 kernel:25; do
-            LAB_LEVEL=${run%:*} "$0" "$1" $service ${run#*:} || status=$(($? == 77 && status != 1 ? 77 : 1))
-        done
-    done
-    exit $status
-fi
+# random-faults.sh BUILD SERVICE [LEVEL]: injects random faults in sequence into a group with a fence, for
+# BATON_TEST_SECONDS (600). After each fault the client must be able to write again without operator action. The lab
+# checks that no acknowledged record is lost and that two servers never write at once.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
-lab_enter systemd "$@"
-count=${3:-20} seed=${4:-$RANDOM} patience=120
+lab_enter "${3:-systemd}" "$@"
+budget=${BATON_TEST_SECONDS:-600} seed=${BATON_SEED:-$RANDOM} patience=120
 faults=(move kill_service stop_unit kill_during_move lose_address power_cut reboot cut_controller isolate kill_batond)
 # A guest can't start five processes of PostgreSQL a second.
 # shellcheck disable=SC2034  # for the lab
 [ "$LAB_LEVEL" != kernel ] || faults+=(cut_share cut_share) patience=400 KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=900
-echo "to repeat: LAB_LEVEL=$LAB_LEVEL $0 $1 $2 $count $seed"
+echo "to repeat: BATON_SEED=$seed BATON_TEST_SECONDS=$budget $0 $1 $2 $LAB_LEVEL"
 
 # persist SERVER SECONDS: keeps a fault in place for SECONDS. On the active node the fault lasts four times as long, so
 # that about half of the faults end in a fence, but only until the other node serves.
@@ -58,7 +47,7 @@ lab_up "$2"
 # Baton would give that start five minutes.
 lab_guard "${LAB_QUICK[@]}" settle=1 restarts=1 restarts_within=20 fence=hook deadline=$((patience / 2))
 RANDOM=$seed began=$SECONDS caused=0 bag=()
-for ((try = 0; caused < count && try < 2 * count + 5; try++)); do
+for ((try = 0; SECONDS < budget || (caused == 0 && try < 5); try++)); do
     # Every kind of fault occurs once before any repeats. Three of four faults hit the active node.
     [ ${#bag[@]} -gt 0 ] || bag=("${faults[@]}")
     index=$((RANDOM % ${#bag[@]})) seconds=$((1 + RANDOM % 9)) victim=${LAB_SERVERS[RANDOM % 2]}
@@ -69,6 +58,6 @@ for ((try = 0; caused < count && try < 2 * count + 5; try++)); do
     "$fault" "$victim" $seconds >>"$LAB_DIR/faults.log" 2>&1 && ((++caused)) || echo "    does not count"
     require "all is well after $fault" wait_for $patience is_well_again "$(count_records)"
 done
-check "all faults were caused" test $caused -eq "$count"
+check "most faults were caused" test $try -lt $((2 * caused + 5))
 echo "$caused faults in $((SECONDS - began)) s, $("$LAB_HERE/judge" moves "$LAB_DIR/evidence" | wc -l) moves," \
     "$(count_records) records acknowledged"

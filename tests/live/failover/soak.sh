@@ -1,12 +1,12 @@
 #!/bin/bash
 # Injects faults for an hour into two mail servers that are probed ten times as often as by default. batond must not
-# leak memory or file descriptors, or skip a probe. BATON_SOAK_SECONDS sets the duration, and BATON_SOAK_SEED the random
+# leak memory or file descriptors, or skip a probe. BATON_TEST_SECONDS sets another duration, and BATON_SEED the random
 # seed.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
-seconds=${BATON_SOAK_SECONDS:-3600}
-RANDOM=${BATON_SOAK_SEED:-1}
+seconds=${BATON_TEST_SECONDS:-3600}
+RANDOM=${BATON_SEED:-1}
 
 # A fenced server stays off until somebody switches it on.
 ensure_on() { lab_is_on "$1" || lab_boot "$1"; }

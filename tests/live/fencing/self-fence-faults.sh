@@ -1,5 +1,5 @@
 #!/bin/bash
-# self-fence-faults.sh BUILD [ROUNDS [SEED]]: injects random faults with self-fencing as the only fence; 100 by default.
+# self-fence-faults.sh BUILD: injects random faults with self-fencing as the only fence, for BATON_TEST_SECONDS (600).
 # self-fence-faults.sh BUILD FAULT:SECONDS…: injects the given faults.
 #
 # After each fault the client must be able to write again without operator action. The lab checks that no acknowledged
@@ -95,19 +95,23 @@ play_round() { # FAULT SECONDS
     echo "$SECONDS s: round $((++played)): $1:$2 on $active: $outcome, outage $(lab_outage "$began") ms"
 }
 
-rounds=("${@:2}") played=0
-if [[ ${2:-} != *:* ]]; then
-    seed=${3:-$RANDOM} rounds=() bag=() RANDOM=$seed
-    echo "to repeat: $0 $1 ${2:-100} $seed"
-    # Each kind of fault occurs once before any repeats. Full cuts go through every duration before any repeats.
+# Each kind of fault occurs once before any repeats. Full cuts go through every duration before any repeats.
+play_random_rounds() {
+    local seed=${BATON_SEED:-$RANDOM} bag=() moment index seconds
+    echo "to repeat: BATON_SEED=$seed $0 $LAB_BUILD"
+    RANDOM=$seed
     moment=$RANDOM
-    while [ ${#rounds[@]} -lt "${2:-100}" ]; do
+    while ((played == 0 || SECONDS < ${BATON_TEST_SECONDS:-600})); do
         [ ${#bag[@]} -gt 0 ] || bag=("${FAULTS[@]}")
         index=$((RANDOM % ${#bag[@]})) seconds=$RANDOM
         case ${bag[index]} in cable | cut_both) seconds=$((moment += 7)) ;; esac
-        rounds+=("${bag[index]}:$((1 + seconds % 36))") bag=("${bag[@]:0:index}" "${bag[@]:index+1}")
+        play_round "${bag[index]}" $((1 + seconds % 36))
+        bag=("${bag[@]:0:index}" "${bag[@]:index+1}")
     done
-fi
+}
+
+played=0
 guard_with_watcher
-for round in "${rounds[@]}"; do play_round "${round%:*}" "${round#*:}"; done
+[ $# -gt 1 ] || play_random_rounds
+for round in "${@:2}"; do play_round "${round%:*}" "${round#*:}"; done
 echo "$played rounds, $(wc -l <"$LAB_DIR/evidence/acknowledged") records acknowledged"

@@ -49,7 +49,7 @@ soon "batond is back" is_armed server01
 change 'lab.server01.faults.no_share = true'
 soon "batond renews the lease while the share is gone" has_passed server01 controller "$(state server01 good_until)"
 ok "the service was never touched" changes_are ""
-ok "the watcher was never restarted" test "$(watcher_of server01)" = "$watcher"
+ok "the watcher was never restarted" diff <(echo "$watcher") <(watcher_of server01)
 
 change 'lab.server01.faults.down = true'
 soon "server01 has lost controller and share: server02 starts" serves server02

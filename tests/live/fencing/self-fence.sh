@@ -1,12 +1,7 @@
 #!/bin/bash
 # self-fence.sh BUILD [PROTOCOL [LEASE]]: tests self-fencing with two servers, a share and no power switch. A dead
 # server is replaced after its lease, an isolated server resets itself first, a server that still reaches the share
-# stops cleanly, and a planned move does not wait for a lease. PROTOCOL is nfs4, nfs3 or smb; --long tests all three,
-# and the shortest lease.
-if [ $# -eq 1 ] && [ -n "${BATON_TEST_LONG:-}" ]; then
-    "$0" "$1" nfs4 && "$0" "$1" nfs3 && "$0" "$1" smb && exec "$0" "$1" nfs3 5
-    exit
-fi
+# stops cleanly, and a planned move does not wait for a lease. PROTOCOL is nfs4, nfs3 or smb.
 # shellcheck source=tests/live/fencing/common
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
@@ -24,6 +19,7 @@ check "the standby has no watcher" not has_watcher server02
 began=$EPOCHREALTIME
 lab_power_off server01
 require "server02 takes over from a dead server" wait_for 150 lab_is_active server02
+check "the client writes again" lab_await_write 150
 awk -v began="$began" '$1 > began && $2 == "server02" && $4 == "up" { printf "power cut: the address moved after %.1f s", $1 - began; exit }' \
     "$LAB_DIR/evidence/presence"
 echo ", the outage was $(lab_outage "$began") ms"

@@ -10,7 +10,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/baton-anywhere.XXXXXX") || exit 2
 trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
 passed=0 failed=0
-tests='^(test_fsm|test_trust|tree/layout|live/services/postfix-status.sh)$' # the last needs a network namespace
+tests='/(test_fsm|test_trust|layout|postfix-status.sh)$' # the last needs a network namespace
 
 # Use a separate checkout without build results.
 (cd "$root" && git ls-files -z --cached --others --exclude-standard |
@@ -21,7 +21,7 @@ ends_well() { # TITLE REASON COMMAND…: checks the totals on the last line
     local where=$1 reason=$2 last
     shift 2
     rm -rf "$work/tree/build"
-    env -u BATON_TEST_RUN -u BATON_TEST_ALL TMPDIR=/tmp "$@" "$work/tree/tools/test" --only "$tests" </dev/null >"$work/said" 2>&1
+    env -u BATON_TEST_RUN TMPDIR=/tmp "$@" "$work/tree/tools/test" --only "$tests" </dev/null >"$work/said" 2>&1
     last=$(tail -n 1 "$work/said")
     if [[ $last =~ ^[0-9]+\ passed,\ 0\ failed,\ [0-9]+\ skipped$ ]] && grep -qF -- "$reason" "$work/said"; then
         passed=$((passed + 1))

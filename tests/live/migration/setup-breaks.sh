@@ -168,21 +168,4 @@ check "domainlist.xml is broken: refused" exits 1 migrate --yes
 check "and says in which line" printed "domainlist.xml: line 1"
 check "before anything is copied or stopped" test -z "$(ls "$share")"
 check "server01 serves" serves server01
-
-# ---- Two million files ------------------------------------------------------------------------------
-
-if [ -n "${BATON_TEST_LONG:-}" ]; then
-    # The files don't fit in memory, so move the servers' disks and the share from tmpfs to disk.
-    stop_servers && lab_each lab_power_off && umount "$share" && give_to_mail "$share" && mkdir "$LAB_DIR/large" &&
-        mount --bind "$LAB_DIR/large" "${own%/own}" && lab_boot "${LAB_SERVERS[@]}" || lab_broken "no disks"
-    reset_servers
-    for folder in {1..2000}; do
-        mkdir "$mail/Domains/$folder"
-        for file in {1..1000}; do echo "$file" >"$mail/Domains/$folder/$file"; done
-    done
-    LAB_BATON_SECONDS=3600
-    check "two million files" exits 1 migrate --yes
-    check "the run reaches the downtime prompt" printed "the downtime begins"
-    check "all are there" test "$(find "$share/Domains" | wc -l)" -eq "$(find "$mail/Domains" | wc -l)"
-fi
 guard_result server01

@@ -6,7 +6,7 @@
 #   setup-chance.sh BUILD_DIRECTORY
 #
 # The random seed is printed. BATON_SEED=N sets the first seed and BATON_ROUNDS=N the number of rounds; the default is
-# as many rounds as fit in a minute, or 1000 with BATON_TEST_LONG.
+# as many rounds as fit in BATON_TEST_SECONDS (60).
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -319,9 +319,8 @@ setup_machines
 lab_each smartermail_drop_in Environment=DIARY=/opt/diary
 lab_start_client
 seed=${BATON_SEED:-$((RANDOM * 32768 + RANDOM))}
-rounds=${BATON_ROUNDS:-${BATON_TEST_LONG:+1000}}
-for ((round = 0; round < ${rounds:-1000}; round++, seed++)); do
-    [ -n "$rounds" ] || [ $SECONDS -lt 60 ] || break
+for ((round = 0; round < ${BATON_ROUNDS:-1000000}; round++, seed++)); do
+    [[ -n ${BATON_ROUNDS:-} || $round -eq 0 || $SECONDS -lt ${BATON_TEST_SECONDS:-60} ]] || break
     play_round
 done
 guard_result $host

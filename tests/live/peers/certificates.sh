@@ -40,7 +40,7 @@ preflight() { # OUTCOME PATTERN
         tee /dev/stderr | grep -qE "^$1 .*$2"
 }
 
-quiet() { run_baton check | grep -v certificate; }
+quiet() { run_baton check | tee /dev/stderr | grep -v certificate; }
 
 shorten() { # FILE DAYS [CA]: creates a short-lived certificate for server01's key
     openssl req -new -x509 -key "$ca/server01.key" -subj /O=server01 -days "$2" -out "$1" \

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Kills batond at its N-th write to the journal, or the guardian at its N-th message, during a move from server01 to
-# server02 and back. N rises until the process survives both moves: in steps of 8, with BATON_TEST_LONG in steps of 1.
+# server02 and back. N rises in steps of 8 until the process survives both moves. BATON_SEED shifts the steps.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" etcd strace
 # shellcheck source=tests/lab/lab
@@ -16,8 +16,7 @@ for host in server01 server02; do
         lab_write $host /etc/systemd/system/batond.service.d/kill.conf
 done
 peers_guard "${LAB_QUICK[@]}" every=0.5 fall=2 settle=1 start_attempts=1
-step=8
-[ -z "${BATON_TEST_LONG:-}" ] || step=1
+step=8 second=$((9 - ${BATON_SEED:-0} % 8))
 
 # The writes of batond's start count, too.
 arm_batond() { # SERVER N
@@ -42,7 +41,7 @@ move_to() { LAB_BATON_SECONDS=20 peers_move server03 "$1" >/dev/null 2>&1; } # t
 
 for victim in {batond,guardian}' on '{server01,server02}; do
     read -r program _ host <<<"$victim"
-    for ((n = 1; n < 500; n += step)); do
+    for ((n = 1; n < 500; n = n == 1 ? second : n + step)); do
         "arm_$program" "$host" $n >/dev/null 2>&1
         await_steady "before the move"
         move_to server02
@@ -51,7 +50,7 @@ for victim in {batond,guardian}' on '{server01,server02}; do
         lab_has_address server01 || { move_to server01; await_steady "after the move back"; }
         ! "${program}_survived" "$host" || break
     done
-    echo "$victim was killed $((n / step)) times"
+    echo "$victim was killed $(((n - second) / step + 1)) times"
     check "$victim was killed, and survived in the end" test $n -gt 1 -a $n -lt 500
 done
 await_steady "in the end"

@@ -13,4 +13,4 @@ peers_lease 5000
 lab_up mail
 lab_each nemesis_prepare || lab_broken "can't prepare the servers"
 peers_guard every=0.5 timeout=0.5 fall=2 restarts=0 failback=false settle=1 share_every=5 deadline=1.2 start_attempts=1
-nemesis_seeds "${@:2}"
+nemesis_run "${@:2}"

@@ -77,6 +77,6 @@ lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
 LAB_AT=server02
 require "a local batond adopts the agents" wait_for 60 lab_is_active server02
 lab_on server02 umount --lazy /srv/data
-check "... and repairs them" wait_for 90 lab_log_has 'restart in place done'
+check "... and repairs them" wait_for 90 lab_log_has 'restart in place done' || lab_log
 check "... with the mounts of the machine" is_mounted server02
 check "... so that nginx answers" wait_for 30 answers server02

@@ -2,7 +2,7 @@
  * of another group. The script must end as its second line states, within its budget, without
  * leaving the sandbox or changing the decisions of the other policy.
  *
- * A script that escapes logs "ESCAPED: …". BATON_TEST_LONG=1 grants the full budget, and prints the
+ * A script that escapes logs "ESCAPED: …". BATON_TEST_ALL=1 grants the full budget, and prints the
  * longest time for which each script blocked the event loop. */
 #include "fixtures/simulated/policy_fake.h"
 #include "fixtures/temporary.h"
@@ -16,7 +16,7 @@
 
 #define SCRIPTS_MAX 200
 #define TEXT_MAX    16384
-#define SHORT       100000 /* instruction budget without BATON_TEST_LONG */
+#define SHORT       100000 /* instruction budget without BATON_TEST_ALL */
 #define SECRET      "nothing in here concerns a policy"
 
 struct script {
@@ -184,7 +184,7 @@ static void check_neighbour(const struct script *s, const char *where)
 
 static enum baton_err try_load(const char *text)
 {
-    return fake_try_load(text, strlen(text), 0, getenv("BATON_TEST_LONG") != NULL ? 0 : SHORT);
+    return fake_try_load(text, strlen(text), 0, getenv("BATON_TEST_ALL") != NULL ? 0 : SHORT);
 }
 
 static void run_at_load(const struct script *s)
@@ -310,7 +310,7 @@ TEST_EACH(hostile_script_ends_cleanly, read_scripts())
     check_neighbour(s, "in health");
     run_tasks(s);
     check_neighbour(s, "in tasks");
-    if (getenv("BATON_TEST_LONG") != NULL) {
+    if (getenv("BATON_TEST_ALL") != NULL) {
         printf("%-28s held the loop for %6.1f ms\n", s->name, (double)fake.longest_ns / 1e6);
     }
 }

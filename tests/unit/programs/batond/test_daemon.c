@@ -57,9 +57,9 @@ static const char simulated[] =
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) } "
     "},\n"
     "}\n";
-/* Status functions. `slow` keeps the explorer busy until its time limit. */
+/* Status functions. `slow` keeps the explorer busy for long enough to be suspended. */
 static const char honest[] = "return state(node)",
-                  slow[] = "for _ = 1, 200000 do end return state(node)",
+                  slow[] = "for _ = 1, 20000 do end return state(node)",
                   blind[] = "return 'stopped', 'it never runs'";
 
 static char folder[64], config[100], out[1 << 16];

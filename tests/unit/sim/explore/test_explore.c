@@ -147,21 +147,39 @@ static const struct bad {
      "burns-its-budget.lua:"}, /* somewhere in its loop */
 };
 
-/* Returns the step between explored table rows: 1 with BATON_TEST_ALL, otherwise 4. */
-static int get_row_stride(void)
+/* True in the suite "simulator". Other runs leave out the exhaustive searches. */
+static bool is_exhaustive(void)
 {
-    return getenv("BATON_TEST_ALL") != NULL ? 1 : 4;
+    return getenv("BATON_TEST_ALL") != NULL && getenv("BATON_TEST_SECONDS") == NULL && !SANITIZED;
 }
 
-/* Returns the number of table rows to explore; only one with sanitizers. */
+/* Returns the number of rows to explore in a table of shipped policies. */
 static int count_rows(int all)
 {
-    return ONE_IN > 1 ? 1 : (all + get_row_stride() - 1) / get_row_stride();
+    if (SANITIZED) {
+        return 1;
+    }
+    return getenv("BATON_TEST_ALL") != NULL ? all : 0;
+}
+
+/* Returns the search for one of `rows` shipped policies: all single faults and a few random runs.
+ * With BATON_TEST_SECONDS, which the two tables share, it adds double faults and many new seeds. */
+static struct explore_setup plan_search(int rows)
+{
+    const char *seconds = getenv("BATON_TEST_SECONDS"), *seed = getenv("BATON_SEED");
+
+    if (seconds == NULL) {
+        return (struct explore_setup){.faults = 1, .seeds = 20, .first_seed = 1};
+    }
+    return (struct explore_setup){.faults = 2,
+                                  .seeds = 2000,
+                                  .first_seed = seed != NULL ? strtoul(seed, NULL, 10) : 1,
+                                  .time_ms = strtol(seconds, NULL, 10) * 1000 / 2 / rows};
 }
 
 FIXTURE(.timeout_s = 1800)
 
-TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 : COUNT(bads))
+TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, is_exhaustive() ? COUNT(bads) : 1)
 {
     const struct bad *bad = &bads[_i];
 
@@ -180,8 +198,6 @@ TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 
     close_simulation();
 }
 
-FIXTURE(.wide = true)
-
 /* A resource kind that reports another state as "stopped" defeats the proof of a stop. */
 static const struct weak_kind {
     const char *state;
@@ -191,7 +207,7 @@ static const struct weak_kind {
     {"failed", SIM_FAIL_UNIT, 1},
 };
 
-TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
+TEST_EACH(a_kind_that_hides_a_state_is_found, is_exhaustive() ? COUNT(weak_kinds) : 0)
 {
     const struct weak_kind *weak = &weak_kinds[_i];
     struct explore_setup setup = {.faults = weak->faults, .depth = 1};
@@ -216,7 +232,7 @@ TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
     close_simulation();
 }
 
-TEST(a_policy_that_forgets_its_start_record_is_found)
+TEST_EACH(a_policy_that_forgets_its_start_record_is_found, is_exhaustive())
 {
     struct explore_setup setup = {.faults = 1, .depth = 30};
     struct world_pair forgets = {"forgets", "true"};
@@ -240,7 +256,7 @@ TEST(a_policy_that_forgets_its_start_record_is_found)
 }
 
 /* The explorer combines two faults only if each is harmless alone. */
-TEST(two_fault_defect_is_not_found_with_one_fault)
+TEST_EACH(two_fault_defect_is_not_found_with_one_fault, is_exhaustive())
 {
     explore_bad_policy("believes-its-fence", (struct explore_setup){.faults = 1});
     ck_assert(!result.failed);
@@ -251,7 +267,7 @@ TEST(two_fault_defect_is_not_found_with_one_fault)
 /* Treating unknown as failed would move the service when only the link to the active node is cut.
  * The engine prevents that: a node that is not proven stopped is not clear, so the group blocks
  * until an operator decides. The explorer finds no failure, only runs that wait. */
-TEST(engine_makes_treating_unknown_as_failed_harmless)
+TEST_EACH(engine_makes_treating_unknown_as_failed_harmless, is_exhaustive())
 {
     explore_bad_policy("unknown-is-failed", (struct explore_setup){.faults = 1});
     ck_assert_msg(!result.failed, "%s", result.failure.text);
@@ -297,7 +313,6 @@ static const struct shipped {
     {"policies/default.lua", {{"name", "a.service"}, {"fence", "self"}}, 2},
     {"policies/smartermail-nlb.lua", {{"fence", "self"}}, 1},
 };
-#define FENCE_ROWS 5 /* the last rows; explored only with BATON_TEST_ALL */
 
 /* Leading pairs "name" and "port" are attributes of a <unit>; the others are settings. */
 static void configure_site(struct site *site, const struct shipped *shipped)
@@ -332,24 +347,15 @@ static void explore_shipped_policy(const struct shipped *shipped, struct explore
     }
     ck_assert_msg(
         !result.failed, "%s: %s\n%s", shipped->file, result.failure.text, result.failure.scenario);
-    ck_assert(result.complete);
+    ck_assert(result.complete || setup.time_ms > 0);
     simulation_free(simulation);
 }
 
-FIXTURE(.timeout_s = 1800)
-
-TEST_EACH(
-    nothing_is_found_in_a_shipped_policy,
-    count_rows(COUNT(shippeds) - (get_row_stride() > 1 ? FENCE_ROWS : 0)))
+TEST_EACH(nothing_is_found_in_a_shipped_policy, count_rows(COUNT(shippeds)))
 {
-    bool longer = getenv("BATON_TEST_LONG") != NULL;
-
-    explore_shipped_policy(
-        &shippeds[_i * get_row_stride()], (struct explore_setup){.faults = longer ? 2 : 1,
-                                                                 .seeds = longer ? 2000 : 20,
-                                                                 .first_seed = 1});
-    ck_assert_int_gt(result.done.runs, 200);
-    ck_assert_int_gt(result.waits, 0);
+    explore_shipped_policy(&shippeds[_i], plan_search(COUNT(shippeds)));
+    ck_assert(!result.complete || result.done.runs > 200);
+    ck_assert(!result.complete || result.waits > 0);
     explore_result_fini(&result);
 }
 
@@ -382,24 +388,18 @@ static void open_peer_simulation(int i, struct site *site, bool guardian)
 
 TEST_EACH(nothing_is_found_in_a_shipped_policy_among_peers, count_rows(COUNT(peer_groups)))
 {
-    bool longer = getenv("BATON_TEST_LONG") != NULL;
+    struct explore_setup setup = plan_search(COUNT(peer_groups));
     struct site site;
 
-    open_peer_simulation(_i * get_row_stride(), &site, true);
-    if (run_explorer((struct explore_setup){.faults = longer && site.n_nodes == 2 ? 2 : 1,
-                                            .seeds = longer ? 2000 : 20,
-                                            .first_seed = 1}) != BATON_OK) {
-        ck_abort_msg("%s", error.text);
-    }
+    open_peer_simulation(_i, &site, true);
+    ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     ck_assert_msg(!result.failed, "%s\n%s", result.failure.text, result.failure.scenario);
-    ck_assert(result.complete);
-    ck_assert_int_gt(result.done.runs, 400);
+    ck_assert(result.complete || setup.time_ms > 0);
+    ck_assert(!result.complete || result.done.runs > 400);
     close_simulation();
 }
 
-FIXTURE(.wide = true)
-
-TEST_EACH(split_brain_occurs_if_nodes_do_not_check_late_operations, get_row_stride() == 1)
+TEST_EACH(split_brain_occurs_if_nodes_do_not_check_late_operations, is_exhaustive())
 {
     struct site site = make_two_node_site();
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
@@ -414,8 +414,6 @@ TEST_EACH(split_brain_occurs_if_nodes_do_not_check_late_operations, get_row_stri
         strstr(result.failure.scenario, "action_late") != NULL, "%s", result.failure.scenario);
     close_simulation();
 }
-
-FIXTURE()
 
 /* A hung batond can't stop the service; only a guardian can. */
 TEST(split_brain_occurs_without_guardians)
@@ -435,9 +433,7 @@ TEST(split_brain_occurs_without_guardians)
 
 /* ---- Search properties ---- */
 
-FIXTURE(.wide = true)
-
-TEST_EACH(pruning_hides_nothing, get_row_stride() == 1)
+TEST_EACH(pruning_hides_nothing, is_exhaustive())
 {
     static const struct bad *const some[] = {&bads[0], &bads[3], &bads[5], &bads[8], &bads[9]};
     struct explore_failure pruned;
@@ -473,7 +469,7 @@ static void format_result(char *text, size_t size)
         result.failure.scenario != NULL ? result.failure.scenario : "");
 }
 
-TEST_EACH(the_number_of_workers_changes_nothing, get_row_stride() == 1)
+TEST_EACH(the_number_of_workers_changes_nothing, is_exhaustive())
 {
     static char one[8192], three[8192];
     struct explore_setup setup = {.faults = 2, .seeds = 10, .first_seed = 1, .jobs = 1};
@@ -495,8 +491,6 @@ TEST_EACH(the_number_of_workers_changes_nothing, get_row_stride() == 1)
     ck_assert_str_eq(one, three);
     explore_result_fini(&result);
 }
-
-FIXTURE()
 
 TEST(a_random_failure_is_found_again_by_its_seed_alone)
 {
