@@ -9,6 +9,7 @@ local fence_self = {}
 
 local LEASE, LEASE_MIN, LEASE_MAX = 20, 5, 600 -- seconds
 local TIMEOUT = 30 -- seconds for one preflight request
+local SMB_CACHE_TIME = 2 -- seconds; twice the default of actimeo in mount.cifs(8)
 
 local function revoke_test_lease(other, lease, grant)
     local report, why, result = watcher.send_command(other, TIMEOUT, "revoke", lease, grant + 1, grant)
@@ -16,6 +17,16 @@ local function revoke_test_lease(other, lease, grant)
         report, why, result = watcher.send_command(other, TIMEOUT, "confirm", lease, grant + 1, grant)
     end
     return report, why and ("%s can't revoke a self-fencing grant: %s"):format(other.name, why), result
+end
+
+-- The removal fails while an SMB client still has the grant's directory from before the revocation in its cache.
+local function remove_test_lease(node, lease, grant)
+    local report, why, result = watcher.send_command(node, TIMEOUT, "disarm", lease, grant)
+    if result.failed and result.out:find "^revoked" then
+        sleep(SMB_CACHE_TIME)
+        return watcher.send_command(node, TIMEOUT, "disarm", lease, grant)
+    end
+    return report, why
 end
 
 -- Tests the self-fencing protocol with a dummy lease, which can't reset the node. Every self-fencing request is sent
@@ -33,7 +44,7 @@ local function test_protocol(lease, node, other)
     end
     watcher.send_command(node, TIMEOUT, "renew", lease, grant, watcher.NO_NUMBER)
     revoked, why, result = revoke_test_lease(other, lease, grant)
-    local report, failure = watcher.send_command(node, TIMEOUT, "disarm", lease, grant)
+    local report, failure = remove_test_lease(node, lease, grant)
     if not revoked then
         return remote.to_outcome(result) and false, why
     elseif not report then

@@ -221,4 +221,24 @@ test("powershell: a script logs in at the share if one of its values is a path t
     end
 end)
 
+-- Runs the self-fencing check. The removal of its grant fails for a second, after it has printed `verdict`.
+local function check_with_stale_cache(verdict)
+    local host
+    host = minihost.new { group = { share = "/srv/mail" }, answer = function(request)
+        if request.effect ~= "watcher.disarm" then
+            return { out = "done" }
+        end
+        return host.time <= 1001 and { out = verdict, code = 1, err = "rm: Directory not empty" } or { out = "revoked" }
+    end }
+    local node = host.node("server01", { address = "10.9.0.1" })
+    host.node("server02", { address = "10.9.0.2" })
+    host.require "watcher".explain_unstoppable = function() end
+    return (make_fence(host, { kind = "self" }, {}).checks[1].run(node))
+end
+
+test("self: the check outlasts an SMB client's cache, but does not pass a grant that was renewed", function()
+    equal(check_with_stale_cache "revoked", true)
+    equal(check_with_stale_cache "renewed", nil)
+end)
+
 minihost.finish()
