@@ -170,7 +170,7 @@ static void request_change(struct address *address, int prefix_len)
  * again if it had just been removed, and two nodes might then have it. An invalid prefix length
  * prevents that: the kernel checks the length when it adds an address, but not when it changes
  * one. */
-static void deprecate_address(struct address *address)
+static void deprecate_ipv6_address(struct address *address)
 {
     struct rtnl_addr *object = build_address(address, address->found_len[0]);
     struct nl_msg *message = NULL;
@@ -259,7 +259,7 @@ static bool activate_address(struct address *address)
 {
     if (address->family == AF_INET6 && is_usable(address) &&
         (address->found_flags[0] & IFA_F_DEPRECATED) == 0) {
-        deprecate_address(address);
+        deprecate_ipv6_address(address);
         return true;
     }
     finish_announcement(address);

@@ -35,7 +35,7 @@ kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_star
 # Baton may fence a server while it boots, so nothing waits for a boot.
 ensure_on() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
-is_well_again() { # RECORDS: the number of acknowledged records when the fault ended
+has_recovered() { # RECORDS: the number of acknowledged records when the fault ended
     { lab_client_writes || ! lab_status '.move != null'; } && lab_each ensure_on &&
         [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
 }
@@ -56,7 +56,7 @@ for ((try = 0; SECONDS < budget || (caused == 0 && try < 5); try++)); do
     [ $((RANDOM % 2)) = 0 ] || victim=$active
     echo "$SECONDS s: fault $((caused + 1)): $fault $victim $seconds"
     "$fault" "$victim" $seconds >>"$LAB_DIR/faults.log" 2>&1 && ((++caused)) || echo "    does not count"
-    require "all is well after $fault" wait_for $patience is_well_again "$(count_records)"
+    require "all is well after $fault" wait_for $patience has_recovered "$(count_records)"
 done
 check "most faults were caused" test $try -lt $((2 * caused + 5))
 echo "$caused faults in $((SECONDS - began)) s, $("$LAB_HERE/judge" moves "$LAB_DIR/evidence" | wc -l) moves," \

@@ -11,7 +11,7 @@ RANDOM=${BATON_SEED:-1}
 # A fenced server stays off until somebody switches it on.
 ensure_on() { lab_is_on "$1" || lab_boot "$1"; }
 # Either server may be active: each unplanned move delays the next failback further.
-is_well_again() { lab_each ensure_on && { lab_all_well server01 || lab_all_well server02; }; }
+has_recovered() { lab_each ensure_on && { lab_all_well server01 || lab_all_well server02; }; }
 
 probes() { # prints "PROBE@NODE COUNT" lines
     lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
@@ -21,7 +21,7 @@ probes() { # prints "PROBE@NODE COUNT" lines
 }
 
 # Without faults, a probe with an interval of 200 ms must run 5 times a second.
-no_probe_is_left_out() {
+check_probe_rate() {
     local began ended
     began=$(awk '{ print $1 }' /proc/uptime)
     probes >"$LAB_DIR/before"
@@ -44,7 +44,7 @@ open_files() {
     done | sort -n | head -n 1
 }
 
-break_something() {
+inject_fault() {
     local victim=${LAB_SERVERS[RANDOM % 2]}
     case $((RANDOM % 4)) in
     0 | 1) lab_kill_service "$victim" && sleep $((RANDOM % 5)) && lab_on "$victim" systemctl restart postfix dovecot ;;
@@ -60,17 +60,17 @@ LAB_CLIENT_EVERY_MS=500
 lab_up mail
 require "Postfix's flow control is off" lab_each disable_flow_control
 lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 fence=hook
-check "no probe is left out at the start" no_probe_is_left_out
+check "no probe is left out at the start" check_probe_rate
 
 # Library caches and probe histories grow at first, so the first fifth of the run is not measured.
 faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
 while [ $SECONDS -lt $end ]; do
-    break_something
-    require "all is well after fault $((++faults))" wait_for 120 is_well_again
+    inject_fault
+    require "all is well after fault $((++faults))" wait_for 120 has_recovered
     [ $SECONDS -lt $warm ] || echo "$(size) $(open_files)" >>"$LAB_DIR/sizes"
     [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
 done
-check "no probe is left out at the end" no_probe_is_left_out
+check "no probe is left out at the end" check_probe_rate
 check "memory and descriptor use do not grow" awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
     END {
         part = int(NR / 4)

@@ -10,7 +10,7 @@ change 'lab.hurry() lab.open_ports()
     KEY = [[SOFTWARE\BatonWatcher.mail]]
     lab.server01.services.MailService.recovery_s = 1'
 
-soon() { require "$1" wait_for 120 "${@:2}"; }
+await() { require "$1" wait_for 120 "${@:2}"; }
 state() { lua "return (lab.$1.registry[KEY] or {}).$2 or ''"; } # SERVER VALUE
 watcher_of() { state "$1" watcher | cut -d ' ' -f 1; }
 is_clean() {
@@ -33,42 +33,42 @@ ok "preflight leaves no grant" is 'for path in pairs(lab.shares[ [[\\NAS01\Smart
     if path:find [[baton%-fence\mail\server0.\]] then return path end end' nil
 
 start_batond
-soon "server01 serves, and is armed" is_armed server01
+await "server01 serves, and is armed" is_armed server01
 ok "only SYSTEM and administrators can read the password" is 'return lab.server01.key_rights[KEY]' 'D:P(A;;KA;;;SY)(A;;KA;;;BA)'
 watcher=$(watcher_of server01)
 kill -s STOP "$watcher"
-soon "a watcher that hangs is replaced" has_new_watcher server01 "$watcher"
-soon "the hung watcher is killed" not kill -0 "$watcher"
-soon "server01 is armed again" is_armed server01
+await "a watcher that hangs is replaced" has_new_watcher server01 "$watcher"
+await "the hung watcher is killed" not kill -0 "$watcher"
+await "server01 is armed again" is_armed server01
 
 watcher=$(watcher_of server01)
 stop_batond
-soon "the share renews the lease while batond is dead" has_passed server01 share "$(state server01 good_until)"
+await "the share renews the lease while batond is dead" has_passed server01 share "$(state server01 good_until)"
 start_batond
-soon "batond is back" is_armed server01
+await "batond is back" is_armed server01
 change 'lab.server01.faults.no_share = true'
-soon "batond renews the lease while the share is gone" has_passed server01 controller "$(state server01 good_until)"
+await "batond renews the lease while the share is gone" has_passed server01 controller "$(state server01 good_until)"
 ok "the service was never touched" changes_are ""
 ok "the watcher was never restarted" diff <(echo "$watcher") <(watcher_of server01)
 
 change 'lab.server01.faults.down = true'
-soon "server01 has lost controller and share: server02 starts" serves server02
+await "server01 has lost controller and share: server02 starts" serves server02
 ok "the watcher has killed the service" has_changed "server01: process of MailService killed"
 ok "the watcher has deleted the password" test -z "$(state server01 password)"
 change 'lab.server01.faults, lab.log = {}, {}'
-soon "server02 is armed" is_armed server02
-soon "the task of server01 is removed" is_clean server01
+await "server02 is armed" is_armed server02
+await "the task of server01 is removed" is_clean server01
 
 change 'lab.server02.faults.down = true'
-soon "server02 has lost only the controller: server01 starts" serves server01
+await "server02 has lost only the controller: server01 starts" serves server01
 ok "the watcher has stopped the service cleanly" has_changed "server02: service MailService Stopped"
 change 'lab.server02.faults = {}'
-soon "server01 is armed" is_armed server01
+await "server01 is armed" is_armed server01
 
 ok "a planned move" run_baton failover mail --wait --reason test
-soon "the move disarms the old node" is_clean server01
-soon "the move arms the new node" is_armed server02
+await "the move disarms the old node" is_clean server01
+await "the move arms the new node" is_armed server02
 ok "a pause" run_baton pause mail --reason test
-soon "the pause disarms the watcher" is_clean server02
+await "the pause disarms the watcher" is_clean server02
 ok "the service never ran on both, despite its recovery action" never_two
 finish

@@ -17,7 +17,7 @@ tests='/(test_fsm|test_trust|layout|postfix-status.sh)$' # the last needs a netw
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf - 2>/dev/null) | (mkdir "$work/tree" && tar -C "$work/tree" -xf -)
 chmod 755 "$work"
 
-ends_well() { # TITLE REASON COMMAND…: checks the totals on the last line
+check_totals() { # TITLE REASON COMMAND…: checks the totals on the last line
     local where=$1 reason=$2 last
     shift 2
     rm -rf "$work/tree/build"
@@ -33,7 +33,7 @@ ends_well() { # TITLE REASON COMMAND…: checks the totals on the last line
     fi
 }
 
-ends_well "root in a container" "root may make no namespaces here" "$root/tests/live/support/in-container"
+check_totals "root in a container" "root may make no namespaces here" "$root/tests/live/support/in-container"
 
 # The chroot's root is not a mount point, so no mount namespace can be created in it.
 # shellcheck disable=SC2016  # the inner shell's
@@ -45,11 +45,11 @@ in_chroot='
     done
     mkdir -p ".$0" && mount --bind "$0" ".$0"
     exec chroot . "$@"'
-ends_well "root in a chroot" "root may make no namespaces here" unshare --mount sh -c "$in_chroot" "$work"
+check_totals "root in a chroot" "root may make no namespaces here" unshare --mount sh -c "$in_chroot" "$work"
 
 mkdir "$work/home"
 chown -R nobody "$work/tree" "$work/home"
-ends_well "an ordinary user" "need root" setpriv --reuid=nobody --regid=nogroup --clear-groups env HOME="$work/home"
+check_totals "an ordinary user" "need root" setpriv --reuid=nobody --regid=nogroup --clear-groups env HOME="$work/home"
 
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

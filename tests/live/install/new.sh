@@ -14,7 +14,7 @@ one=$(lab_address server01) two=$(lab_address server02) password='it'\''s $ecret
 key_of() { ssh-keygen -lf "$LAB_DIR/$1/ssh_host_ed25519_key.pub" | cut -d' ' -f2; }
 key1=$(key_of server01) key2=$(key_of server02)
 on_both() { lab_parallel "${LAB_NODES[*]}" "$@"; }
-let_root_in() { echo "PermitRootLogin $2" | lab_write "$1" /etc/ssh/sshd_config.d/root.conf && lab_on "$1" systemctl restart ssh; }
+allow_root_login() { echo "PermitRootLogin $2" | lab_write "$1" /etc/ssh/sshd_config.d/root.conf && lab_on "$1" systemctl restart ssh; }
 
 prepare() { # SERVER
     manual_add_user "$1" alice "$password" sudo && manual_add_user "$1" bob "$password" &&
@@ -90,9 +90,9 @@ END
 wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
     lab_on server02 touch /run/released &
 check "a signal during the changes: all changes are undone" refuses 130 "All changes were undone" "${flags[@]}" --yes
-let_root_in server02 no
+allow_root_login server02 no
 check "root login is disabled: all changes are undone" refuses 1 PermitRootLogin "${flags[@]}" --yes
-let_root_in server02 prohibit-password
+allow_root_login server02 prohibit-password
 
 # ---- By options, as on stock Debian, where the package has started the service everywhere --------
 
@@ -111,7 +111,7 @@ check "... Baton can move it" lab_baton failover redis-server --wait
 check "... server02 serves alone" serves server02 server01
 check "a second group for the same service is refused" refuses 1 "already manages redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
 
-on_both let_root_in yes
+on_both allow_root_login yes
 second_group() {
     lab_baton new "${flags[@]}" --user root --unit other --address none --yes --json </dev/null |
         jq -e '.groups[0] | .name == "other" and .active_node == "server01"' && lab_on server01 systemctl is-active other
@@ -133,7 +133,7 @@ check "as root" talk 0 "${as_root[@]}" "floating address" "$two" "own address" "
 check "... server01 serves alone" serves server01 server02
 
 start_afresh
-on_both let_root_in prohibit-password && lab_serve_on server02
+on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key1" y "password:" "$password"
     "sudo on $one: " wrong "sudo on $one: " "$password" "$key2" y "password:" "$password"
     "sudo on $two: " "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""

@@ -29,7 +29,7 @@ fill_disk() { # SERVER MAILS
         printf 'old-%d 0 %*s\n' $i $((RANDOM % 4000)) x >"$disk/Domains/d1.test/Users/u$((i % 6))/old-$i.eml"
         echo "0 accepted old-$i 0"
     done >"$root/opt/diary"
-    give_to_mail "$disk" && mount_disk "$1"
+    set_mail_owner "$disk" && mount_disk "$1"
 }
 prepare_round() { fill_disk server01 300 && fill_disk server02 0 && write_configurations; }
 
@@ -80,7 +80,7 @@ strike() { # FAULT
     kill) kill -KILL "$(cat "$LAB_DIR/controller/pid1")" ;;
     int) kill -INT "$(cat "$LAB_DIR/controller/pid1")" ;;
     hup) # the terminal is closed
-        if [ $at_terminal -eq 1 ]; then kill -KILL "$begun"; else kill -HUP "$(cat "$LAB_DIR/controller/pid1")"; fi
+        if [ $run_interactive -eq 1 ]; then kill -KILL "$begun"; else kill -HUP "$(cat "$LAB_DIR/controller/pid1")"; fi
         ;;
     disk) lab_on server01 umount -l $MAIL ;;
     full) head -c 1G /dev/zero >"$share/.baton-filler" ;;
@@ -164,7 +164,7 @@ run_once() { # ARGUMENT…: sets `code` to the exit status
     [ "$verb" = migrate ] || step=99
     rm -f "$LAB_DIR/controller/pid1"
     : >"$LAB_DIR/out"
-    if [ $at_terminal -eq 1 ]; then
+    if [ $run_interactive -eq 1 ]; then
         (run_baton_at_terminal 1 "$@") >>"$LAB_DIR/out" &
     else
         (run_baton 1 "$@") </dev/null >>"$LAB_DIR/out" &
@@ -299,8 +299,8 @@ ENDS=("migrate" "undo" "migrate undo" "undo migrate" "undo migrate undo" "migrat
 play_round() {
     local next began=$SECONDS
     RANDOM=$seed
-    scenario="seed $seed" second='' open=() ends=() at_terminal=$((RANDOM % 4 > 0))
-    [ $at_terminal -eq 1 ] || scenario+=", no terminal"
+    scenario="seed $seed" second='' open=() ends=() run_interactive=$((RANDOM % 4 > 0))
+    [ $run_interactive -eq 1 ] || scenario+=", no terminal"
     rm -f "$LAB_DIR"/said*
     read -ra ends <<<"${ENDS[RANDOM % ${#ENDS[@]}]}"
     reset_servers prepare_round

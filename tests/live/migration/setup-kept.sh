@@ -34,13 +34,13 @@ check "server02 serves" serves server02
 reset_servers
 mkdir "$mail/#shared" && echo 1 | tee "$mail/#shared/1" >"$mail/;top"
 ln -s /srv/own/etc "$mail/Domains/other-disk"
-give_to_mail "$mail"
-check "init succeeds on a server with mail" to_the_end init
+set_mail_owner "$mail"
+check "init succeeds on a server with mail" accept_prompts init
 check "leaves the mail where it is" test ! -e "$share/Domains"
 check "then migrate, with a link to another disk" exits 1 migrate --yes
 check "the error names the link's target" printed "Domains/other-disk leads to "
 rm "$mail/Domains/other-disk"
-check "migrate succeeds without the link" to_the_end migrate
+check "migrate succeeds without the link" accept_prompts migrate
 check "brings all mail" same_mail
 check "the paths are rewritten" cmp "$share/Service/domainlist.xml" <(domainlist $LAB_SHARE)
 
@@ -50,7 +50,7 @@ check "migrate fails if the share has system files that Baton did not copy" exit
 check "the error names one of them" printed "Baton did not copy $LAB_SHARE/Service/domainlist.xml"
 check "no mail is copied" test ! -e "$share/Domains"
 rm -r "$share/Service"
-check "migrate succeeds without them" to_the_end migrate
+check "migrate succeeds without them" accept_prompts migrate
 check "the share has all mail" same_mail
 
 # ---- A changed file with the same size and time --------------------------------------------------------
@@ -61,7 +61,7 @@ check "migrate runs up to the downtime prompt and is undone" eval 'exits 1 migra
 touch -r "$mail/$users/flags" "$LAB_DIR/time"
 echo 1 >"$mail/$users/flags"
 touch -r "$LAB_DIR/time" "$mail/$users/flags"
-check "a new migration succeeds" to_the_end migrate
+check "a new migration succeeds" accept_prompts migrate
 check "a changed file with its old size and time is copied again" same_mail
 
 # ---- Unrelated files on the share, and domains on other disks ------------------------------------------
@@ -87,12 +87,12 @@ check "--clean removes .baton-replaced" test ! -e "$share/.baton-replaced"
 
 reset_servers
 mkdir -p "$share/archive" "$share/Domains" && echo theirs | tee "$share/archive/1" >"$share/Domains/list"
-check "migrate to a share that others use" to_the_end migrate
+check "migrate to a share that others use" accept_prompts migrate
 echo "theirs, newer" | tee "$share/archive/1" >"$share/archive/2"
 check "the undo succeeds" exits 0 migrate --undo --yes
 check "the undo does not copy unrelated files back" test ! -e "$mail/archive" -a ! -e "$mail/Domains/list"
 echo "theirs, newest" >"$share/archive/1"
-check "migrate again" to_the_end migrate
+check "migrate again" accept_prompts migrate
 check "unrelated files stay unchanged" grep -q newest "$share/archive/1"
 check "no unrelated file is moved to .baton-replaced" test -z "$(aside)"
 
@@ -134,18 +134,18 @@ echo "came by hand" >"$mail/$users/by-hand" && release_copies
 check "migrate fails if mail arrives on the old disk after the last copy" background_exits 1
 check "the error names the changed folder" printed "/Users): run the command again"
 check "server01 serves from the old disk" serves server01
-check "the next run completes" to_the_end migrate
+check "the next run completes" accept_prompts migrate
 check "the share has the late mail, too" same_mail
 
 # ---- Undo after weeks ---------------------------------------------------------------------------------------
 
 reset_servers
-check "migrate" to_the_end migrate
+check "migrate" accept_prompts migrate
 live_on() { # WEEK: simulates use: adds mail, a domain and settings, and changes and deletes mail
     echo "new $1" >"$share/$users/week-$1" && echo "read $1" >"$share/$users/two"$'\n'"lines" && rm -f "$share/Spool/1.eml"
     add_domain "$share/Service/domainlist.xml" "new$1.test" "$LAB_SHARE/Domains/new$1.test"
     echo "{\"users\": [\"alice@new$1.test\"]}" >"$share/Service/Settings/new$1.json"
-    give_to_mail "$share/Domains" "$share/Service"
+    set_mail_owner "$share/Domains" "$share/Service"
 }
 is_on_disk() { # WEEK
     test -e "$mail/$users/week-$1" && test ! -e "$mail/Spool/1.eml" &&
@@ -158,7 +158,7 @@ check "undo after some weeks" exits 0 migrate --undo --yes
 check "the old disk has the new mail, domain and settings, but not the sent mail" is_on_disk 1
 check "other changes in failoverConfig.xml are kept" grep -q "<Note>ours" "$etc/failoverConfig.xml"
 check "server01 serves" serves server01
-check "migrate again" to_the_end migrate
+check "migrate again" accept_prompts migrate
 check "the share has all mail" same_mail
 echo "served since" >"$share/$users/two"$'\n'"lines"
 mkdir -p "$mail/Domains/habit.test"
@@ -176,7 +176,7 @@ check "failoverConfig.xml is as before the second migration" grep -q "<Note>ours
 # ---- IsEnabled is reset manually -----------------------------------------------------------------------
 
 reset_servers
-check "migrate" to_the_end migrate
+check "migrate" accept_prompts migrate
 echo "served since" >"$share/$users/two"$'\n'"lines"
 lab_on server01 sed -i 's,>True</IsEnabled>,>False</IsEnabled>,' "$SERVICE/failoverConfig.xml"
 echo "on the disk since" >"$mail/$users/on-disk"
@@ -186,7 +186,7 @@ check "old mail does not overwrite new mail" grep -q "served since" "$share/$use
 check "the undo succeeds" exits 0 migrate --undo --yes
 check "the old disk keeps its own new mail" test -e "$mail/$users/on-disk"
 check "the old disk gets the share's new mail" grep -q "served since" "$mail/$users/two"$'\n'"lines"
-check "migrate again" to_the_end migrate
+check "migrate again" accept_prompts migrate
 check "the share has all mail" same_mail
 
 # ---- Interrupted while the service stops ---------------------------------------------------------------

@@ -18,13 +18,13 @@ starts_no_more() { smartermail_drop_in "$1" ExecStartPre=false; }
 
 # ---- The migration is complete, and the service has moved since ----------------------------------------
 
-check "migrate" to_the_end migrate
+check "migrate" accept_prompts migrate
 on_server02
 check "migrate once more, after a failover" exits 0 migrate --yes
 check "server02 goes on serving" serves server02
 
 rm -r "$LAB_DIR/controller/state" "$share/.baton-share"
-check "a controller without state starts no new migration" to_the_end migrate
+check "a controller without state starts no new migration" accept_prompts migrate
 check "server02 serves on" serves server02
 check "a controller without state has nothing to undo" exits 1 migrate --undo --yes
 check "server02 is left alone" serves server02
@@ -32,14 +32,14 @@ check "server02 is left alone" serves server02
 # ---- An undo that is impossible or interrupted ---------------------------------------------------------
 
 reset_servers
-check "init by mistake" to_the_end init
-check "then migrate" to_the_end migrate
+check "init by mistake" accept_prompts init
+check "then migrate" accept_prompts migrate
 check "init can't be undone before migrate is" exits 1 init --undo --yes
 check "server01 serves all the same" serves server01
 
 reset_servers
-check "migrate" to_the_end migrate
-echo weeks >"$share/$users/weeks" && give_to_mail "$share/$users/weeks"
+check "migrate" accept_prompts migrate
+echo weeks >"$share/$users/weeks" && set_mail_owner "$share/$users/weeks"
 hold_copies
 in_background migrate --undo --yes
 check "the undo is copying mail back" wait_for 60 copy_waits
@@ -70,7 +70,7 @@ starts_no_more server01
 check "migrate fails if server01 can't start the service" exits 1 migrate --yes
 check "server02 serves again" serves server02
 starts server01
-check "migrate completes" to_the_end migrate
+check "migrate completes" accept_prompts migrate
 check "server01 serves at the end" serves server01
 
 # ---- The service runs on the second server -------------------------------------------------------------
@@ -103,8 +103,8 @@ elsewhere service.test "$MAIL/Service/service.test" "$MAIL/Service"
 
 reset_servers
 mkdir -p "$share/archive" "$share/$users"
-echo archived >"$share/archive/2019.eml" && echo "last year" >"$share/$users/box.grp" && give_to_mail "$share/archive" "$share/Domains"
-echo now >"$mail/$users/box.grp" && give_to_mail "$mail/$users/box.grp"
+echo archived >"$share/archive/2019.eml" && echo "last year" >"$share/$users/box.grp" && set_mail_owner "$share/archive" "$share/Domains"
+echo now >"$mail/$users/box.grp" && set_mail_owner "$mail/$users/box.grp"
 add_domain "$etc/domainlist.xml" archive.test "$LAB_SHARE/archive"
 # A mail arrives after the first copy, as it would on a live server.
 echo "now, and more" | lab_write server01 /run/hold/comes && lab_on server01 chown -R $MAIL_OWNER:$MAIL_OWNER /run/hold
@@ -114,7 +114,7 @@ lab_write server01 /usr/local/bin/rsync 755 <<END
 case " \$* " in *--dry-run* | *--checksum* | *--delete-m*) ;; *) mv /run/hold/comes '$MAIL/$users/box.grp' ;; esac
 exit \$code
 END
-check "migrate overwrites an old mailbox on the share" to_the_end migrate
+check "migrate overwrites an old mailbox on the share" accept_prompts migrate
 check "the old mailbox has a backup, although it was replaced twice" grep -rqx "last year" "$share/.baton-replaced"
 add_domain "$share/Service/domainlist.xml" "new.test" "$LAB_SHARE/Domains/new.test"
 check "the undo succeeds after a domain was added" exits 0 migrate --undo --yes
@@ -132,7 +132,7 @@ exits 1 migrate --yes
 check "the bare mount point is not mistaken for the share" printed "is the share mounted on both"
 check "no mail is copied there" lab_on server01 test ! -e "$LAB_SHARE/Domains"
 mount_share server01
-check "with the share mounted again, migrate completes" to_the_end migrate
+check "with the share mounted again, migrate completes" accept_prompts migrate
 
 # Imitate an NFS export with root_squash.
 reset_servers
@@ -142,8 +142,8 @@ printf '%s\n' '#!/bin/sh' '[ "$(id -u)" != 0 ] || exec setpriv --bounding-set -d
 chmod 755 "$mail" "$share"
 chmod -R a+rX "$mail" "$etc"
 mkdir -p "$share/$users"
-echo "last year" >"$share/$users/box.grp" && give_to_mail "$share/Domains" && chmod 700 "$share/$users"
-echo now >"$mail/$users/box.grp" && give_to_mail "$mail/$users"
+echo "last year" >"$share/$users/box.grp" && set_mail_owner "$share/Domains" && chmod 700 "$share/$users"
+echo now >"$mail/$users/box.grp" && set_mail_owner "$mail/$users"
 exits 1 migrate --yes
 check "a file that root can't read is backed up before it is overwritten" grep -rqx "last year" "$share/.baton-replaced"
 check "preflight fails, because root can't write to the share" exits 1 preflight

@@ -63,11 +63,11 @@ smartermail_drop_in server01
 
 reset_servers
 remember_files
-check "answering no cancels init" at_terminal 1 'n' init
+check "answering no cancels init" run_interactive 1 'n' init
 check "and says so" printed "cancelled; nothing was changed"
 check "nothing was changed" nothing_changed
 # Answers: begin; both licences; confirm the ports although they are not bound yet; then skip that step.
-check "an interactive init succeeds" at_terminal 0 'y y y y skip' init
+check "an interactive init succeeds" run_interactive 0 'y y y y skip' init
 check "init has prompted for the manual step" printed "Done? [y/N/skip]"
 check "init has reported that the step is not done" printed "Not done yet: bound to another address"
 check "server01 serves" serves server01
@@ -88,7 +88,7 @@ check ".baton-share is removed" test ! -e "$share/.baton-share"
 # A large copy on a terminal shows a progress bar.
 reset_servers
 yes mail | head -c 300000000 >"$mail/Domains/huge.grp"
-at_terminal 1 'y n' migrate
+run_interactive 1 'y n' migrate
 check "the copy shows its progress" grep -qE "[0-9]+ %" "$LAB_DIR/last"
 check "the copy shows its total size" printed "copied, 30"
 guard_result server01

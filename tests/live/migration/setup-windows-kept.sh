@@ -38,9 +38,9 @@ ok "the share matches the source" is "$SAME_MAIL" 28
 # ---- init is used instead of migrate -------------------------------------------------------------------
 
 fresh
-ok "init succeeds on a server with mail" to_the_end init
+ok "init succeeds on a server with mail" accept_prompts init
 ok "leaves the mail where it is" is 'return at(S .. "\\Spool\\1.eml")' nil
-ok "then migrate" to_the_end migrate
+ok "then migrate" accept_prompts migrate
 ok "brings all mail" is "$SAME_MAIL" 53
 ok "the paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml") == domainlist(S, "\\")' true
 ok "server01 serves" serves server01
@@ -71,14 +71,14 @@ ok "the unrelated files stay" is 'return at(S .. "\\archive\\2019.eml") == "thei
     and at(S .. "\\Domains\\a.test\\theirs.grp") == "theirs"' true
 fresh
 change 'lab.fill(lab.server01, { [S .. "\\archive\\2019.eml"] = "theirs", [S .. "\\Domains\\list"] = "theirs" })'
-ok "migrate to a share that others use" to_the_end migrate
+ok "migrate to a share that others use" accept_prompts migrate
 change 'lab.fill(lab.server01, { [S .. "\\archive\\2019.eml"] = "newer", [S .. "\\archive\\2020.eml"] = "theirs" })'
 ok "the undo succeeds" ends 0 migrate --undo --yes
 ok "the undo does not copy unrelated files back" is 'return at(M .. "\\archive\\2019.eml") or at(M .. "\\archive\\2020.eml")
     or at(M .. "\\Domains\\list")' nil
 change 'lab.fill(lab.server01, { [S .. "\\archive\\2019.eml"] = "newest" })
     lab.alter(lab.server01, user "7.eml", "MAIL 7") -- with its old size and time'
-ok "migrate again" to_the_end migrate
+ok "migrate again" accept_prompts migrate
 ok "unrelated files stay unchanged" is 'return at(S .. "\\archive\\2019.eml")' newest
 ok "only the changed file with its old size and time is replaced" is "$ASIDE" "7.eml mail 7"
 fresh
@@ -116,7 +116,7 @@ ok "the share has the late mail, too" is "$SAME_MAIL" 54
 # ---- Undo after weeks ---------------------------------------------------------------------------------------
 
 fresh
-ok "migrate" to_the_end migrate
+ok "migrate" accept_prompts migrate
 change 'for n = 1, 25 do lab.fill(lab.server01, { [S .. "\\Domains\\new.test\\Users\\week-" .. n .. ".eml"] = "new " .. n }) end
     remove(share, S .. "\\Spool\\1.eml")
     lab.fill(lab.server01, { [S .. "\\Domains\\a.test\\Users\\7.eml"] = "mail 7, read",
@@ -134,7 +134,7 @@ ok "server01 serves from the old disk" serves server01
 ok "the old disk's previous files are kept in .baton-replaced" is \
     'for path, text in pairs(lab.server01.files) do if path:find "baton%-replaced.*spool\\1%.eml$" then return text end end' waits
 ok "nothing is left open, and the service never ran on both hosts" clean_hosts
-ok "migrate again" to_the_end migrate
+ok "migrate again" accept_prompts migrate
 ok "the old disk still has all changes" is 'return weeks()' true
 ok "the share has all mail" is "$SAME_MAIL" 77
 ok "each version of domainlist.xml has a backup" is 'return at(S .. "\\Service\\domainlist.xml.before-baton") == domainlist(M)
@@ -143,7 +143,7 @@ ok "each version of domainlist.xml has a backup" is 'return at(S .. "\\Service\\
 # ---- IsEnabled is reset manually -----------------------------------------------------------------------
 
 fresh
-ok "migrate" to_the_end migrate
+ok "migrate" accept_prompts migrate
 change 'lab.fill(lab.server01, { [S .. "\\Domains\\a.test\\Users\\7.eml"] = "mail 7, read", [user "new.eml"] = "on C:",
     [P .. "\\failoverConfig.xml"] = at(P .. "\\failoverConfig.xml"):gsub(">True<", ">False<") })'
 ok "migrate fails after IsEnabled was set to False" ends 1 migrate --yes

@@ -156,12 +156,12 @@ ok "control03 ends: the others watch its groups" all_are_watched_by 1 2
 ok "$group is paused still" is_paused "$group" 1 2
 
 # A controller that is suspended for longer than its lease finds its groups taken over, and must do nothing.
-has_one_that_can_move() {
+has_movable_group() {
     group=$(of 1 status --json |
         jq -r '[.groups[] | select(.active_node == "server01" and .epoch == 1 and (.paused | not)).name][0] // empty')
     [ -n "$group" ]
 }
-ok "control01 has a group that can move" has_one_that_can_move
+ok "control01 has a group that can move" has_movable_group
 kill -STOP "${controller[1]}"
 ok "control01 is suspended: control02 watches all" all_are_watched_by 2
 rm "$work/nodes/${group#files}/server01.ok"

@@ -11,7 +11,7 @@ guard() {
     hosts_configure
     start_batond
     require "the pair is guarded" wait_for 180 is_guarded server01
-    let_next_part_begin
+    release_part
 }
 somebody_serves() { is 'return lab.running() ~= ""' true; }
 has_started_once() { is 'return select(2, table.concat(lab.log):gsub("MailService Running", ""))' 1; }

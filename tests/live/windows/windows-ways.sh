@@ -42,7 +42,7 @@ has_run() { [ "$(count scripts)" -ge "$1" ]; }
 all_answered() { [ "$(grep -cE 'text="(disk|share|clock) unknown → ok' "$work/batond.log")" -ge 6 ]; }
 require "the running service is adopted" wait_for 90 is_guarded server01
 require "each server has passed its disk, share and clock probes" wait_for 90 all_answered
-let_next_part_begin
+release_part
 before=$(count started)
 ok "idle servers are probed" wait_for 60 has_run $(($(count scripts) + 12))
 ok "idle servers start a PowerShell only for readiness checks" [ $(($(count started) - before)) -le 2 ]
