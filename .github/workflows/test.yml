@@ -21,10 +21,12 @@ jobs:
           - quick
           - lint
           - simulator
+          - explorer
           - models
           - failover
           - storage
-          - disks
+          - drbd
+          - shared-disk
           - services
           - fencing
           - self-fencing
@@ -34,6 +36,7 @@ jobs:
           - windows
           - winrm
           - migration
+          - windows-setup
           - sanitizers
           - packages
           - debian-13

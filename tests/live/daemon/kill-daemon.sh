@@ -3,13 +3,9 @@
 # Exactly one node must run the service afterwards, epochs must only increase, and the history must have no gap.
 #
 # kill_at_write.c kills at the N-th fsync or fdatasync, for N = 1, 2, … until a run completes. Needs no root or network.
-#
-#   kill-daemon.sh BUILD_DIRECTORY [STEP [KILLS]]    STEP: only every STEP-th write, default 1
-#                                                    KILLS: minimum number of kills, default one pass
 set -u -o pipefail
 
 build=$(cd "$1" && pwd) || exit 2
-step=${2:-1} wanted=${3:-1}
 
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
@@ -61,18 +57,12 @@ kill_at() { # N
     fi
 }
 
-n=0 kills=0 writes=0
-while :; do
-    n=$((n + step))
-    if kill_at $n; then
-        kills=$((kills + 1))
-        check_history
-    else
-        writes=$n n=0 # write N may still occur and kill this daemon
-    fi
+n=1
+while kill_at $n; do
+    check_history
     stop_daemon
-    [ $writes -eq 0 ] || [ $kills -lt "$wanted" ] || break
-    [ $n -lt 500 ] || fail "no run completes within 500 writes"
+    [ $((++n)) -lt 500 ] || fail "no run completes within 500 writes"
 done
-[ $writes -gt 5 ] || fail "only $((writes - 1)) writes were seen: was $build/tests/live/libkill_at_write.so loaded?"
-echo "killed $kills times, at each of $((writes - 1)) journal writes, and one node served in the end"
+stop_daemon # write N may still occur and kill this daemon
+[ $n -gt 5 ] || fail "only $((n - 1)) writes were seen: was $build/tests/live/libkill_at_write.so loaded?"
+echo "killed at each of $((n - 1)) journal writes, and one node served in the end"

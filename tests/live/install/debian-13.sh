@@ -39,7 +39,8 @@ cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exi
 check "tools/demo" inside tools/demo
 check "the demo's servers ran systemd" grep -q "its own systemd" "$work/output.tools-demo"
 check "tools/test" inside tools/test
-check "baton new works with Debian 13's OpenSSH" inside "tools/install-packages all && tests/live/install/new-shapes.sh build"
+check "tools/test has installed all that it needs" awk '/^Skipped on/ { exit 1 }' "$work/output.tools-test"
+check "baton new works with Debian 13's OpenSSH" inside "tools/install-packages debian-13 && tests/live/install/new-shapes.sh build"
 check "the Debian packages pass lintian" inside "tools/package --lint"
 # shellcheck disable=SC2016  # the shell in the chroot runs the command substitution
 check "apt can install all listed packages" inside 'apt-get install -qqs --no-install-recommends $(tools/install-packages --missing all deb deb-test rpm image bench) >/dev/null'

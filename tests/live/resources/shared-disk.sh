@@ -43,7 +43,7 @@ agent() { # NAME AGENT ATTRIBUTES NAME=VALUE…
     for pair in "${@:4}"; do echo "<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"; done
     echo '</ocf>'
 }
-# In a guest, one round of monitors of all these agents takes 10 s.
+# In a guest, one round of monitors of all these agents takes 10 s. Beside the readiness checks it would time out.
 lab_configure_elements status_deadline=30 every=3 timeout=2.8 failback=false fence=hook <<END
 <resources>
 $(agent volumes LVM-activate '' vgname=shop vg_access_mode=system_id)
@@ -56,8 +56,9 @@ $(agent web apache 'port="80" stop-timeout="90"' configfile=$LAB_SHARE/conf/http
 $(agent db pgsql 'port="5432"' "pgctl=$bin/pg_ctl" "psql=$bin/psql" pgdata=$LAB_SHARE/postgresql \
     "config=/etc/postgresql/$POSTGRESQL_VERSION/lab/postgresql.conf")
 </resources>
+<readiness enabled="no"/>
 END
-lab_start_client
+LAB_CLIENT_EVERY_MS=900 lab_start_client # A guest can't start five processes of PostgreSQL a second.
 
 # Prints how many of the resources are present on the server.
 count_traces() {
@@ -70,9 +71,9 @@ append_by_nfs() { lab_on files timeout 200 sh -c 'echo "$0" >>/mnt/log && sync /
 
 check "the guests have no Pacemaker" not lab_on server01 sh -c 'command -v crm_attribute'
 check "preflight passes, although the configuration of Apache is on a disk that is not mounted" lab_preflight_passes
+lab_boot files # It shares a processor with a server, which is slow meanwhile.
 require "batond starts" lab_start_batond
 require "all resources start on server01" runs_all_on server01 server02
-lab_boot files
 check "a client mounts the export" lab_on files mount -t nfs -o vers=3,nolock,timeo=20 "$LAB_FLOATING:$LAB_SHARE/export" /mnt
 check "... and writes" append_by_nfs first
 

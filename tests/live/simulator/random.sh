@@ -1,7 +1,8 @@
 #!/bin/bash
-# random.sh BUILD [SEED…]: like compare.sh, with one random scenario for each seed. The default is three random seeds.
-# shellcheck disable=SC2046  # one word for each seed
-[ $# -gt 1 ] || set -- "$1" $(shuf -i 1-1000000 -n 3)
+# random.sh BUILD [SEED…]: like compare.sh, with one random scenario for each seed. The default is BATON_SEED, or else
+# three random seeds.
+# shellcheck disable=SC2046,SC2086  # one word for each seed
+[ $# -gt 1 ] || set -- "$1" ${BATON_SEED:-$(shuf -i 1-1000000 -n 3)}
 # shellcheck source=tests/live/simulator/common
 . "$(dirname "$0")/common"
 [ $# -eq 2 ] || { echo "seeds: ${*:2}" && run_each "$@"; }
