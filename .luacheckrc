@@ -7,10 +7,10 @@ local seen_by_policies = {
     "policy", "probe", "action", "hook", "group", "param",
     "exec", "http", "tcp", "sleep", "parallel", "retry", "deadline", "log", "now", "wall", "random", "secret",
     "active_unhealthy_for", "preferred_healthy_for",
-    "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
-    "grace", "move_would_help", "not_isolated", "address", "mail", "ping", "ssh",
+    "all_clear", "all", "any", "negate", "service_down_for", "within_hours",
+    "set", "local_time", "parse_json", "address", "mail", "ping", "ssh",
     "script_file",
-    "damped", "hysteresis", "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
+    "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
 }
 
 local function closed(names)
@@ -21,7 +21,7 @@ end
 -- What the C part of the modelled Windows hosts gives its Lua part.
 files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_unbase64", "lab_sha256", "lab_ticks", "lab_lose", "lab_kill", "lab_counts", "lab_start_task", "lab_set_port" } }
 files["lua/**/*.lua"] = closed(seen_by_policies)
-files["policies/*.lua"] = closed(seen_by_policies)
+files["policies/**/*.lua"] = closed(seen_by_policies)
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
@@ -43,10 +43,11 @@ local seen_by_scenarios = {
     "replace", "action_late", "action_twice",
     "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
     "end_maintenance",
-    "alert", "reload", "second_group",
+    "alert", "reload", "second_group", "begins", "fail_probe", "pass_probe", "command_prints", "url_answers",
 }
 files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
 files["tests/live/simulator/scenarios/*.lua"] = closed(seen_by_scenarios)
+files["policies/examples/scenarios/*.lua"] = closed(seen_by_scenarios)
 -- The prelude makes these names, and takes math.random from the world.
 files["lua/runtime/prelude.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "122/math" } }
 -- The stubs define what they describe.

@@ -1,6 +1,6 @@
 # The ready policies and the library that they are made of: nothing to build.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/lua ${PROJECT_SOURCE_DIR}/policies
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/baton FILES_MATCHING REGEX "\\.(lua|sh|ps1|pl|awk)$")
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/baton FILES_MATCHING REGEX "\\.(lua|sh|ps1|pl|awk|xml)$")
 # Version 1.0 had these modules in other directories, where `require` would find the old files first.
 install(CODE "set(lua \"${CMAKE_INSTALL_DATADIR}/baton/lua\")" CODE [[
   cmake_path(ABSOLUTE_PATH lua BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")

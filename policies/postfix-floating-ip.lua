@@ -9,19 +9,16 @@
 --- With restarts=0, a crashed service fails over in well under a second.
 ---
 --- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
---- (lua/policy/defaults.lua) and those below.
+--- (baton-policy(7)) and those below.
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
-local address     = require "address"
-local defaults    = require "defaults"
-local dovecot     = require "dovecot"
-local guards      = require "guards"
-local postfix     = require "postfix"
-local remediation = require "remediation"
-local settings    = require "settings"
+local address  = require "address"
+local dovecot  = require "dovecot"
+local postfix  = require "postfix"
+local settings = require "settings"
 
-local set = defaults.read {
+settings.declare {
     standby          = settings.choice { "hot", "cold" },
     smtp_port        = settings.integer(25, 1, 65535),
     imap_port        = settings.integer(143, 1, 65535),
@@ -46,29 +43,9 @@ local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_por
     imap   = probe.imap { port = set.imap_port, tripwire = tripwire },
 } }
 
--- Remediation: a restart in place comes before a move. --------------------------------------
-
-local repairs = {}
-if set.restarts > 0 then
-    local restart = hot and remediation.restart_required or remediation.restart
-    repairs[1] = restart { attempts = set.restarts, within = set.restarts_within }
-end
-
--- Transitions: when a standby takes over. ---------------------------------------------------
-
-local transitions = {
-    { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(set.fail_after) },
-}
-if set.failback or set.alerts == "command" then
-    transitions[2] = { from = "Standby", to = "FailingBack",
-        when = set.failback and guards.preferred_healthy_for(set.failback_after) or guards.all_clear() }
-end
-
+-- The other probes, the remediation and the transitions are those of default.lua.
 return policy {
-    settings    = set,
     -- Postfix may deliver through Dovecot, so it starts last and stops first.
-    resources   = hot and { address.floating() } or { address.floating(), imap, smtp },
-    requires    = hot and { smtp = smtp, imap = imap } or {},
-    remediation = repairs,
-    transitions = transitions,
+    resources = hot and { address.floating() } or { address.floating(), imap, smtp },
+    requires  = hot and { smtp = smtp, imap = imap } or {},
 }

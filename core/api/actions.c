@@ -233,8 +233,8 @@ void actions_maintenance(struct control_client *client, const struct command *co
     const struct controller *controller = control_find_group(client->control, command->group, NULL);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
     int node = group != NULL ? group_find_node(group, command->node) : GROUP_NOBODY;
-    bool only_until =
-        node != GROUP_NOBODY && group->node[node].maintenance[0] != '\0' && command->until_ms != 0;
+    bool only_until = node != GROUP_NOBODY && group->node[node].maintenance.why[0] != '\0' &&
+                      command->until_ms != 0;
 
     if (command->end && command->until_ms != 0) {
         control_send_error(

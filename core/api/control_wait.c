@@ -54,7 +54,7 @@ static void on_notice_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct control_client *client = arg;
     const struct group *group = controller_group(client->wait.controller);
-    bool serves = group->owner != GROUP_NOBODY && group->node[group->owner].state == FSM_ACTIVE;
+    bool serves = group->owner != GROUP_NOBODY && group->node[group->owner].fsm.state == FSM_ACTIVE;
 
     (void)fd;
     (void)what;
@@ -124,7 +124,8 @@ static bool describe_running_move(const struct group *group, char *text, size_t 
         return true;
     }
     for (i = 0; i < group->n_nodes; i++) {
-        if (group->node[i].state == FSM_FAILING_OVER || group->node[i].state == FSM_FAILING_BACK) {
+        if (group->node[i].fsm.state == FSM_FAILING_OVER ||
+            group->node[i].fsm.state == FSM_FAILING_BACK) {
             snprintf(text, size, "a move to %s", group->node[i].name);
             return true;
         }

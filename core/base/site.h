@@ -61,10 +61,11 @@ struct site {
     const char *gateway;   /* address that is pinged to detect network isolation, or NULL */
     int n_further;         /* number of floating addresses after the first */
     const struct site_floating_ip *further;
-    int n_resources, n_requirements, n_fences;
+    int n_resources, n_requirements, n_fences, n_attributes;
     const struct site_element *resource; /* the group's resources and addresses, in start order */
     const struct site_element *requirement;
-    const struct site_element *fence; /* fence levels, in the order in which they are tried */
+    const struct site_element *attribute; /* the nodes' <attribute>s, with name, value and node */
+    const struct site_element *fence;     /* fence levels, in the order in which they are tried */
     int n_ping_hosts;
     /* hosts that test connectivity, as "address:port" */
     const char *ping_host[SITE_PING_HOSTS_MAX];

@@ -1,12 +1,11 @@
 #include "check/loader.h"
 
-#include "engine/policy/host.h"
+#include "base/text.h"
 #include "system/trust.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <lauxlib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -120,6 +119,25 @@ static void find_module(const char *directory, const char *name, char *file, siz
     free(entries);
 }
 
+/* Sets `file` to the shipped policy `name`, which is beside the Lua directory or where Baton is
+ * installed. A policy that has replaced a shipped file does not extend itself. */
+static void find_shipped(
+    const struct loader_options *options, const char *name, char *file, size_t size)
+{
+    char *path = text_format_alloc("%s/../%s", options->lua_directory, name);
+    char *found = realpath(path, NULL),
+         *own = options->file != NULL ? realpath(options->file, NULL) : NULL;
+
+    if (found == NULL || (own != NULL && strcmp(found, own) == 0)) {
+        free(found);
+        found = config_shipped_path(name);
+    }
+    snprintf(file, size, "%s", found);
+    free(found);
+    free(own);
+    free(path);
+}
+
 enum baton_err loader_read_module(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error)
@@ -128,6 +146,14 @@ enum baton_err loader_read_module(
     bool is_script = strncmp(name, POLICY_SCRIPTS, strlen(POLICY_SCRIPTS)) == 0;
     int n;
 
+    if (strncmp(name, POLICY_SHIPPED, strlen(POLICY_SHIPPED)) == 0) {
+        find_shipped(options, name, file, file_size);
+        return read_trusted_file(options, file, text, len, error);
+    }
+    if (strncmp(name, POLICY_PATH, strlen(POLICY_PATH)) == 0) {
+        snprintf(file, file_size, "%s", name + strlen(POLICY_PATH));
+        return read_trusted_file(options, name + strlen(POLICY_PATH), text, len, error);
+    }
     if (!is_script && !is_module_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.64s\" is not a valid module name", name);
     }
@@ -222,49 +248,6 @@ struct world *loader_stub_world(void)
     return &world;
 }
 
-/* ---- Parsing failoverConfig.xml for a policy's checks ------------------------------------- */
-
-/* Implements the Lua function failover_settings(text). Copies the values to the C stack first,
- * because a push may raise a Lua error and leak them. */
-static int lua_failover_settings(lua_State *L)
-{
-    struct config_failover found;
-    struct baton_error error;
-    char path[PATH_MAX], address[64];
-    size_t len;
-    const char *text = luaL_checklstring(L, 1, &len);
-
-    limits_charge(L, (lua_Integer)len + 1000);
-    if (config_parse_smartermail(text, len, &found, &error) != BATON_OK) {
-        lua_pushnil(L);
-        lua_pushstring(L, error.text);
-        return 2;
-    }
-    snprintf(
-        path, sizeof path, "%s",
-        found.shared_system_files_path != NULL ? found.shared_system_files_path : "");
-    snprintf(
-        address, sizeof address, "%s",
-        found.failover_ip_address != NULL ? found.failover_ip_address : "");
-    free(found.shared_system_files_path);
-    free(found.failover_ip_address);
-    lua_createtable(L, 0, 3);
-    lua_pushstring(L, path);
-    lua_setfield(L, -2, "SharedSystemFilesPath");
-    lua_pushstring(L, address);
-    lua_setfield(L, -2, "FailoverIPAddress");
-    if (found.has_enabled) {
-        lua_pushboolean(L, found.is_enabled);
-        lua_setfield(L, -2, "IsEnabled");
-    }
-    return 1;
-}
-
-void loader_add_globals(lua_State *L)
-{
-    lua_register(L, "failover_settings", lua_failover_settings);
-}
-
 /* ---- Loading -------------------------------------------------------------------------- */
 
 enum baton_err loader_load_policy(
@@ -316,4 +299,61 @@ enum baton_err loader_load_group(
     struct loader_options options = loader_make_options(config, group, world, site);
 
     return loader_load_policy(&options, out, error);
+}
+
+/* ---- Digest of a policy and its site --------------------------------------------------- */
+
+static uint64_t hash_string(uint64_t hash, const char *text)
+{
+    return (text_hash(hash, text) ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
+}
+
+static uint64_t hash_pairs(uint64_t hash, const struct world_pair *pair, int count)
+{
+    for (int i = 0; i < count; i++) {
+        hash = hash_string(hash_string(hash, pair[i].name), pair[i].value);
+    }
+    return hash_string(hash, NULL);
+}
+
+static uint64_t hash_elements(uint64_t hash, const struct site_element *element, int count)
+{
+    for (int i = 0; i < count; i++) {
+        hash = hash_string(hash, element[i].tag);
+        hash = hash_pairs(hash, element[i].attribute, element[i].n_attributes);
+        hash = hash_pairs(hash, element[i].setting, element[i].n_settings);
+    }
+    return hash;
+}
+
+uint64_t loader_hash(const struct policy *policy, const struct site *site)
+{
+    uint64_t hash = policy_digest(policy);
+    int i;
+
+    hash = hash_string(hash, site->group);
+    hash = hash_string(hash, site->floating);
+    hash = hash_string(hash, site->interface);
+    for (i = 0; i < site->n_further; i++) {
+        hash = hash_string(hash_string(hash, site->further[i].ip), site->further[i].interface);
+    }
+    hash = hash_string(hash, site->share);
+    hash = hash_string(hash, site->gateway) + site->ask;
+    for (i = 0; i < site->n_ping_hosts; i++) {
+        hash = hash_string(hash, site->ping_host[i]);
+    }
+    for (i = 0; i < site->n_nodes; i++) {
+        hash = hash_string(hash, site->node[i].name);
+        hash = hash_string(hash, site->node[i].address);
+        hash = hash_string(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
+    }
+    hash = hash_elements(hash, site->resource, site->n_resources);
+    hash = hash_elements(hash, site->requirement, site->n_requirements);
+    hash = hash_elements(hash, site->fence, site->n_fences);
+    hash = hash_elements(hash, site->attribute, site->n_attributes);
+    hash = hash_pairs(hash, site->param, site->n_params);
+    for (i = 0; i < site->n_secrets; i++) {
+        hash = hash_string(hash, site->secret[i]);
+    }
+    return hash;
 }

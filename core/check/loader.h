@@ -25,7 +25,8 @@ struct loader_options {
     void (*add_globals)(struct lua_State *L);
 };
 
-/* Registers the Lua function failover_settings. [-0, +0] MAY_THROW */
+/* Registers the Lua functions that need a library: failover_settings, parse_json and local_time.
+ * [-0, +0] MAY_THROW */
 void loader_add_globals(struct lua_State *L);
 
 /* Reads and runs a policy file, and validates its rules as group_new would. Refuses a file that is
@@ -58,5 +59,8 @@ struct loader_options loader_make_options(
 
 /* Returns an I/O interface that does nothing, for loading a policy only to inspect it. */
 struct world *loader_stub_world(void);
+
+/* Returns a hash of a policy and its group's configuration, to detect a change of either. */
+uint64_t loader_hash(const struct policy *policy, const struct site *site);
 
 #endif

@@ -10,7 +10,7 @@
 #include <time.h>
 
 #define PROBES_SETTLE_MS 30000
-#define CPU_MAX_S        2 /* CPU time limit of the planned move, so that it can't delay a reload */
+#define CPU_MAX_S        2 /* CPU time limit of the planned move */
 
 static void warn_missing_hooks(const struct policy_trial_setup *setup, struct policy_trial *out)
 {
@@ -56,7 +56,7 @@ static bool is_active(const struct run *run, int node)
 {
     const struct controller *controller = run_first_controller(run);
 
-    return controller != NULL && controller_group(controller)->node[node].state == FSM_ACTIVE;
+    return controller != NULL && controller_group(controller)->node[node].fsm.state == FSM_ACTIVE;
 }
 
 /* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run fails
@@ -178,11 +178,13 @@ enum baton_err policy_trial_run(
     err = exploration.run.load(
         exploration.run.load_arg, loader_stub_world(), NULL, &out->simulation->site, &out->policy,
         error);
+    if (err == BATON_OK) {
+        err = lint_validate(out->policy, error);
+    }
     if (err != BATON_OK) {
         return err;
     }
-    out->warnings =
-        lint_policy(out->policy, out->simulation->policy_text, setup->found, setup->arg);
+    out->warnings = lint_policy(out->policy, setup->found, setup->arg);
     warn_missing_hooks(setup, out);
     err = explore(&exploration, &out->result, error);
     out->explored = err == BATON_OK;
@@ -236,60 +238,4 @@ void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t
         : result->complete ? ""
                            : "; the time limit ended the exploration",
         result->livelock[0] != '\0' ? "; the group never settles: " : "", result->livelock);
-}
-
-/* ---- Digest of a policy and its site --------------------------------------------------- */
-
-static uint64_t hash_string(uint64_t hash, const char *text)
-{
-    return (text_hash(hash, text) ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
-}
-
-static uint64_t hash_pairs(uint64_t hash, const struct world_pair *pair, int count)
-{
-    for (int i = 0; i < count; i++) {
-        hash = hash_string(hash_string(hash, pair[i].name), pair[i].value);
-    }
-    return hash_string(hash, NULL);
-}
-
-static uint64_t hash_elements(uint64_t hash, const struct site_element *element, int count)
-{
-    for (int i = 0; i < count; i++) {
-        hash = hash_string(hash, element[i].tag);
-        hash = hash_pairs(hash, element[i].attribute, element[i].n_attributes);
-        hash = hash_pairs(hash, element[i].setting, element[i].n_settings);
-    }
-    return hash;
-}
-
-uint64_t policy_trial_hash(const struct policy *policy, const struct site *site)
-{
-    uint64_t hash = policy_digest(policy);
-    int i;
-
-    hash = hash_string(hash, site->group);
-    hash = hash_string(hash, site->floating);
-    hash = hash_string(hash, site->interface);
-    for (i = 0; i < site->n_further; i++) {
-        hash = hash_string(hash_string(hash, site->further[i].ip), site->further[i].interface);
-    }
-    hash = hash_string(hash, site->share);
-    hash = hash_string(hash, site->gateway) + site->ask;
-    for (i = 0; i < site->n_ping_hosts; i++) {
-        hash = hash_string(hash, site->ping_host[i]);
-    }
-    for (i = 0; i < site->n_nodes; i++) {
-        hash = hash_string(hash, site->node[i].name);
-        hash = hash_string(hash, site->node[i].address);
-        hash = hash_string(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
-    }
-    hash = hash_elements(hash, site->resource, site->n_resources);
-    hash = hash_elements(hash, site->requirement, site->n_requirements);
-    hash = hash_elements(hash, site->fence, site->n_fences);
-    hash = hash_pairs(hash, site->param, site->n_params);
-    for (i = 0; i < site->n_secrets; i++) {
-        hash = hash_string(hash, site->secret[i]);
-    }
-    return hash;
 }

@@ -1,7 +1,6 @@
 /* A policy trial lints a policy and explores it briefly in the simulator, before it is used.
  *
- * `baton policy check`, `batond --check` and therefore every reload use this code, so they agree. A
- * trial forks, and blocks up to its time limit: never run one in the daemon's event loop. */
+ * Only `baton policy check` runs a trial. It forks, and blocks up to its time limit. */
 #ifndef BATON_CHECK_POLICY_TRIAL_H
 #define BATON_CHECK_POLICY_TRIAL_H
 
@@ -50,8 +49,5 @@ enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton
  * at most POLICY_TRIAL_TEXT_MAX bytes. */
 #define POLICY_TRIAL_TEXT_MAX (GROUP_TEXT_MAX + 256)
 void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t size);
-
-/* Returns a hash of a policy and its group's configuration, to detect a change of either. */
-uint64_t policy_trial_hash(const struct policy *policy, const struct site *site);
 
 #endif

@@ -1,9 +1,6 @@
 #include "check/readiness_facts.h"
 
-#include "base/date.h"
 #include "base/stop_list.h"
-#include "check/last_exploration.h"
-#include "check/policy_trial.h"
 #include "live/exec/hooks.h"
 #include "system/guardian/kernel.h"
 
@@ -166,77 +163,4 @@ void readiness_check_fencing(
     snprintf(
         result->detail, sizeof result->detail, "the server is fenced, then the service moves: %s%s",
         rules->fence[level].name, level + 1 < rules->n_fences ? ", …" : "");
-}
-
-/* ---- The last exploration of the policy ---------------------------------------------------- */
-
-static void report_exploration(
-    const struct explored *explored, bool same, int64_t read_ms,
-    struct readiness_fact_result *result)
-{
-    char date[DATE_SIZE];
-
-    date_format(explored->wall_ms, false, date);
-    date[strlen("2026-12-31")] = '\0';
-    if (!same && explored->wall_ms > read_ms) {
-        result->outcome = GROUP_FAIL;
-        snprintf(
-            result->detail, sizeof result->detail,
-            "batond runs an older policy or group than baton explore tested on %s: run baton "
-            "reload",
-            date);
-    } else if (!same) {
-        result->outcome = GROUP_FAIL;
-        snprintf(
-            result->detail, sizeof result->detail,
-            "the policy or the group has changed since baton explore last ran, on %s", date);
-    } else if (explored->failed) {
-        result->outcome = GROUP_FAIL;
-        snprintf(
-            result->detail, sizeof result->detail, "the exploration on %s failed: %.180s", date,
-            explored->text);
-    } else {
-        result->outcome = GROUP_OK;
-        snprintf(
-            result->detail, sizeof result->detail,
-            "simulation dated %s: %lld runs, up to %d fault%s at once%s", date,
-            (long long)explored->runs, explored->faults, explored->faults == 1 ? "" : "s",
-            explored->complete ? "" : ", incomplete");
-    }
-}
-
-/* Returns the group's configuration as `baton explore` sees it: peers use the transport "peer". */
-static struct site make_explorer_site(const struct site *site)
-{
-    struct site copy = *site;
-    int i;
-
-    for (i = 0; site->self != NULL && i < copy.n_nodes; i++) {
-        copy.node[i].transport = "peer";
-    }
-    return copy;
-}
-
-void readiness_check_explored(
-    const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct site *site, int64_t read_ms, struct readiness_fact_result *result)
-{
-    struct site copy = make_explorer_site(site);
-    struct baton_error error = {0};
-    struct explored explored;
-    enum baton_err err = last_exploration_load(state_directory, site->group, &explored, &error);
-
-    result->outcome = GROUP_UNKNOWN;
-    if (err == BATON_NOT_FOUND) {
-        snprintf(result->detail, sizeof result->detail, "never explored; run baton explore");
-    } else if (err != BATON_OK) {
-        snprintf(result->detail, sizeof result->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
-    } else {
-        report_exploration(
-            &explored, explored.digest == policy_trial_hash(policy, &copy), read_ms, result);
-    }
-    snprintf(
-        result->advice, sizeof result->advice,
-        "run baton explore %s --group %s, as a user that may write to %s; it takes minutes",
-        config_file, site->group, state_directory);
 }

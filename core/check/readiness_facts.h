@@ -18,11 +18,4 @@ void readiness_check_fencing(
 bool readiness_lacks_hook(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);
 
-/* Checks that the current policy and configuration passed `baton explore` (READINESS_EXPLORED).
- * `config_file` is only used in the advice. `read_ms` is the wall time at which both were loaded; a
- * later exploration may have used newer files. */
-void readiness_check_explored(
-    const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct site *site, int64_t read_ms, struct readiness_fact_result *result);
-
 #endif

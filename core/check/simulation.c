@@ -34,7 +34,8 @@ static enum baton_err read_module_cached(
         module = module->next;
     }
     if (module == NULL) {
-        struct loader_options options = {.lua_directory = simulation->lua_directory};
+        struct loader_options options = {
+            .file = simulation->policy_file, .lua_directory = simulation->lua_directory};
         enum baton_err err = loader_read_module(&options, name, text, len, file, file_size, error);
 
         if (err != BATON_OK) {

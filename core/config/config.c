@@ -242,6 +242,8 @@ void config_describe_group(
     site->further = group->address + 1;
     site->n_resources = group->n_resources;
     site->resource = group->resource;
+    site->n_attributes = group->n_attributes;
+    site->attribute = group->attribute;
     site->n_requirements = group->n_requirements;
     site->requirement = group->requirement;
     site->n_fences = group->n_fences;

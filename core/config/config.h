@@ -82,8 +82,8 @@ struct config_group {
     char *file;         /* file that defines the group: the main file, or one in conf.d */
     uint64_t text_hash; /* hash of the file name and the <group> element, to detect edits */
     int line;
-    int n_resources, n_requirements, n_fences;
-    struct site_element *resource, *requirement, *fence;
+    int n_resources, n_requirements, n_fences, n_attributes;
+    struct site_element *resource, *requirement, *fence, *attribute;
     int n_addresses;                  /* number of floating addresses */
     struct site_floating_ip *address; /* in file order; the strings belong to `resource` */
     const char *floating, *interface; /* IP and interface of the first address, or NULL */

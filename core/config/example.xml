@@ -39,7 +39,7 @@
     <!-- <smartermail failover-config="failoverConfig.xml"/>: address, share and IsEnabled
          of an existing SmarterMail failover -->
 
-    <policy file="postfix-floating-ip.lua" memory="4M" instructions="1000000">
+    <policy file="postfix-floating-ip.lua" memory="32M" instructions="1000000">
       <set name="every" value="2"/>
       <set name="timeout" value="1"/>
     </policy>

@@ -60,6 +60,8 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
             read_ssh(r, child, to);
         } else if (xml_is_element(child, "winrm")) {
             winrm_read_config(r, child, to);
+        } else if (xml_is_element(child, "attribute")) {
+            resources_read_attribute(r, child, to->name, group);
         }
     }
     if (r->peers) {

@@ -96,4 +96,8 @@ void smartermail_fini(struct config_failover *failover);
  * "Service" directory, which policies append themselves; other paths are unchanged. */
 char *smartermail_share_path(const char *system_files);
 
+/* Reads an <attribute> of the node `name`. */
+void resources_read_attribute(
+    const struct reader *r, const xmlNode *node, const char *name, struct config_group *group);
+
 #endif

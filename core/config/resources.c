@@ -233,3 +233,10 @@ void resources_read_element(
     }
     read_resource(r, node, list, count);
 }
+
+void resources_read_attribute(
+    const struct reader *r, const xmlNode *node, const char *name, struct config_group *group)
+{
+    read_resource(r, node, &group->attribute, &group->n_attributes);
+    add_attribute(r, node, &group->attribute[group->n_attributes - 1], "node", name);
+}

@@ -398,6 +398,7 @@ struct world_result {
     size_t err_len;
     bool truncated;  /* `out` or `err` was truncated */
     bool terminated; /* the node killed the command shortly before its deadline */
+    bool invented;   /* the simulator does not know the command or URL, and made the result up */
     bool shadowed;   /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
     /* Details of a failure. TCP request: the host is up, but nothing listens on the port. Lease
      * request: etcd rejects all writes. Guardian query: it has no hardware watchdog. */
@@ -430,6 +431,8 @@ struct world_log {
 };
 
 struct world_ops {
+    /* Optional: returns the result that a scenario prescribes for a probe, or GROUP_UNKNOWN. */
+    enum group_outcome (*probe_stub)(struct world *world, int node, const char *probe);
     /* Returns milliseconds of a monotonic clock that keeps running during suspend. */
     int64_t (*now_ms)(struct world *world);
     /* Returns milliseconds since 1970, UTC; for display only. */
@@ -479,6 +482,12 @@ static inline uint64_t world_start(
 static inline void world_cancel(struct world *world, uint64_t request)
 {
     world->ops->cancel(world, request);
+}
+
+static inline enum group_outcome world_probe_stub(struct world *world, int node, const char *probe)
+{
+    return world->ops->probe_stub != NULL ? world->ops->probe_stub(world, node, probe)
+                                          : GROUP_UNKNOWN;
 }
 
 #endif

@@ -1,7 +1,7 @@
 --- The built-in checks of every policy, for `baton preflight` and for the standby's readiness.
 ---
 --- A policy's own check replaces the built-in check of the same name. Baton itself adds the checks that need no node:
---- how an unreachable server is handled, whether the policy was explored, and when the last drill ran.
+--- how an unreachable server is handled, and when the last drill ran.
 
 local cross_platform = require "cross_platform"
 local limits         = require "limits"
@@ -503,7 +503,7 @@ end
 
 -- Returns true for probes that the daemon ignores if they have never passed. For example, many networks drop pings.
 local function is_optional_probe(list, name)
-    return tables.contains({ "alive", "clients", "gateway", "uplink", table.unpack(list.warn_only) }, name)
+    return list.probes[name].warn_only or tables.contains({ "alive", "clients", "gateway", "uplink" }, name)
 end
 
 local function run_probes(list, node, names)
@@ -593,7 +593,7 @@ function preflight.make_checks(spec, tools)
     list[#list + 1] = group.peers and make_guardian_check(spec) or nil
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))
-        if #group.nodes > 1 and not remote.is_peer_mode() then
+        if #group.nodes > 1 and not group.peers then
             list[#list + 1] = check(same_share)
         end
     end

@@ -117,8 +117,8 @@ function fence_self.from_xml(element, list)
     list.self_fence = fence
     fence.level = action { name = "self-fencing", deadline = 2 * self_fence.get_expiry_seconds(fence) + 60,
         run = function(node) return fence:fence_node(node) end }
-    return { fence.level, checks = { make_check(fence) }, warn_only = { "watcher", "watcher_lease" },
-        probes = { watcher = make_lease_task(fence.update_arming, 40),
+    return { fence.level, checks = { make_check(fence) },
+        tasks = { watcher = make_lease_task(fence.update_arming, 40),
             watcher_lease = make_lease_task(fence.maintain_lease, fence.seconds) } }
 end
 

@@ -2,7 +2,7 @@
 ---
 --- The service keeps running on that node, so the node must have lost its clients first.
 
-local fence        = require "fence"
+local nlb_fence    = require "nlb_fence"
 local fence_levels = require "fence_levels"
 local file_server  = require "file_server"
 local neighbours   = require "neighbours"
@@ -59,7 +59,7 @@ end
 local function make_client_check(list)
     local nlb_level, has_address
     for _, r in ipairs(list) do
-        nlb_level = r.kind == "nlb" and fence.nlb { interface = r.interface, deadline = NLB_TIMEOUT } or nlb_level
+        nlb_level = r.kind == "nlb" and nlb_fence.make { interface = r.interface, deadline = NLB_TIMEOUT } or nlb_level
         has_address = has_address or r.kind == "address"
     end
     if remote.is_windows(group.nodes[1]) then
@@ -79,13 +79,13 @@ end
 -- Restoring access --------------------------------------------------------------------------------------------
 
 local function save_boot_id(list, node)
-    list:get_start_record():set_boot_id(node, list.seen[node].boot)
+    list:get_start_record():set_boot_id(node, list:get_boot(node))
 end
 
 -- Returns true if the node has rebooted since it last had share access, or runs Windows. Linux keeps cached writes even
 -- after a stop, and would flush them over the new active node's files. SMB on Windows writes through.
 local function has_rebooted(list, node)
-    local boot, last = list.seen[node].boot, list:get_start_record().share_boots[node.name]
+    local boot, last = list:get_boot(node), list:get_start_record().share_boots[node.name]
     return remote.is_windows(node) or boot ~= nil and last ~= nil and boot ~= last
 end
 

@@ -13,16 +13,10 @@ function remote.is_windows(node)
     return transport == "winrm" or transport == "ssh-powershell"
 end
 
---- Returns true in peer mode, where every node runs batond. Commands then run only on the local node; a command for
---- another node is refused, and its result is unknown.
+--- Returns true if the group's nodes run Windows.
 ---@return boolean
-function remote.is_peer_mode()
-    for _, node in ipairs(group.nodes) do
-        if node.transport == "peer" then
-            return true
-        end
-    end
-    return false
+function remote.on_windows()
+    return group.nodes[1] ~= nil and remote.is_windows(group.nodes[1])
 end
 
 --- Prefixes a command with `sudo -n` if the policy setting `sudo` is true, for nodes without a root login.
@@ -33,6 +27,13 @@ function remote.as_root(command)
         return command
     end
     return { "sudo", "-n", table.unpack(command) }
+end
+
+--- Returns the command that runs an administrator's command line in the nodes' shell: /bin/sh as root, or PowerShell.
+---@param line string
+---@return string[]
+function remote.command_line(line)
+    return remote.on_windows() and require("windows_commands").command_line(line) or remote.as_root { "sh", "-c", line }
 end
 
 --- Quotes a value as one argument for /bin/sh.
@@ -141,6 +142,23 @@ function remote.to_yes_no(result, no, details)
         return false, details.no
     end
     return nil, (result.unknown and "" or "can't say: ") .. remote.format_error(result), result.unknown
+end
+
+--- Returns true if this daemon can run commands on the node. A peer can do so only on its own.
+---@param node Node
+---@return boolean
+function remote.manages(node)
+    return node.transport ~= "peer"
+end
+
+--- Returns the nodes on which this daemon can run commands.
+---@return Node[]
+function remote.list_managed()
+    local nodes = {}
+    for _, node in ipairs(group.nodes) do
+        nodes[#nodes + 1] = remote.manages(node) and node or nil
+    end
+    return nodes
 end
 
 return remote

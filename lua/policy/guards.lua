@@ -1,28 +1,21 @@
---- Guards: the conditions under which a transition happens.
+--- Guards: the conditions under which a transition happens. The functions of this file are globals of a policy.
 ---
 --- A guard is a function(node, group). It returns true or false, a reason, and the seconds after which its result may
 --- change without a new observation (nil: never). `baton why` shows the reason, so it should state what was found.
 ---
 --- Guards are stateless: they read the group's state (health_for, state_for, moves), so a policy reload loses nothing.
 
-local damping   = require "damping"
-local duration  = require "duration"
-local health    = require "health"
-local isolation = require "isolation"
-local tables    = require "tables"
-local seconds   = duration.format
+local duration   = require "duration"
+local guard_text = require "guard_text"
+local tables     = require "tables"
+local seconds    = duration.format
 
-local guards = {
-    not_flapping = damping.not_flapping,
-    damped       = damping.damped,
-    grace        = damping.grace,
-    not_isolated = isolation.not_isolated,
-}
+local guards = {}
 
 local function validate_duration(value, name, least)
     if type(value) ~= "number" or value < least then
         error(("%s: expected at least %s seconds, not %s"):format(name, least,
-            type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
+            type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 4)
     end
     duration.record_argument(name, value)
     return value
@@ -45,6 +38,16 @@ local function validate_guards(...)
     return list
 end
 
+-- Passes on the results of a guard inside another one, where the host can't check them.
+local function check_results(guard, ...)
+    local holds = ...
+    if holds ~= nil and type(holds) ~= "boolean" or select("#", ...) == 0 and guard_text.lacks_return(guard) then
+        error(("%s: a guard must return true or false, not %s")
+            :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)), 0)
+    end
+    return ...
+end
+
 local function format_health_reason(node)
     local why = node.health_why
     if why and why ~= "" then
@@ -53,9 +56,9 @@ local function format_health_reason(node)
     return ""
 end
 
---- Returns a guard that is true if the group has no active node, or the active node has been unhealthy for `s` seconds.
---- It is false while that node's health is unknown. An external alarm that requests a failover (see the policy key
---- `alerts`) makes it true at once.
+--- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
+--- node that is shutting down or can't start the service is unhealthy. The guard is false while the health is unknown.
+--- An external alarm that requests a failover (see the policy key `alerts`) makes it true at once.
 ---@param s number  seconds; 0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
@@ -63,7 +66,9 @@ function guards.active_unhealthy_for(s)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
-            return true, "nobody owns the group"
+            local left = s > 0 and group.epoch > 0 and s - (group.down_for or 0) or 0
+            return left <= 0, "nobody owns the group" .. (left > 0 and "; waiting " .. seconds(left) .. " more" or ""),
+                left > 0 and left or nil
         end
         if active_node == node then
             return false, node.name .. " owns the group itself"
@@ -78,7 +83,7 @@ function guards.active_unhealthy_for(s)
         if active_node.healthy then
             return false, active_node.name .. " owns the group and is healthy"
         end
-        local unhealthy = active_node.health_for
+        local unhealthy = math.max(active_node.health_for, group.down_for or 0) -- A failed restart resets no time.
         if unhealthy >= s then
             return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy),
                 format_health_reason(active_node))
@@ -87,6 +92,23 @@ function guards.active_unhealthy_for(s)
             ("%s unhealthy for %s of %s%s"):format(active_node.name, seconds(unhealthy), seconds(s),
                 format_health_reason(active_node)),
             s - unhealthy
+    end
+end
+
+--- Returns a guard that is true if no node has served for `s` seconds. An unhealthy node may still serve.
+---@param s number  seconds
+---@return Guard
+function guards.service_down_for(s)
+    validate_duration(s, "service_down_for", 0)
+    return function(_, group)
+        local down = group.down_for
+        if not down then
+            return false, "the service is not down"
+        elseif down >= s then
+            return true, ("the service has been down for %s%s"):format(seconds(down),
+                group.active_node and format_health_reason(group.active_node) or "")
+        end
+        return false, ("the service has been down for %s of %s"):format(seconds(down), seconds(s)), s - down
     end
 end
 
@@ -130,7 +152,7 @@ end
 function guards.all_clear()
     return function(node)
         if node.requested_move ~= "failback" then
-            return false, "external monitoring has not cleared its alarm to request a failback"
+            return false, "the service moves back only by `baton failback`, or on an all-clear of the monitoring"
         end
         return node.healthy == true, node.healthy and node.request_reason or ("%s is not healthy%s"):format(node.name,
             format_health_reason(node))
@@ -145,7 +167,7 @@ function guards.all(...)
     return function(node, group)
         local all, first, no, again, open = true, nil, nil, 0, false
         for i = 1, #list do
-            local holds, why, s = list[i](node, group)
+            local holds, why, s = check_results(list[i], list[i](node, group))
             if holds then
                 first = first or why
             else
@@ -170,9 +192,9 @@ function guards.any(...)
     return function(node, group)
         local yes, no, again = {}, {}, nil
         for _, guard in ipairs(list) do
-            local holds, why, s = guard(node, group)
+            local holds, why, s = check_results(guard, guard(node, group))
             if holds then
-                yes[#yes + 1] = why
+                yes[#yes + 1] = why or "the guard returned true"
             else
                 no[#no + 1] = why
                 again = s and math.min(s, again or s) or again
@@ -191,7 +213,7 @@ end
 function guards.negate(guard)
     validate_guards(guard)
     return function(node, group)
-        local holds, why, s = guard(node, group)
+        local holds, why, s = check_results(guard, guard(node, group))
         return not holds, why, s
     end
 end
@@ -203,7 +225,7 @@ local function parse_time_of_day(text, name)
     h, m = tonumber(h), tonumber(m)
     if not h or h > 24 or m > 59 or h * 60 + m > 1440 then
         error(('within_hours: %s must be a time of day like "22:30", not %s'):format(name,
-            tostring(text)), 3)
+            tostring(text)), 4)
     end
     return h * 60 + m
 end
@@ -217,7 +239,7 @@ local function parse_weekdays(days)
         local _, index = tables.find(day_names, function(name) return type(day) == "string" and day:lower() == name end)
         if not index then
             error(("within_hours: no day %s; there are: %s"):format(tostring(day),
-                table.concat(day_names, ", ")), 3)
+                table.concat(day_names, ", ")), 4)
         end
         set[index - 1] = true
     end
@@ -252,83 +274,21 @@ end
 --- Raises an error for an invalid time or day.
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: number }
 ---   from, to: such as "22:30"; the window may span midnight. days: "mon" … "sun", on which the window begins
----   (default: all). utc_offset: hours by which local time is ahead of UTC (default: 0).
+---   (default: all). utc_offset: hours by which local time is ahead of UTC (default: the time zone of batond).
 ---@return Guard
 function guards.within_hours(spec)
+    require("resource").check_keys("within_hours", spec, "from, to, days, utc_offset")
     local from, to = parse_time_of_day(spec.from, "from"), parse_time_of_day(spec.to, "to")
     local days = parse_weekdays(spec.days)
-    local offset = (spec.utc_offset or 0) * 3600
     local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
     return function()
+        local offset = spec.utc_offset and spec.utc_offset * 3600 or local_time().utc_offset
         local inside, s = is_in_window(wall() + offset, from, to, days)
+        if s and not spec.utc_offset and local_time(wall() + s).utc_offset ~= offset then
+            s = math.min(s, 1800 - wall() % 1800) -- Summer time begins or ends first, at a full or half hour.
+        end
         return inside, (inside and "the time is within " or "the time is not within ") .. name, s
     end
 end
 
--- Returns false and why if the probe has failed on the active node, and has not passed on the target `node` since.
-local function check_target_probe(node, active_node, name)
-    local on_active = active_node[name]
-    if not on_active.failed then
-        return true
-    end
-    local on_target = node[name]
-    if on_target.failed then
-        return false, ("%s failed on %s too: a move would not help"):format(name, node.name)
-    end
-    if on_target.unknown then
-        return false, ("%s failed on %s, and that probe has no result on %s"):format(name, active_node.name, node.name)
-    end
-    if on_target.seen_for > on_active.since_for or on_target.last ~= "ok" then
-        return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, active_node.name, node.name)
-    end
-    return true
-end
-
---- Returns a guard that is false if a move would not fix the active node's failure.
----
---- A failed `shared` probe checks something that all nodes use, such as the share or the time. It justifies a move only
---- after it has passed again on the target, because one node may notice a common failure a moment before the other. A
---- failed `own` probe always justifies a move, unless it has just failed on the target too.
----
---- Failures of only `client_path` probes, which connect as clients do, justify no move: another machine may have the
---- floating address. `conflict` names further probes of that address, which are ignored during such a conflict.
----@param spec { shared: string[], own: string[], client_path?: string[], conflict?: AddressConflict }  probe names
----@return Guard
-function guards.move_would_help(spec)
-    local shared, own, is_client_path = spec.shared, spec.own, tables.to_set(spec.client_path or {})
-    return function(node, group)
-        local active_node = group.active_node
-        if active_node == nil then
-            return true, "nobody owns the group"
-        end
-        local failed, ignored = health.filter_conflict_failures(active_node, active_node.failed_probes, spec.conflict)
-        if ignored and #failed == 0 then
-            return false, ignored
-        end
-        if #failed > 0 then
-            local fault = tables.find(own, function(name) return tables.contains(failed, name) end)
-            -- The probe has just begun to fail on the move's target too: refuse. If it keeps failing, `health` takes
-            -- over.
-            if fault and node[fault].ok and node[fault].last == "failed" then
-                return false, ("%s failed on %s too: a move would not help"):format(fault, node.name)
-            end
-            if fault then
-                return true, ("%s failed on %s itself"):format(fault, active_node.name)
-            end
-            for _, name in ipairs(shared) do
-                local better, why = check_target_probe(node, active_node, name)
-                -- A shared probe that fails on both nodes does not prevent the move if the target is still healthy, and
-                -- another probe has failed on the active node.
-                if not better and not (#failed > 1 and node.healthy and node[name].failed) then
-                    return false, why
-                end
-            end
-        end
-        if #failed > 0 and not tables.find(failed, function(name) return not is_client_path[name] end) then
-            return false, ("only the clients' path to %s fails, and a move would not help"):format(active_node.name)
-        end
-        return true, node.name .. " is at least as healthy as " .. active_node.name
-    end
-end
-
-return guards
+return guard_text.record_calls(guards)

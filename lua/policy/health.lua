@@ -86,6 +86,15 @@ function health.filter_conflict_failures(active_node, failed, conflict)
     return rest, why
 end
 
+--- The default `health` function. A node is healthy if its requirements pass, no probe has failed, and on the active
+--- node all resources work. A probe of a node does not count if it only warns, or has failed on all nodes.
+---@param node Node
+---@return boolean? healthy
+---@return string? why
+function health.default(node)
+    return require("assembly").default_health(node)
+end
+
 --- Returns a `health` function that is true if all listed probes are ok, false if any has failed, and otherwise nil.
 ---
 --- `shared` names listed probes that check something that all nodes use. If such a probe has failed on every node, the

@@ -1,296 +1,41 @@
---- Remediation: repairs that are tried on a node before the service moves.
----
---- Each function returns an item for the policy key `remediation`. The item is a function of the group's ResourceList,
---- and is called when the policy is complete.
+--- The built-in repairs, for the policy key `remediation`. Each applies only if the group has what it repairs.
 
-local health       = require "health"
-local remote       = require "remote"
-local requirements = require "requirements"
-local resource     = require "resource"
+local resource = require "resource"
 
 local remediation = {}
 
-local MOUNT = script_file "resource/mount.sh"
-
-local REFUSAL     = 400 -- a probe value from here up is the error code of a service that runs but refuses requests
-local NOT_MOUNTED = 2   -- the value of probe.share if the share is not mounted
-local HANG        = 5   -- seconds; a probe that takes this long to fail was waiting for a hung service
-local LAST_RESORT = 30  -- seconds; after a failure this long, a usable standby would already have taken over
-
-local function is_probe_failing(observed)
-    return observed.failed and observed.last ~= "ok"
+local function describe(name, spec, keys)
+    resource.check_keys("remediation." .. name, spec or {}, keys)
+    return { builtin = name, spec = spec or {} }
 end
 
--- Returns why a restart can't work on the node, or nil. Uses the latest probe results, because the status of a probe
--- stays ok for a while after its server has died.
-local function explain_futile_restart(list, node)
-    local login = list.login and node[list.login]
-    if login and not (login.ok and login.last == "ok") then
-        return ("%s can't be reached (%s)"):format(node.name, list.login)
-    end
-    for _, name in ipairs(list.shared_requirements) do
-        if node[name].failed or node[name].last == "failed" then
-            return ("the requirement %s fails on %s"):format(name, node.name)
-        end
-    end
-end
-
-local function find_first_broken_resource(list, node)
-    local broken, why = list:find_broken_resource(node, false)
-    for i = 1, broken or #list do
-        local failed = {}
-        for _, name in ipairs(list.probes_of[i]) do
-            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_ever_passed(name) and name or nil
-        end
-        failed = health.filter_conflict_failures(node, failed, list.address_conflict)
-        if #failed > 0 and not list:is_resource_starting(node, i) then
-            return i, ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
-        end
-    end
-    return broken, why
-end
-
---- Returns a remediation that stops the active node's resources back to the first broken one, and starts them again.
----@param spec? { attempts?: integer, within?: number, deadline?: number }  at most `attempts` restarts (default: 1) in
----   `within` seconds (default: 600) before a failover. deadline: seconds per start (default: the resource's timeout)
----@return function
+--- Restarts the service on an unhealthy active node: from the first broken resource on, or else all but the addresses.
+---@param spec? { attempts?: integer, within?: number, deadline?: number, when?: function }
+---   at most `attempts` restarts (default: 1) in `within` seconds (default: 600). deadline: seconds per start
+---   (default: the resource's timeout). when: replaces the condition
+---@return Remediation
 function remediation.restart(spec)
-    spec = spec or {}
-    resource.check_keys("remediation.restart", spec, "attempts, within, deadline")
-    return function(list)
-        return {
-            on = "active", attempts = spec.attempts or 1, within = spec.within or 600,
-            when = function(node)
-                local first, why = find_first_broken_resource(list, node)
-                local obstacle = first and explain_futile_restart(list, node)
-                if obstacle then
-                    return false, ("%s, but %s"):format(why, obstacle)
-                end
-                return first ~= nil, why or "nothing to restart"
-            end,
-            name = "restart in place", run = "restart", deadline = spec.deadline or list.restart_deadline,
-        }
-    end
+    return describe("restart", spec, "attempts, within, deadline, when")
 end
 
---- Returns a remediation that adds a lost floating address again, for example after a network restart on the node.
+--- Adds lost floating addresses again, for example after a network restart on the node.
 ---@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: 2) in `within` seconds (600)
----@return function
-function remediation.restore_address(spec)
-    spec = spec or {}
-    return function(list)
-        return {
-            on = "active", attempts = spec.attempts or 2, within = spec.within or 600,
-            when = function(node)
-                local lost, why = list:find_broken_resource(node, true)
-                lost = not list:find_broken_resource(node, false) and lost or nil
-                return lost ~= nil, lost and "the address is lost: " .. why or "no address is lost"
-            end,
-            name = "put the floating address back", run = "restart",
-        }
-    end
+---@return Remediation
+function remediation.restore_addresses(spec)
+    return describe("restore_addresses", spec, "attempts, within")
 end
 
---- Returns a remediation that starts newly configured resources on the active node, without restarting the others.
----@return function
-function remediation.start_added()
-    return function(list)
-        local seconds = 0
-        for _, r in ipairs(list) do
-            seconds = math.max(seconds, r.start_timeout or resource.DEFAULT_TIMEOUT)
-        end
-        list.starts_added = true
-        return {
-            on = "active", attempts = 3, within = math.max(60, 3 * seconds),
-            when = function(node)
-                local i = list:find_added_resource(node)
-                return i ~= nil, i and list[i].name .. " was added to the configuration" or "no resource was added"
-            end,
-            run = action {
-                name = "start added resources", deadline = seconds,
-                run = function(node)
-                    local done, why = true, nil
-                    while done and list:find_added_resource(node) do
-                        done, why = list:start_resource(list:find_added_resource(node), node)
-                    end
-                    return done, why
-                end,
-            },
-        }
-    end
+--- Mounts a required share again on any Linux node on which it is not mounted. The share must be in /etc/fstab.
+---@return Remediation
+function remediation.mount_shares()
+    return describe("mount_shares", nil, "")
 end
 
---- Returns a remediation that mounts a share again on any node on which its probe finds it unmounted.
----@param name string  the name of the share's probe
----@param path string  the mount point, which must be in /etc/fstab
----@return function
-function remediation.mount(name, path)
-    return function(list)
-        return {
-            on = "any", attempts = 1, within = 30, requirement = true,
-            when = function(node)
-                local login = list.login and node[list.login]
-                return is_probe_failing(node[name]) and node[name].value == NOT_MOUNTED and (not login or login.ok),
-                    node[name].detail
-            end,
-            run = action {
-                name = "mount " .. name, effect = "share.mount", deadline = 25,
-                run = function(node)
-                    local result = node:exec { command = remote.shell(MOUNT, path), timeout = 20 }
-                    return remote.to_outcome(result, "mount " .. path)
-                end,
-            },
-        }
-    end
-end
-
--- Services that run on every node -----------------------------------------------------------------------------
-
-local function list_failing_services(node, services)
-    local names = {}
-    for name in pairs(services) do
-        names[#names + 1] = is_probe_failing(node[name]) and name or nil
-    end
-    return names
-end
-
--- Returns true if the service on every node refuses these probes with an error code.
-local function is_refused_everywhere(names)
-    for _, name in ipairs(names) do
-        for _, node in ipairs(group.nodes) do
-            if node[name].last ~= "failed" or node[name].value < REFUSAL then
-                return false
-            end
-        end
-    end
-    return #group.nodes > 1
-end
-
--- Returns true if the service runs on all nodes and its probe fails quickly on each: a restart would not help.
-local function fails_everywhere(name, r)
-    for _, node in ipairs(group.nodes) do
-        if #group.nodes == 1 or node[name].last ~= "failed" or node[name].latency >= HANG then
-            return false
-        end
-    end
-    for _, node in ipairs(group.nodes) do
-        if resource.status(r, node) ~= "running" then
-            return false
-        end
-    end
-    return true
-end
-
--- Restarts a required service, unless its probe fails on all nodes alike.
-local function restart_service(list, name, node)
-    local r = list.services[name]
-    if requirements.is_probe_misconfigured(list, name) and resource.status(r, node) == "running"
-        or fails_everywhere(name, r) then
-        return false, ("not restarted: %s runs, and the probe %s fails on all servers alike"):format(r.name, name)
-    end
-    local stopped, why = resource.stop(r, node)
-    if stopped == false then
-        stopped, why = resource.kill(r, node)
-    end
-    if not stopped then
-        return stopped, ("stop %s: %s"):format(r.name, why)
-    end
-    local started, detail = resource.start(r, node)
-    return started, started and detail or ("start %s: %s"):format(r.name, detail)
-end
-
--- Reruns a service's failed port probe, since the cause may be gone. Skipped if the probe was slow: the service hangs.
-local function recheck_port(list, name, node)
-    return list.probes[name].port and node[name].latency < HANG and list.host.run_probe(list.probes[name], node)
-end
-
-local function restart_failed_services(list, node)
-    local restarted = {}
-    while true do -- Repeat, because more services' probes may fail during the restarts.
-        local settled = true
-        for name, r in pairs(list.services) do
-            if node[name].failed and not restarted[r] and not recheck_port(list, name, node) then
-                restarted[r] = true
-                local done, why = restart_service(list, name, node)
-                if not done then
-                    return false, why
-                end
-            end
-            settled = settled and not node[name].failed and node[name].last ~= "failed"
-        end
-        if settled then
-            return true
-        end
-        sleep(0.1)
-    end
-end
-
---- Returns a remediation that restarts the required services (those in `requires`) whose probes fail.
----@param spec { attempts: integer, within: number, standby?: boolean }  at most `attempts` restarts in `within`
----   seconds. standby: repair the standbys instead of the active node
----@return function
-function remediation.restart_required(spec)
-    return function(list)
-        return {
-            on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within,
-            requirement = true,
-            when = function(node)
-                local names = node.owns_group == not spec.standby and list_failing_services(node, list.services) or {}
-                if #names == 0 then
-                    return false, "nothing to restart"
-                end
-                local failed, obstacle = table.concat(names, ", "), explain_futile_restart(list, node)
-                -- A hung service may be waiting for the file server; a restart would not help then.
-                if not obstacle and node[names[1]].latency >= HANG then
-                    obstacle = requirements.find_outage(list, list.shared_requirements)
-                end
-                if is_refused_everywhere(names) then
-                    return false, failed .. " gets a refusal on all servers, so a restart would not help"
-                elseif obstacle then
-                    return false, ("%s failed, but %s"):format(failed, obstacle)
-                end
-                return true, ("%s failed: %s"):format(failed, node[names[1]].detail)
-            end,
-            run = action {
-                name = "restart in place", deadline = list.restart_deadline or 30,
-                run = function(node) return restart_failed_services(list, node) end,
-            },
-        }
-    end
-end
-
---- Returns a remediation that starts stopped required services on the active node once a minute, as a last resort when
---- no standby has taken over. It leaves running services alone, because a probe may be wrong.
----@return function
-function remediation.start_required()
-    return function(list)
-        return {
-            on = "active", attempts = 1, within = 60, requirement = true,
-            when = function(node)
-                for _, name in ipairs(list_failing_services(node, list.services)) do
-                    local seen = node[name]
-                    if seen.last == "failed" and seen.value < REFUSAL and seen.since_for >= LAST_RESORT then
-                        return true, ("%s failed, and no other server took over: %s"):format(name, seen.detail)
-                    end
-                end
-                return false, "no required service has been failing long enough to be restarted"
-            end,
-            run = action {
-                name = "start stopped services", deadline = list.restart_deadline or 30,
-                run = function(node)
-                    for _, name in ipairs(list_failing_services(node, list.services)) do
-                        if resource.status(list.services[name], node) == "stopped" then
-                            local done, why = resource.start(list.services[name], node)
-                            if not done then
-                                return false, ("start %s: %s"):format(list.services[name].name, why)
-                            end
-                        end
-                    end
-                    return true
-                end,
-            },
-        }
-    end
+--- Restarts the required services (the resources in `requires`) that have failed on a standby.
+---@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: 1) in `within` seconds (60)
+---@return Remediation
+function remediation.restart_standbys(spec)
+    return describe("restart_standbys", spec, "attempts, within")
 end
 
 return remediation

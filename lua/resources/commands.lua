@@ -25,8 +25,8 @@ function commands.unit_name(name)
     return (("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_"))
 end
 
---- Returns a resource that is controlled by /bin/sh commands. `status` must exit with 0 if the service runs, and with 3
---- if it does not. Raises an error if start, stop or status is missing.
+--- Returns a resource that is controlled by commands for /bin/sh, or on Windows for PowerShell. `status` must exit with
+--- 0 if the service runs, and with 3 if it does not. Raises an error if start, stop or status is missing.
 ---@param options { name: string, start: string, stop: string, status: string, kill?: string, init?: string }
 ---   also the options of resource.new. init: a script in /etc/init.d, instead of the commands
 ---@return Resource
@@ -43,8 +43,13 @@ function commands.new(options)
     local name = options.name or options.init or group.name
     for _, key in ipairs { "start", "stop", "status" } do
         if type(lines[key]) ~= "string" then
-            error(("commands %s: %s is missing; set it to a command for /bin/sh"):format(name, key), 0)
+            error(("commands %s: %s is missing; set it to a shell command"):format(name, key), 0)
         end
+    end
+    if remote.on_windows() and not options.init then
+        local spec = require("windows_commands").make_commands(options)
+        spec.kind, spec.name, spec.system, spec.start_grace = "commands", name, "windows", START_GRACE
+        return resource.new(spec, options)
     end
     local unit = commands.unit_name(name)
     local function make_command(verb, script, ...)

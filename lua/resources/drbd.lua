@@ -171,14 +171,15 @@ function drbd.primary(options)
         error(("drbd %s: the group must have two nodes and a controller, whose journal says which copy is current; "
             .. "see baton-drbd(7)"):format(name), 0)
     end
-    return resource.new({
+    local r = resource.new({
         kind = "drbd", name = name, system = "linux", sim_name = "service:drbd:" .. name, disk = true,
         status_is_proof = true, start_timeout = TIMEOUT, stop_timeout = TIMEOUT,
         start = remote.shell(START, name, HANDLER), stop = remote.shell(STOP, name, ""),
         kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
         checks = { make_settings_check(name) },
-        requires = function(list) return make_replica_probe(list, name) end,
     }, options)
+    require("requirements").of[r] = function(list) return make_replica_probe(list, name) end
+    return r
 end
 
 --- Returns the resource of <drbd name=/>.

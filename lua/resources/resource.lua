@@ -53,16 +53,14 @@ resource.status_timeout = 5
 ---@field directory? string     the mount point, if the resource mounts a file system
 ---@field exclusive? boolean    false: the resource may run on two nodes, and its stop is not awaited (default: true)
 ---@field stops_first? boolean  the resource is stopped before all others, regardless of its position in the list
----@field port? integer         a TCP port, probed unless `probe` is set. A listener on it blocks a start on other nodes
+---@field port? integer         a TCP port, which is probed. A listener on it blocks a start on other nodes
 ---@field expect? string        the required prefix of the first line that the service sends on `port`
 ---@field tripwire? boolean  keep an idle connection to a well-known `port` to detect a crash at once
 ---@field shared_port? boolean  other programs may listen on `port` too
----@field probe? Probe          the resource is "starting" until this probe has passed, and "failed" when it fails
----@field probes? table<string, Probe>  like `probe`, but several probes by name
+---@field probes? table<string, Probe>  the resource is "starting" until they have passed, and "failed" when one fails
 ---@field check? string         a shell command that exits with 0 if the resource works; used as an additional probe
 ---@field checks? table[]|fun(r: Resource, list: Resource[]): table[]  preflight checks, as arguments for `check`. Of
 ---   several checks with the same name, the first is used
----@field requires? fun(list: ResourceList): table<string, Probe>  the resource's requirements, as in a policy
 ---@field unit? string          the systemd unit that could start the resource at boot, for preflight
 ---@field interface? string     the interface of an NLB node, which another node needs to stop it
 ---@field autostart? { command: string[] }  without `unit`: exits with 3 if the resource starts at boot, otherwise with
@@ -77,21 +75,19 @@ local KEYS = {
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
-    probe = "table", probes = "table", check = "string", checks = "table or function", unit = "string",
+    probes = "table", check = "string", checks = "table or function", unit = "string",
     start_grace = "number", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
-    requires = "function", disk = "boolean", autostart = "table", interface = "string",
+    disk = "boolean", autostart = "table", interface = "string",
 }
 
 -- The options that every kind of resource accepts from a policy.
-local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout",
+local OPTIONS = { "port", "expect", "shared_port", "probes", "check", "start_timeout", "stop_timeout",
     "start_hook" }
 
+local PROBE_ADVICE = "the key probe was removed: write probes = { service = … }"
+
 local function join_keys(set)
-    local names = {}
-    for name in pairs(set) do
-        names[#names + 1] = name
-    end
-    return table.concat(names, ", ")
+    return table.concat(tables.list_keys(set), ", ")
 end
 
 local function check_field(spec, key, value)
@@ -118,11 +114,14 @@ end
 
 --- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
 ---@param spec ResourceSpec
----@param options? table  the user's options: port, expect, shared_port, probe, probes, check, start_hook, start_timeout
+---@param options? table  the user's options: port, expect, shared_port, probes, check, start_hook, start_timeout
 ---   and stop_timeout override those of `spec`
 ---@return Resource
 function resource.new(spec, options)
     local r = tables.merge({}, spec)
+    if r.probe or options and options.probe then
+        error(PROBE_ADVICE, 0)
+    end
     for _, key in ipairs(OPTIONS) do
         if options and options[key] ~= nil then
             r[key] = options[key]
@@ -154,7 +153,9 @@ function resource.check_keys(what, options, keys)
         error(("%s takes a table, not a %s; write %s { key = value }"):format(what, type(options), what), 0)
     end
     for key in pairs(options) do
-        if type(key) == "string" and not (", " .. keys .. ","):find(", " .. key .. ",", 1, true) then
+        if key == "probe" and keys:find "probes" then
+            error(PROBE_ADVICE, 0)
+        elseif type(key) == "string" and not (", " .. keys .. ","):find(", " .. key .. ",", 1, true) then
             error(("%s has no key '%s'; there are: %s"):format(what, key, keys), 0)
         end
     end
@@ -223,7 +224,7 @@ end
 
 local function parse_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
-    if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
+    if status and status.timed_out and (r.port or r.probes or r.check) then
         status.state = "running"
     elseif status and status.crashed and node.owns_group and not node.clear then
         status.state, status.is_certain = "failed", status.state ~= "unknown"
@@ -236,11 +237,12 @@ end
 local function request_status_separately(r, node)
     if type(r.status) == "function" then
         local state, detail = r.status(node)
-        if state == nil then
+        if state == nil and not require("guard_text").lacks_return(r.status) then
             return nil, detail or "no answer"
         end
         return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
-            or error(("the status of %s returned %s, which is not a state"):format(r.name, tostring(state)), 0)
+            or resource.reject_result(r.status,
+                ('the status of %s must return a state such as "running" or "stopped", not %s'):format(r.name, state))
     end
     local result = send_command(r, "status", node, resource.status_timeout)
     if result.unknown then
@@ -392,6 +394,10 @@ end
 --- Records what the current task is waiting for, for the message "timed out after …". The policy host sets this.
 ---@type fun(text: string)
 resource.set_wait_reason = function(_) end
+
+--- Raises an error, as a bug of the policy, at the function that has returned a wrong value. The policy host sets this.
+---@type fun(f: function, text: string)
+resource.reject_result = function(_, text) error(text, 0) end
 
 --- Sleeps until the caller's deadline if the node has terminated the command, which it does shortly before the timeout.
 --- The step then ends as timed out, not as unanswered.

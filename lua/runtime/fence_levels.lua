@@ -1,4 +1,4 @@
---- Builds fence levels from the <fence> elements of the configuration. They follow the policy's own levels.
+--- Builds fence levels from the <fence> elements of the configuration.
 ---
 --- A kind of fence is a module fence_KIND whose function `from_xml(element, list)` returns a Fence, or raises an error
 --- if the element is invalid. The module sets `takes_hosts` if its element may have <host> children.
@@ -17,15 +17,15 @@ local fence_levels = {}
 
 ---@class Fence: { [integer]: Action }  the fence's levels, and its additions to the policy
 ---@field probes? table<string, Probe>
----@field warn_only? string[]
+---@field tasks? table<string, Probe>  probes that do periodic work, and have no effect on health
 ---@field remediation? Remediation[]
 ---@field checks? Check[]
 ---@field drill_level? Action  the fencing action that `baton drill --fence` tests
 
+local KINDS = tables.to_set { "agent", "arp", "hook", "http", "hyper-v", "ipmi", "self", "share" }
 local LEAVES_RUNNING = { share = true, arp = true } -- fence kinds that neither reset a node nor power it off
 
--- Parses the setting `fence`, which replaces the elements in the simulator only: "none", or "ipmi user=a, self
--- lease=5".
+-- Parses the elements with which a scenario replaces the configured ones: "none", or "ipmi user=a, self lease=5".
 local function parse_setting(text)
     local elements = {}
     for kind, rest in (text == "none" and "" or tostring(text)):gmatch "([^%s,]+)([^,]*)" do
@@ -39,8 +39,7 @@ local function parse_setting(text)
     return elements
 end
 
---- Returns the <fence> elements of the group.
-function fence_levels.list_elements()
+local function list_elements()
     return param.fence and not group.peers and parse_setting(param.fence) or group.fences
 end
 
@@ -93,24 +92,30 @@ function fence_levels.check_secret(element, name)
 end
 
 local function build_fence(element, list)
-    local found, kind = pcall(require, "fence_" .. element.attributes.kind:gsub("%-", "_"))
-    if not found or type(kind) ~= "table" or not kind.from_xml then
-        fence_levels.raise_xml_error(element, "there is no such kind of fence; see baton-fencing(7)%s",
-            found and "" or ": " .. kind)
+    local name = "fence_" .. element.attributes.kind:gsub("%-", "_")
+    local is_builtin = KINDS[element.attributes.kind]
+    local kind = is_builtin and require(name) or list.host.find_module(name)
+    if type(kind) ~= "table" or not kind.from_xml then
+        fence_levels.raise_xml_error(element,
+            "there is no such kind of fence, and no %s.lua beside the configuration; see baton-fencing(7)", name)
     elseif group.peers then
         fence_levels.raise_xml_error(element,
             "peers fence themselves by their lease: remove the element; see baton-peers(7)")
     elseif next(element.hosts) and not kind.takes_hosts then
         fence_levels.raise_xml_error(element, "this fence takes no <host>")
     end
-    return kind.from_xml(element, list)
+    local fence = kind.from_xml(element, is_builtin and list or nil)
+    if type(fence) ~= "table" then
+        fence_levels.raise_xml_error(element, "from_xml of %s.lua must return action { … }", name)
+    end
+    return getmetatable(fence) == "action" and { fence } or fence
 end
 
 -- Returns why a resource on the node may still write data, or nil. The cached status is checked first, because a
 -- request to an unreachable node would delay the next fencing method.
 local function explain_possible_writer(list, node)
     for i, r in ipairs(list) do
-        if r.exclusive and not r.address and (node.running == nil or (list.seen[node][i] or {}).state ~= "stopped") then
+        if r.exclusive and not r.address and (node.running == nil or list:get_state(node, i) ~= "stopped") then
             return r.name .. " is not seen stopped, and may still write"
         end
     end
@@ -145,13 +150,19 @@ end
 ---@param list ResourceList  the group's resources; `list.settings` must be set, and no probes may be added yet
 ---@return Fence
 function fence_levels.build_from_config(list)
-    local all = { probes = {}, warn_only = {}, remediation = {}, checks = {} }
-    for i, element in ipairs(fence_levels.list_elements()) do
+    local all = { probes = {}, remediation = {}, checks = {} }
+    local elements, cluster = list_elements(), tables.find(list, function(r) return r.kind == "nlb" end)
+    all[1] = elements[1] and cluster
+        and require("nlb_fence").make { interface = cluster.interface, deadline = cluster.start_timeout }
+    for i, element in ipairs(elements) do
         local fence = build_fence(setmetatable({ number = i }, { __index = element }), list)
         table.move(fence, 1, #fence, #all + 1, all)
         all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
         tables.merge(all.probes, fence.probes or {})
-        for _, key in ipairs { "warn_only", "remediation", "checks" } do
+        for name, task in pairs(fence.tasks or {}) do
+            all.probes[name], task.warn_only = task, true
+        end
+        for _, key in ipairs { "remediation", "checks" } do
             table.move(fence[key] or {}, 1, #(fence[key] or {}), #all[key] + 1, all[key])
         end
     end

@@ -70,7 +70,7 @@ end
 
 --- Returns a probe of the active node that announces the addresses again, since a router may have missed an
 --- announcement. The probe fails, with the MAC address, if another machine answers for the first address. That failure
---- explains the failures of probes with `via = "floating"`. Use it in `tolerated` of health.needs.
+--- explains the failures of probes with `via = "floating"`.
 ---@param spec { every: number }  the interval in seconds
 ---@return Probe
 function floating_ip.announce_probe(spec)
@@ -129,6 +129,11 @@ function floating_ip.add_address_probes(probes, spec)
             end,
         }
     end
+end
+
+--- Returns true for the name of a probe that tests the path to a floating address, not the node.
+function floating_ip.is_address_probe(name)
+    return name == "clients" or name == "announced" or name:find "^address%d+$" ~= nil
 end
 
 return floating_ip

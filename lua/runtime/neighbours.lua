@@ -8,20 +8,20 @@ local TIMEOUT    = 4    -- seconds for one ARP or NDP request
 local AT_ONCE    = 4    -- maximum number of concurrent ARP probes on one node
 local START_TIME = 10   -- seconds in which a start sent by an earlier batond or policy may still add an address
 
--- Returns the floating addresses to probe by ARP: all if they are few, or if `seen` (the node's last status) is nil.
+-- Returns the floating addresses to probe by ARP: all if they are few, or if `get_state` (of a resource) is nil.
 -- Otherwise, to save time, only the first of each interface and IP family, and the first one seen on the node. That is
 -- enough, because addresses are added in order and removed in reverse.
-local function select_addresses(resources, seen)
+local function select_addresses(resources, get_state)
     local all, firsts, is_covered = {}, {}, {}
     for i, r in ipairs(resources) do
         if r.kind == "address" then
             local key = r.status.interface .. (r.status.address:find ":" and " 6" or " 4")
-            local is_seen = seen and seen[i] and seen[i].state ~= "stopped"
+            local is_seen = (get_state and get_state(i) or "stopped") ~= "stopped"
             firsts[#firsts + 1] = (not is_covered[key] or is_seen and not is_covered.seen) and r.status or nil
             all[#all + 1], is_covered[key], is_covered.seen = r.status, true, is_covered.seen or is_seen
         end
     end
-    return (#all <= AT_ONCE or not seen) and all or firsts
+    return (#all <= AT_ONCE or not get_state) and all or firsts
 end
 
 local function send_request(node, op, target)
@@ -74,10 +74,10 @@ end
 --- node gets one. Waits.
 function neighbours.confirm_silence(list, node)
     local resources, jobs = list:list_started(node, true), {}
-    local targets = select_addresses(resources, resources == list and list.seen[node])
+    local targets = select_addresses(resources, resources == list and function(i) return list:get_state(node, i) end)
     local observer, replies, failure = nil, nil, "no other node answers"
     -- A start request that is still in flight could add a floating address after the ARP check.
-    sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
+    sleep(math.max((list:get_start_expiry(node) or list.loaded_at + START_TIME) - now(), 0))
     for _, other in ipairs(group.nodes) do
         jobs[#jobs + 1] = other ~= node and other.running ~= nil and function()
             local is_silent, why = are_all_silent(other, targets)
@@ -110,7 +110,7 @@ function neighbours.make_check(list)
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
             local replies = 0
-            for _, target in ipairs(select_addresses(list, {})) do
+            for _, target in ipairs(select_addresses(list, function() end)) do
                 local owner = find_address_owner(target, node)
                 local is_silent, why = is_address_silent(node, target)
                 if is_silent == nil then

@@ -11,13 +11,27 @@ local node_hooks = {}
 local RUN    = script_file "node_hook/run.sh"
 local EVENTS = { none = 0, gain = 1, loss = 2 }
 
+local function make_command(set, node, event)
+    local addresses = table.concat(tables.list_field(group.addresses, "cidr"), " ")
+    if remote.is_windows(node) then
+        return require("windows_commands").make_hook(event, set["on_" .. event] or "",
+            { BATON_GROUP = group.name, BATON_NODE = node.name, BATON_FLOATING_ALL = addresses, BATON_EVENT = event })
+    end
+    return remote.shell(RUN, group.name, remote.encode_number(EVENTS[event]), set.on_gain or "", set.on_loss or "",
+        "BATON_GROUP=" .. group.name, "BATON_NODE=" .. node.name, "BATON_FLOATING_ALL=" .. addresses)
+end
+
 local function run_hook(set, node, event, timeout)
-    local addresses = tables.list_field(group.addresses, "cidr")
-    return node:exec { timeout = timeout, query = event == "none" and "validation" or nil,
-        effect = event ~= "none" and "on_" .. event or nil, housekeeping = event ~= "none" or nil,
-        command = remote.shell(RUN, group.name, remote.encode_number(EVENTS[event]), set.on_gain or "",
-            set.on_loss or "", "BATON_GROUP=" .. group.name, "BATON_NODE=" .. node.name,
-            "BATON_FLOATING_ALL=" .. table.concat(addresses, " ")) }
+    return node:exec { command = make_command(set, node, event), timeout = timeout,
+        query = event == "none" and "validation" or nil,
+        effect = event ~= "none" and "on_" .. event or nil, housekeeping = event ~= "none" or nil }
+end
+
+local last_event = {} -- by node: the hook that the node is known to have run last
+
+--- Makes the next status check ask the node which hook is due: it may have rebooted.
+function node_hooks.forget(node)
+    last_event[node] = nil
 end
 
 --- Runs the hook that is due after a status check, if any, and logs a failure. Waits, but not for a slow hook.
@@ -26,25 +40,23 @@ end
 ---@param event "gain"|"loss"|false|nil  gain: the node owns the group and all resources run; loss: no resource runs
 ---@param timeout number  seconds
 function node_hooks.dispatch(list, node, event, timeout)
-    local set, seen = list.settings, list.seen[node]
-    if (set.on_gain or set.on_loss) and event and event ~= seen.hook_event then
-        seen.hook_event = nil -- Clear the cached name of the last hook first: the request may be cancelled.
+    local set = list.settings
+    if (set.on_gain or set.on_loss) and event and event ~= last_event[node] then
+        last_event[node] = nil -- Clear the cached name of the last hook first: the request may be cancelled.
         local result = run_hook(set, node, event, timeout)
-        seen.hook_event = not result.unknown and event or nil
+        last_event[node] = not result.unknown and event or nil
         if result.failed then
             log("warning", ("%s: %s"):format(node.name, remote.format_error(result)))
         end
     end
 end
 
---- Returns the check that shows a failed hook in `baton status`. Raises an error if hooks are set for Windows nodes.
+--- Returns the check that shows a failed hook in `baton status`.
 ---@param set table  the policy's settings
 ---@return Check? check  nil if neither on_gain nor on_loss is set
 function node_hooks.make_check(set)
     if not (set.on_gain or set.on_loss) then
         return nil
-    elseif remote.is_windows(group.nodes[1]) then
-        error("the settings on_gain and on_loss are lines for /bin/sh, and need Linux nodes", 0)
     end
     return check { name = "node-hooks", title = "the last on_gain or on_loss hook command succeeded",
         advice = "correct the command, and run it on the node by hand. This check passes after the next move",

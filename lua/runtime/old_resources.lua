@@ -146,7 +146,8 @@ function Old:merge_lists()
     self.entries, self.checkers, self.runs_current = {}, nil, {}
     for i, slot in ipairs(self.slots) do
         if not (matched[i] or self.replaced) then
-            slot[#slot + 1], self.list.seen[self.node].added[i] = self:match_entry(self.configured[i]), true
+            slot[#slot + 1] = self:match_entry(self.configured[i])
+            self.list:set_added(self.node, i)
         end
         for _, entry in ipairs(slot) do
             self.entries[#self.entries + 1], previous = entry, is_in_use(entry) and entry or previous
@@ -273,7 +274,7 @@ function Old:is_used_elsewhere()
     return find_first(group.nodes, function(other)
         local old = self.record.old[other]
         return other ~= self.node and not other.clear and (old and find_first(old.entries, is_outdated)
-            or other.transport == "peer" and self.edit_epoch == group.epoch)
+            or not require("remote").manages(other) and self.edit_epoch == group.epoch)
     end)
 end
 

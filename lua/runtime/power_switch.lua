@@ -129,7 +129,7 @@ function power_switch.make_fence(element, list, switch)
     end
     local restorer = element.attributes["power-on"] ~= "false" and power_on.enable(list, switch) or nil
     return { make_action(switch, restorer), checks = { make_status_check(element, switch) },
-        probes = restorer and { power_on = restorer.probe }, warn_only = restorer and { "power_on" } }
+        tasks = restorer and { power_on = restorer.probe } }
 end
 
 return power_switch

@@ -1,4 +1,4 @@
---- Defines the globals that policies and modules see.
+--- Defines the globals of the library. A policy sees them through policy_loader.lua.
 --
 -- The policy host runs this file once in the policy's sandbox, before the policy, and passes the table of its C
 -- primitives as the argument. The file returns the functions by which the host runs probes, status checks and actions.
@@ -23,14 +23,36 @@ sleep = core.keep_caller(function(seconds)
     core.wait("sleep", { timeout = seconds })
 end)
 
-for _, kind in ipairs { "exec", "http", "tcp", "ping", "ssh", "mail", "address" } do
+local remote = require "remote"
+
+-- Returns the arguments of a command. A string is a line for the shell of the node, or of the controller.
+local function to_arguments(command, node)
+    if type(command) ~= "string" then
+        return command
+    end
+    return node and remote.command_line(command) or { "sh", "-c", command }
+end
+
+local function to_exec_request(fields, node)
+    if type(fields) == "table" and not getmetatable(fields) and type(fields.command) == "string" then
+        fields = require("tables").merge({}, fields)
+        fields.command = to_arguments(fields.command, node or fields.node)
+    end
+    return fields
+end
+
+exec = core.keep_caller(function(fields)
+    return core.wait("exec", to_exec_request(fields))
+end)
+
+for _, kind in ipairs { "http", "tcp", "ping", "ssh", "mail", "address" } do
     _G[kind] = core.keep_caller(function(fields)
         return core.wait(kind, fields)
     end)
 end
 
 core.method("exec", core.keep_caller(function(node, fields)
-    return core.wait("exec", fields, node)
+    return core.wait("exec", to_exec_request(fields, node), node)
 end))
 
 parallel, deadline = core.parallel, core.deadline
@@ -48,6 +70,10 @@ function secret(name)
         error(("the configuration has no secret %q"):format(name), 2)
     end
     return name
+end
+
+local function reject_result(f, text)
+    core.raise(core.where(f) .. ": " .. text)
 end
 
 -- Normalises a script's result to true, false or nil, a detail and a value. Also accepts the result of a request.
@@ -154,7 +180,6 @@ end
 
 local share_script = script_file "probe/share.sh"
 
-local remote = require "remote"
 local is_windows = remote.is_windows
 
 local function build_tcp_request(p, node)
@@ -187,7 +212,8 @@ local function build_exec_request(p, node)
         return nil
     end
     return {
-        kind = "exec", command = p.command, input = p.input, env = p.env, secrets = p.secrets, query = p.query,
+        kind = "exec", command = to_arguments(p.command, p.where ~= "controller"),
+        input = p.input, env = p.env, secrets = p.secrets, query = p.query,
         node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
     }
 end
@@ -251,8 +277,8 @@ end
 local function run_clock_probe(p, node)
     local max, timeout = p.max_skew or 2, (p.timeout or 1) * 0.9
     local other
-    for _, candidate in ipairs(group.nodes) do
-        if candidate ~= node and candidate.transport ~= "peer" and not other then
+    for _, candidate in ipairs(remote.list_managed()) do
+        if candidate ~= node and not other then
             other = candidate
         end
     end
@@ -279,17 +305,23 @@ end
 
 local function run_exec_probe(p, node)
     return normalise_script_result(core.wait("exec", {
-        command = p.command(node), input = p.input, env = p.env, secrets = p.secrets, query = p.query,
+        command = to_arguments(p.command(node), p.where ~= "controller"),
+        input = p.input, env = p.env, secrets = p.secrets, query = p.query,
         node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
     }))
 end
 
 local function run_custom_probe(p, node)
-    return normalise_script_result(p.run(node))
+    local value, detail, measured = p.run(node)
+    if value == nil and core.lacks_return(p.run) or type(value) == "string" or type(value) == "number" then
+        reject_result(p.run, ("a probe must return true, false, nil or the result of a request, not %s")
+            :format(value and "a " .. type(value) or "nothing"))
+    end
+    return normalise_script_result(value, detail, measured)
 end
 
 local function make_probe_keys(...)
-    return { "kind", "every", "timeout", "fall", "rise", "on", "via", ... }
+    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "warn_only", ... }
 end
 
 local function define_mail_probe(proto, greeting)
@@ -334,7 +366,7 @@ local kinds = {
     share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request },
     clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe },
     custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
-    alert   = { keys = { "kind", "expires", "on" }, external = true },
+    alert   = { keys = { "kind", "expires", "on", "warn_only" }, external = true },
 }
 
 -- Seconds to wait for a slow answer. Mail clients and browsers wait at least as long, so the service still works.
@@ -351,9 +383,17 @@ for name, kind in pairs(kinds) do
         return core.make("probe", name, fields)
     end
 end
+for name in pairs(require "probes") do
+    kind_names[#kind_names + 1] = name
+    probe[name] = function(fields)
+        require("resource").check_keys("probe." .. name, fields,
+            "every, timeout, fall, rise, on, warn_only" .. (({ disk = ", path", neighbour = ", port" })[name] or ""))
+        return core.make("probe", name, fields)
+    end
+end
 setmetatable(probe, {
     __index = function(_, name)
-        error(("there is no probe.%s; there are: %s"):format(tostring(name), table.concat(kind_names, ", ")), 2)
+        core.raise_here(("there is no probe.%s; there are: %s"):format(tostring(name), table.concat(kind_names, ", ")))
     end,
 })
 
@@ -422,47 +462,34 @@ end
 
 local resources -- the policy's ResourceList
 
-local POLICY_KEYS = { "resources", "requires", "probes", "warn_only", "health", "remediation", "transitions", "fence",
-    "alerts", "settings", "defaults", "settle", "status_every", "status_deadline", "status_fall", "checks",
-    "cluster", "init", "migrate", "clean" }
-
--- Hints for keys that a new user is likely to write by mistake.
-local ADVICE = {
-    start = "list the services to start under the key 'resources'",
-    stop  = "list the services to stop under the key 'resources'",
-}
-
-local function check_policy_keys(spec)
-    local known = require("tables").to_set(POLICY_KEYS)
-    for key in pairs(spec) do
-        if ADVICE[key] then
-            core.refuse(spec, ("policy has no key '%s': %s; see baton-policy(7)"):format(key, ADVICE[key]))
-        elseif not known[key] then
-            core.refuse(spec, ("policy has no key '%s'; there are: %s"):format(key, table.concat(POLICY_KEYS, ", ")))
-        end
-    end
-end
-
-local record_host = {} -- the C primitives that start_record.lua needs
+local record_host = {} -- the C primitives of start_record.c
 for name in ("read_start_record write_start_record is_start_record_durable ssh_user hash digest changed note"
-    .. " operation_on"):gmatch "%S+" do
+    .. " operation_on report_sighting report_recovery probe_stub"):gmatch "%S+" do
     record_host[name] = core[name]
 end
 
-function policy(fields)
-    local spec = core.make("policy", nil, fields)
-    check_policy_keys(spec)
-    require("resource").set_wait_reason = core.note
-    local ok, list = pcall(require("defaults").complete, spec,
-        { run_probe = run_probe_once, changed = core.changed, record = record_host })
-    if not ok and type(list) == "string" and not list:find "^[^:]+:%d+: " then
-        core.refuse(spec, list)
-    elseif not ok then
-        error(list, 0)
+local function load_policy()
+    local policy_loader, resource = require "policy_loader", require "resource"
+    resource.set_wait_reason, resource.reject_result = core.note, reject_result
+    require "housekeeping"
+    require "json" -- A function of the policy may require it later.
+    return policy_loader.load(core, function(spec)
+        resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
+            changed = core.changed, record = record_host, find_module = policy_loader.find_module })
+        return resources
+    end)
+end
+
+-- Returns the node's status for the engine, after the housekeeping that depends on it. Waits.
+local function check_node(node, periodic)
+    require("requirements").find_outage(resources)
+    local status, why = resources:fetch_node_status(node, periodic)
+    require("housekeeping").run(resources, node, status)
+    core.report_sighting(node, 0)
+    if not status then
+        return nil, why
     end
-    resources = list
-    spec.completed = true
-    return spec
+    return status.runs, status.detail, status.fraction, status.flat
 end
 
 -- Set-up ----------------------------------------------------------------------------------------
@@ -513,28 +540,26 @@ end
 
 math.random = core.random
 require("duration").record_argument = core.note_seconds
-for _, module in ipairs { "guards", "damping" } do
-    for name, value in pairs(require(module)) do
-        _G[name] = value
-    end
-end
 
 -- `require` can load a module only while the policy is being loaded, so load `windows` now if a node needs it.
 for _, node in ipairs(group.nodes) do
     if is_windows(node) then
         require "windows"
+        require "windows_commands"
     end
 end
 
 -- Functions that the policy host calls --------------------------------------------------------------
 
 return {
+    load = load_policy,
+    default_health = require("health").default,
     kind = function(p)
         return kinds[p.kind]
     end,
     request = build_probe_request,
     probe = run_lua_probe,
-    resource_status = function(index, node) return resources:fetch_node_status(node, index == 2) end,
+    resource_status = function(index, node) return check_node(node, index == 2) end,
     resource_start = function(i, node, seconds) return resources:start_resource(i, node, seconds) end,
     resource_stop = function(i, node, seconds) return resources:stop_resource(i, node, seconds) end,
     resource_kill = function(i, node, seconds) return resources:kill_resource(i, node, seconds) end,

@@ -9,6 +9,9 @@ local resource = require "resource"
 
 local requirements = {}
 
+--- By resource: a function of the ResourceList that returns the requirements which the resource brings along.
+requirements.of = {}
+
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 
 local COMMAND = script_file "requirement/command.sh"
@@ -31,9 +34,11 @@ local READERS = {
     end },
     { "command", function(element, set)
         local options = resource.read_attributes(element, { command = "string!", name = "string" }, {})
-        local name = make_name("command", options.name or options.command:match "%S*":match "[^/]*$")
-        return name, probe.exec { command = remote.shell(COMMAND, options.command, set.check_timeout * 0.8),
-            timeout = set.check_timeout, query = ("service:%s.works"):format(name) }
+        local name = make_name("command", options.name or options.command:match "%S*":match "[^/\\]*$")
+        local command = remote.on_windows() and remote.command_line(options.command)
+            or remote.shell(COMMAND, options.command, set.check_timeout * 0.8)
+        return name, probe.exec { command = command, timeout = set.check_timeout,
+            query = ("service:%s.works"):format(name) }
     end },
     { "link", function(element, set)
         local link = resource.read_attributes(element, { link = "string!" }, {}).link
@@ -94,13 +99,13 @@ function requirements.is_probe_misconfigured(list, name)
 end
 
 --- Finds a requirement that fails on all nodes, or did so within the last two minutes. Also records when such an outage
---- ends, so every health evaluation calls this function.
+--- ends, and reports that to the engine, so every health evaluation and status check calls this function.
 ---@param list ResourceList
 ---@param names? string[]  the requirements to consider (default: all)
 ---@return string? why  nil if there is no outage
 ---@return number? seconds  the time that the service still has to recover from the outage
 function requirements.find_outage(list, names)
-    local why, seconds
+    local recovery, why, seconds = 0, nil, nil
     for _, name in ipairs(names or list.required) do
         local ends = list:get_start_record().recovery_ends[name]
         if not requirements.is_probe_misconfigured(list, name) and fails_everywhere(list, name) then
@@ -116,22 +121,14 @@ function requirements.find_outage(list, names)
             end
         end
         list:get_start_record():set_recovery_end(name, ends)
-    end
-    return why, seconds
-end
-
---- Returns the seconds left for the service to recover from an outage that began before this policy was loaded. The
---- engine needs this because it does not save its own timer.
----@param list ResourceList
----@return number seconds  the remaining recovery time after an outage; 0 if there is none
-function requirements.get_inherited_recovery(list)
-    local inherited, seconds = list:get_start_record().inherited, 0
-    for _, name in ipairs(list.shared_requirements) do
-        if inherited[name] then
-            seconds = math.max(seconds, math.min(inherited[name], list.loaded_at + RECOVERY) - now())
+        if ends and not list.services[name] and (list.has_share or list:has_data_writer()) then
+            recovery = math.max(recovery, math.min(ends - now(), RECOVERY))
         end
     end
-    return seconds
+    if recovery > 0 then
+        list.host.record.report_recovery(recovery)
+    end
+    return why, seconds
 end
 
 --- Returns a guard that is false while requirements.find_outage reports an outage, unless there is no active node.
@@ -159,7 +156,7 @@ end
 function requirements.guard_repair(list, when)
     return function(node, ...)
         local wanted, why, again = when(node, ...)
-        if not wanted or not node.owns_group then
+        if wanted ~= true or not node.owns_group then
             return wanted, why, again
         end
         for _, name in ipairs(list.required) do
@@ -168,7 +165,7 @@ function requirements.guard_repair(list, when)
             end
         end
         local broken, outage, seconds = list:find_broken_resource(node), requirements.find_outage(list)
-        if outage and not (broken and list.seen[node][broken].state == "stopped") then
+        if outage and not (broken and list:get_state(node, broken) == "stopped") then
             return false, outage, seconds
         end
         return wanted, why, again

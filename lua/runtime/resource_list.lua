@@ -3,23 +3,19 @@
 --- The engine calls these functions through the policy host. The default health function and remediation read the
 --- results of the latest status checks.
 
-local node_hooks     = require "node_hooks"
 local remote         = require "remote"
-local requirements   = require "requirements"
 local resource       = require "resource"
 local shutdown       = require "shutdown"
 local start_record   = require "start_record"
 local status_request = require "status_request"
 local tables         = require "tables"
-local stop_list      = group.peers and require "stop_list"
-local watcher        = require "watcher"
+local stop_list      = require "stop_list"
 
 local resource_list = {}
 
 local ADDRESSES_MAX, OTHERS_MAX = 64, 32
 local CLIENTS_TIMEOUT = 2 -- seconds for other hosts to update their ARP caches after a move
-local RECENT          = 2 -- maximum age in seconds of a status result on which a start may rely
-local CONFLICT_EVERY    = 5 -- seconds between two checks whether another machine has the floating address
+local CONFLICT_EVERY  = 5 -- seconds between two checks whether another machine has the floating address
 local SILENCE_MAX     = 30 -- seconds without a status after which a node counts as hung, not as slow
 
 -- The values of enum group_resource_state.
@@ -29,48 +25,30 @@ local SYNC = script_file "linux/sync.sh"
 
 ---@class ResourceList: { [integer]: Resource }
 ---@field probes table<string, Probe>  all probes of the policy
----@field warn_only string[]          the probes that the default health ignores
+---@field unproven table<string, boolean>  the probes that count on the active node only after they have once passed
 ---@field probes_of string[][]         the names of each resource's probes
 ---@field names table<string, true>    the names by which the configuration may refer to the resources
 ---@field other_ports table<integer, true>  the ports of requirements
+---@field seen table<Node, table>  the latest status of each resource, by node; private to this file
 ---@field host { run_probe: function, changed: function, record: table }  C callbacks; `changed` reevaluates health
 local List = {}
 List.__index = List
 
-local function flatten_resources(items, into)
-    tables.reject_gaps(items, "resources")
-    for i, item in ipairs(items) do
-        if resource.is_resource(item) then
-            into[#into + 1] = item
-        elseif type(item) == "table" and (item[1] or next(item) == nil) then
-            flatten_resources(item, into)
-        else
-            error(("resources: item %d is a %s, not a resource; make it with systemd.unit { … } and the like")
-                :format(i, type(item)), 0)
-        end
-    end
-    return into
-end
-
 local function require_matching_system(r)
-    for _, node in ipairs(group.nodes) do
+    for _, node in ipairs(remote.list_managed()) do
         local system = remote.is_windows(node) and "windows" or "linux"
-        if r.system and r.system ~= system and node.transport ~= "peer" then
+        if r.system and r.system ~= system then
             error(("%s %s runs only on %s, but %s is a %s node: use a kind of resource for %s")
                 :format(r.kind, r.name, r.system, node.name, system, system), 0)
         end
     end
 end
 
---- Validates and flattens the `resources` of a policy. Raises an error for an invalid, duplicate or missing resource.
----@param items table  resources, and nested lists of resources
+--- Validates the resources of a group. Raises an error for an invalid, duplicate or missing resource.
+---@param list Resource[]  becomes the result
 ---@param host table  the policy host's functions
 ---@return ResourceList
-function resource_list.new(items, host)
-    if type(items) ~= "table" then
-        error("resources must be a list, such as { address.floating(), systemd.unit { \"NAME\" } }", 0)
-    end
-    local list = flatten_resources(resource.is_resource(items) and { items } or items, {})
+function resource_list.new(list, host)
     local names, addresses = {}, 0
     for _, r in ipairs(list) do
         local identity = r.kind .. " " .. r.name
@@ -144,11 +122,9 @@ end
 
 --- Formats the guardian's stop script, or returns nil if not in peer mode. Call this after adding the requirements.
 function List:format_guardian_script(resources, shares, old)
-    local listeners = {}
-    for _, node in ipairs(stop_list and group.nodes or {}) do
-        listeners = node.transport ~= "peer" and self:make_port_commands(node, old) or listeners
-    end
-    return stop_list and stop_list.format_guardian_script(resources, shares, listeners)
+    local node = group.peers and remote.list_managed()[1]
+    return group.peers
+        and stop_list.format_guardian_script(resources, shares, node and self:make_port_commands(node, old) or {})
 end
 
 --- Returns true if the probe has ever passed on any node. A probe that has not may be misconfigured, and only warns.
@@ -218,7 +194,7 @@ function List:apply_probes(node, i, status)
     end
 end
 
--- Marks newly configured resources as queued if all others run on the node: remediation.start_added will start them.
+-- Marks newly configured resources as queued if all others run on the node: repairs.start_added will start them.
 -- Until then they count as running, not as broken, and are shown as pending.
 function List:mark_added(node, statuses)
     local added, queued, serves = self.seen[node].added, {}, false
@@ -348,7 +324,7 @@ end
 -- times out before the time `ends`, so that the status of the addresses is not lost. Waits.
 function List:fetch_shutdown_state(node, statuses, periodic, ends)
     local seen, timeout = self.seen[node], resource.status_timeout / 2
-    local is_unprepared = seen.prepared_boot == nil or seen.prepare_again_at ~= nil
+    local is_unprepared = not shutdown.is_prepared(node)
     local is_due = seen.shuts_down == nil
         or node.owns_group and (statuses[1].state == "stopped" or node.state == "Active" and is_unprepared)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
@@ -417,13 +393,22 @@ local function are_all_running(statuses)
     return true
 end
 
---- Checks all resources and port listeners of a node. Waits.
+---@class NodeStatus
+---@field runs boolean?     true: a resource runs; false: all are stopped; nil: unknown
+---@field whole boolean     all resources run
+---@field fraction number?  the share of the single-node resources that are running, from 0 to 1
+---@field detail string
+---@field began number      when the check began
+---@field boot string|false|nil  the boot ID; false: the node has none; nil: not asked for
+---@field shows_watcher any  the check covers the self-fencing watcher
+---@field grant integer?    the watcher's lease number
+---@field flat table        for resources_parse_status in core/engine/policy/resources.c
+
+--- Checks all resources and port listeners of a node. Changes nothing there. Waits.
 ---@param node Node
 ---@param periodic? boolean  a routine status check that no decision waits for, so cached results may be used
----@return boolean? runs  true: a resource runs; false: all are stopped; nil: unknown
----@return string detail
----@return number? fraction  the share of the single-node resources that are running, from 0 to 1
----@return table? status  a flat list, for resources_parse_status in core/engine/policy/resources.c
+---@return NodeStatus? status
+---@return string? why  the error, if the node has not answered
 function List:fetch_node_status(node, periodic)
     local recorded = self:get_start_record().old[node]
     local owner = recorded or self
@@ -432,10 +417,9 @@ function List:fetch_node_status(node, periodic)
     local began = now()
     local reuse_since = periodic and (self:is_status_expected(node) and self.seen[node].changed_at or math.huge) or nil
     local statuses, why, terminated = owner.checker(node, reuse_since,
-        node.clear and function() self.seen[node].report_by = began + resource.status_timeout end)
+        node.clear and function() self.host.record.report_sighting(node, began + resource.status_timeout - now()) end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
-        self.seen[node].hook_event = nil
         self:store_status_error(node, began, why, terminated)
         for i in ipairs(self) do -- While the node does not answer, only the probes decide its health.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
@@ -447,7 +431,7 @@ function List:fetch_node_status(node, periodic)
     end
     self.seen[node].answers, self.seen[node].silent_since = true, nil
     self:set_hang_reason(node, nil)
-    self.seen[node].checked_at = find_cache_time(statuses)
+    local cached_at = find_cache_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_data_writer() then
         self:fetch_shutdown_state(node, statuses, periodic, began + resource.status_timeout)
@@ -460,11 +444,11 @@ function List:fetch_node_status(node, periodic)
     end
     self:apply_port_checks(statuses, recorded)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_written_by(node) > 0,
-        requirements.get_inherited_recovery(self) }
+        cached_at and math.max(now() - cached_at, 0.002) or 0 }
     for i in ipairs(self) do
         local status = statuses[i]
         -- Discard the status if a start or stop ran during the check.
-        if began >= self.seen[node].changed_at then
+        if self:is_status_current(node, began) then
             self:store_status(node, i, status)
             if status.state == "running" and node.owns_group then
                 self:apply_probes(node, i, status)
@@ -476,30 +460,39 @@ function List:fetch_node_status(node, periodic)
             1, 6, #flat + 1, flat)
     end
     local runs, detail, fraction = self:summarize_status(statuses, listener)
-    local seen = self.seen[node]
-    seen.boot = statuses.boot or seen.boot
-    if self.self_fence and shows_watcher then
-        self.self_fence:update_lease(node, began, grant, runs ~= false)
-    elseif not self.self_fence and self:get_start_record().leases[node.name] then -- Self-fencing was turned off.
-        local seconds = resource.status_timeout / 2
-        deadline(seconds, watcher.disarm, self:get_start_record(), node, seconds)
-    end
-    -- Install the systemd unit that stops the resources at shutdown. Doing that in the start would lengthen the outage,
-    -- and miss a service that was already running. A `baton restrict` dry run has no boot ID, but must send it too.
-    local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
-        and not (self.self_fence and self.self_fence:is_arming(node))
-    if is_due and (seen.prepared_boot ~= statuses.boot or now() >= (seen.prepare_again_at or math.huge)) then
-        -- Mark the shutdown unit as installed first, so that a concurrent status check does not install it too.
-        seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout
-        seen.prepare_again_at = shutdown.install_stop_unit(self, node, resource.status_timeout) == nil and now() or nil
-    end
-    if began >= seen.changed_at then
-        node_hooks.dispatch(self, node,
-            runs == false and "loss" or node.owns_group and are_all_running(statuses) and "gain",
-            resource.status_timeout / 2)
-    end
-    seen.report_by = nil
-    return runs, detail, fraction, flat
+    self.seen[node].boot = statuses.boot or self.seen[node].boot
+    return { runs = runs, whole = are_all_running(statuses), fraction = fraction, detail = detail, began = began,
+        boot = statuses.boot, shows_watcher = shows_watcher, grant = grant, flat = flat }
+end
+
+--- Returns true if nothing was changed on the node since the time `began`.
+function List:is_status_current(node, began)
+    return began >= self.seen[node].changed_at
+end
+
+--- Discards the node's cached status, and the results of the checks in progress.
+function List:invalidate_status(node)
+    self.seen[node].changed_at = now()
+end
+
+--- Returns the last known state of resource `i` on the node, or nil.
+function List:get_state(node, i)
+    return self.seen[node][i] and self.seen[node][i].state
+end
+
+--- Returns the node's last known boot ID, or nil.
+function List:get_boot(node)
+    return self.seen[node].boot
+end
+
+--- Returns the time at which the last request to add an address to the node expires, or nil.
+function List:get_start_expiry(node)
+    return self.seen[node].start_expires
+end
+
+--- Records that resource `i` was added to the configuration after the service had started on the node.
+function List:set_added(node, i)
+    self.seen[node].added[i] = true
 end
 
 --- Returns the first resource that `fall` consecutive status checks have found not working on the active node.
@@ -587,11 +580,18 @@ function List:list_start_probes(index)
 end
 
 -- Runs a probe now. On a slow link the timeout grows with the round-trip time, as for a scheduled probe. Waits.
+-- The result is "error" if the probe's function fails.
 function List:run_probe(name, node)
     local p, login = self.probes[name], self.login and node[self.login]
     local timeout = login and login.last == "ok" and math.min(2 * login.latency, resource.status_timeout) or 0
     if timeout > (p.timeout or 1) then
         p = setmetatable({ timeout = timeout }, { __index = p })
+    end
+    local stubbed = self.host.record.probe_stub(node, name)
+    if stubbed ~= nil then
+        return stubbed, "as the scenario says"
+    elseif p.kind == "custom" or type(p.command) == "function" then
+        return self.host.isolate(name, self.host.run_probe, p, node)
     end
     return self.host.run_probe(p, node)
 end
@@ -623,7 +623,9 @@ function List:make_readiness_poller(index, node)
             local excuse = not ok and (has_address_conflict(name)
                 or not self:has_ever_passed(name) and "it has never passed"
                 or self:can_skip_probe(index, name, ok == nil) and "it has no result")
-            if ok then
+            if ok == "error" then
+                warning = ("the probe %s has an error: %s"):format(name, detail)
+            elseif ok then
                 self:get_start_record():set_probe_passed(name)
             elseif excuse then
                 warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
@@ -640,36 +642,11 @@ end
 
 function List:store_result(node, i, state, done, why)
     local seen = self.seen[node]
-    seen.changed_at, self.started_at = now(), done and state == "running" and now() or nil
+    seen.changed_at = now()
     if done then
         seen[i] = { state = state, since = now(), count = 0, detail = why or "" }
     end
     return done, why
-end
-
--- Before a start, fetches a fresh status of a node that counts as stopped only by a cached one. If a resource runs
--- there, this waits until a periodic check reports that to the engine, which then cancels the start.
-function List:recheck_stopped_node(node)
-    local seen, since = self.seen[node], now() - RECENT
-    local is_due = (seen.checked_at or math.huge) < since and now() - (self.started_at or -math.huge) > RECENT
-    while is_due and node.clear and node.running == false do
-        local runs, _, _, has_answered = self:fetch_node_status(node)
-        is_due = has_answered and (runs or (seen.checked_at or math.huge) < since)
-        sleep(is_due and 0.2 or 0)
-    end
-end
-
--- Waits for status checks in progress that have found a resource on another, supposedly stopped node. A check may need
--- several requests, and the engine must get its result before a start is sent.
-function List:await_other_nodes_status(node)
-    for _, other in ipairs(group.nodes) do
-        if other ~= node then
-            self:recheck_stopped_node(other)
-        end
-        while other ~= node and now() < (self.seen[other].report_by or -math.huge) do
-            sleep(0.05)
-        end
-    end
 end
 
 --- Starts one resource, and waits until it runs and its probes have passed.
@@ -684,8 +661,7 @@ function List:start_resource(i, node, timeout)
         record.old[node]:drop_outdated()
     end
     record:await_durable()
-    self:await_other_nodes_status(node)
-    self.seen[node].prepared_boot = nil -- Install the shutdown unit again: a soft reboot removes it unnoticed.
+    shutdown.invalidate(node) -- A soft reboot removes the shutdown unit unnoticed.
     self.seen[node].added[i] = nil
     self.seen[node].start_expires = self[i].address and now() + (timeout or resource.DEFAULT_TIMEOUT)
         or self.seen[node].start_expires

@@ -198,7 +198,7 @@ function SelfFence:arm_node(node)
         return false, state.refusal
     end
     state.report, state.armed_grant, state.armed_at, state.renew_at, state.refusal = report, grant, now(), now(), nil
-    self.list.seen[node].changed_at = now() -- Invalidate the cached status: it has the previous lease number.
+    self.list:invalidate_status(node) -- The cached status has the previous lease number.
     record:change_lease(lease, { is_armed = true })
     return true
 end

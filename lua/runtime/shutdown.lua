@@ -63,6 +63,27 @@ function shutdown.install_stop_unit(list, node, timeout)
         timeout = timeout, effect = "shutdown.prepare", housekeeping = true }))
 end
 
+local prepared, retry_at = {}, {} -- by node: the boot ID for which the unit is installed; when to try again
+
+--- Installs the shutdown unit, unless it is installed for this boot ID. Waits.
+function shutdown.prepare(list, node, boot, timeout)
+    if prepared[node] ~= boot or now() >= (retry_at[node] or math.huge) then
+        -- Mark the unit as installed first, so that a concurrent status check does not install it too.
+        prepared[node], retry_at[node] = boot, now() + timeout
+        retry_at[node] = shutdown.install_stop_unit(list, node, timeout) == nil and now() or nil
+    end
+end
+
+--- Returns true if the node is known to have the shutdown unit.
+function shutdown.is_prepared(node)
+    return prepared[node] ~= nil and not retry_at[node]
+end
+
+--- Makes the next shutdown.prepare install the unit again.
+function shutdown.invalidate(node)
+    prepared[node] = nil
+end
+
 --- Returns true if a Linux node can stop all current resources without the controller.
 function shutdown.can_stop_alone(list)
     return format_stop_script(list, {}, {}) ~= nil

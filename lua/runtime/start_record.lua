@@ -7,7 +7,9 @@
 --- whose recorded resources differ from the configured ones gets an OldResources until they are proven stopped.
 
 local old_resources = require "old_resources"
+local remote        = require "remote"
 local serial        = require "serial"
+local shutdown      = require "shutdown"
 local tables        = require "tables"
 
 local start_record = {}
@@ -26,7 +28,6 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
 ---@field recovery_ends table<string, number>  by requirement: when its outage recovery ends; math.huge in an outage
 ---@field outages table<string, integer|true>  `recovery_ends` in its saved form: a wall time, or true for math.huge
----@field inherited table<string, number>  the end times of outage recovery, as saved before the reload or restart
 ---@field leases table<string, Lease>  the self-fencing leases, by node name
 ---@field power table<string, PowerRecord>  the power-on state, by node name
 ---@field share_boots table<string, string>  by node name: the last boot ID with which the node had access to the share
@@ -116,7 +117,6 @@ function Record:restore(saved)
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
             self.outages[name], self.recovery_ends[name] = ends, ends == true and math.huge or now() + ends - wall()
-            self.inherited[name] = self.recovery_ends[name]
         end
     end
     for name, hash in pairs(saved.passed) do
@@ -131,7 +131,7 @@ function Record:restore(saved)
         if lease then
             self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
         end
-        if node.transport ~= "peer" and not (is_unchanged and saved.nodes[node.name] == false) then
+        if remote.manages(node) and not (is_unchanged and saved.nodes[node.name] == false) then
             local entries = saved.nodes[node.name]
                 or saved.nodes[node.name] == nil and inherit_entries(saved)
                 or make_entries(saved.today, node)
@@ -147,7 +147,7 @@ end
 ---@return StartRecord
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = snapshot_resources(list, host), old = {},
-        passed = {}, changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
+        passed = {}, changed = {}, recovery_ends = {}, outages = {}, leases = {}, power = {},
         share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()
     if text then
@@ -181,7 +181,8 @@ end
 ---@param node Node
 ---@param old? OldResources  nil: the node's resources match the current configuration
 function Record:set_old_resources(node, old)
-    self.old[node], self.is_durable, self.list.seen[node].prepared_boot = old, false, nil
+    self.old[node], self.is_durable = old, false
+    shutdown.invalidate(node)
     self.host.changed()
     self:save()
 end
@@ -238,7 +239,7 @@ end
 ---@param name string  the probe's name
 ---@return boolean
 function Record:is_result_current(node, name)
-    if node.transport == "peer" then
+    if not remote.manages(node) then
         return not self.changed[name]
     end
     return not self.is_restored or node[name].seen_for + 0.0005 < now() - self.list.loaded_at

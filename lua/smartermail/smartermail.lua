@@ -1,12 +1,13 @@
 --- The settings that the SmarterMail policies share, and probes of SmarterMail's ports and API.
 
-local defaults = require "defaults"
 local json     = require "json"
 local seconds  = require "duration".format
 local settings = require "settings"
 local tables   = require "tables"
 
 local smartermail = {}
+
+local values = require("setting_values").values
 
 local SETTINGS = {
     -- The ports on which SmarterMail listens; 0 disables the probe.
@@ -40,28 +41,58 @@ local SETTINGS = {
     copy_deadline    = settings.number(172800, 1), -- timeout in seconds for one pass of a copy
 }
 
---- Reads the policy settings: those common to all policies, those of SmarterMail, and those in `rules`.
----@param rules table<string, any>  additional settings, as in settings.read
----@return table<string, any> values  by the setting's name
-function smartermail.read_settings(rules)
-    return defaults.read(tables.merge(rules, SETTINGS))
+--- Declares the settings of SmarterMail, and those in `rules`.
+---@param rules table<string, any>  as for settings.declare
+function smartermail.declare_settings(rules)
+    local on_windows = rules.service ~= nil
+    settings.declare(tables.merge(tables.merge({ -- Where the files are before the migration to the share.
+        service_folder = settings.path(on_windows and "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service"
+            or "/etc/smartermail"),
+        mail_folder    = settings.path(on_windows and "C:\\SmarterMail" or "/var/lib/smartermail"),
+        grant          = on_windows and settings.optional "string" or nil, -- accounts that may write the shared files
+    }, SETTINGS), rules))
+end
+
+--- Adds SmarterMail's preflight checks, the columns of `baton cluster`, and the steps of `baton init` and `baton
+--- migrate` to the table of a policy, and returns that table.
+---@param spec PolicySpec
+---@return PolicySpec
+function smartermail.with_tools(spec)
+    local set, checks, of_kind = values, require "smartermail_checks", {}
+    for _, r in ipairs(spec.resources) do
+        of_kind[r.kind] = of_kind[r.kind] or r
+    end
+    local installation = {
+        start = spec.resources, mail = of_kind.service or of_kind.unit, web = of_kind["iis-pool"],
+        cluster = of_kind.nlb, address = of_kind.address, ports = smartermail.mail_ports(set), api = set,
+        early = of_kind.unit and set.order == "service-first", apart = of_kind.nlb and set.share_every == 0,
+        old_paths = { set.mail_folder, table.unpack(set.old_paths) },
+    }
+    for _, name in ipairs { "interface", "service_folder", "mail_folder", "grant", "failover_file", "local_paths",
+        "licence_days", "licence_until", "copy_deadline" } do
+        installation[name] = set[name]
+    end
+    spec.checks, spec.cluster = checks.checks(installation), checks.columns(installation)
+    local steps = migrating and require("smartermail_setup").steps(installation) or {}
+    spec.init, spec.migrate, spec.clean = steps.init, steps.migrate, steps.clean
+    return spec
 end
 
 -- ---- Port probes -----------------------------------------------------------------------------
-
-local PORTS = {
-    { "smtp", "smtp" }, { "submission", "smtp" }, { "imap", "imap" }, { "pop3", "pop3" }, { "web", "http" },
-}
 
 -- Returns which address the port probes connect to. SmarterMail listens only on the floating address, if there is one.
 local function choose_address()
     return group.floating and "floating" or "node"
 end
 
--- Returns the probe of the web interface. The certificate is not verified, since all servers have the same one.
-local function make_web_probe(set)
+--- Returns the probe of the web interface. The certificate is not verified, since all servers have the same one.
+---@param set table  the settings
+---@return Probe? probe  nil if web_port is 0
+function smartermail.web_probe(set)
     local scheme = set.web_port == 443 and "https" or "http"
-    if set.web_host then
+    if set.web_port == 0 then
+        return nil
+    elseif set.web_host then
         return probe.http { url = ("%s://%s:%d%s"):format(scheme, set.web_host, set.web_port, set.web_path),
             verify = false, via = choose_address() }
     end
@@ -69,29 +100,21 @@ local function make_web_probe(set)
         via = choose_address() }
 end
 
---- Returns probes of the ports that clients use, for `probes` of a resource: smtp, submission, imap, pop3 and web.
----@param set table  the result of smartermail.read_settings
----@return table<string, Probe>
-function smartermail.client_probes(set)
-    local probes = {}
-    for _, one in ipairs(PORTS) do
-        local name, kind = one[1], one[2]
-        local port = set[name .. "_port"]
-        if port > 0 then
-            probes[name] = name == "web" and make_web_probe(set) or probe[kind] { port = port, via = choose_address() }
-        end
-    end
-    return probes
+--- Returns a probe of a mail port, at the address that clients use.
+---@param kind "smtp"|"imap"|"pop3"
+---@param port integer
+---@return Probe? probe  nil if the port is 0
+function smartermail.port_probe(kind, port)
+    return port > 0 and probe[kind] { port = port, via = choose_address() } or nil
 end
 
 --- Returns the mail ports that are probed. The web port is left out, because IIS has its own bindings.
----@param set table  the result of smartermail.read_settings
+---@param set table  the settings
 ---@return integer[]
 function smartermail.mail_ports(set)
     local list = {}
-    for _, one in ipairs(PORTS) do
-        local port = set[one[1] .. "_port"]
-        if port > 0 and one[2] ~= "http" then
+    for _, port in ipairs { set.smtp_port, set.submission_port, set.imap_port, set.pop3_port } do
+        if port > 0 then
             list[#list + 1] = math.tointeger(port)
         end
     end
@@ -99,7 +122,7 @@ function smartermail.mail_ports(set)
 end
 
 --- Parses the setting `tls_ports`. Raises an error for an entry that is not a number.
----@param set table  the result of smartermail.read_settings
+---@param set table  the settings
 ---@return integer[]
 function smartermail.tls_ports(set)
     local list = {}
@@ -326,7 +349,7 @@ end
 -- ---- The API probes
 
 --- Returns a function that checks through the API that the licence is valid for at least `days` more days.
----@param set table  the result of smartermail.read_settings
+---@param set table  the settings
 ---@param days number
 ---@return (fun(node: Node): boolean?, string)? check  nil if api_url, api_user or api_secret is not set
 function smartermail.make_licence_check(set, days)
@@ -345,8 +368,8 @@ function smartermail.days_until(date)
 end
 
 --- Returns the API probes of the active node: `api` (SmarterMail's services run), `spool` (it does not grow) and
---- `licence` (it does not end soon). The last two also log an alert. They are unknown if the API does not answer.
----@param set table  the result of smartermail.read_settings
+--- `licence` (it does not end soon). The last two only warn. They are unknown if the API does not answer.
+---@param set table  the settings
 ---@return table<string, Probe> probes  empty if api_url, api_user or api_secret is not set
 function smartermail.api_probes(set)
     local query = new_api_client(set)
@@ -358,9 +381,9 @@ function smartermail.api_probes(set)
             return query(node, "settings/sysadmin/" .. path, sim_query, read)
         end
     end
-    local function make_api_probe(run)
+    local function make_api_probe(run, warn_only)
         return probe.custom { every = set.api_every, timeout = 2 * API_TIMEOUT + 1, fall = 2, rise = 1, on = "active",
-            run = run }
+            run = run, warn_only = warn_only }
     end
 
     local probes = { api = make_api_probe(make_api_query("services", "api.running",
@@ -368,12 +391,12 @@ function smartermail.api_probes(set)
     if set.spool_growth > 0 then
         probes.spool = make_api_probe(add_failure_alert("the spool grows",
             make_api_query("spool-message-counts", "spool.short",
-                make_spool_evaluator(set.spool_growth, set.spool_over))))
+                make_spool_evaluator(set.spool_growth, set.spool_over))), true)
     end
     if set.licence_days > 0 then
         probes.licence = make_api_probe(add_failure_alert("the licence runs out",
             cache_query(set.licence_every, make_api_query("license-notifications", "licence.valid",
-                make_licence_evaluator(set.licence_days)))))
+                make_licence_evaluator(set.licence_days)))), true)
     end
     return probes
 end

@@ -107,7 +107,7 @@ local function add_failover_checks(spec, add)
             return true, smartermail_files.shared_service_path(node)
         end) }
 
-    if remote.is_peer_mode() then
+    if group.peers then
         return -- in peer mode a node can't read the file of another node
     end
     add { name = "failover-same", title = "failoverConfig.xml is the same on all servers", on = "group", timeout = 90,

@@ -33,6 +33,7 @@
 ---@field name string
 ---@field address string
 ---@field priority integer   1 is the preferred node
+---@field attributes table<string, string>  the node's <attribute name= value=/> elements, by name
 ---@field transport "local"|"peer"|"ssh"|"winrm"|"ssh-powershell"  the last two imply Windows
 ---@field is_controller boolean  the group's only controller runs on this node
 ---@field login_port? integer  the ssh or WinRM port, if configured
@@ -81,6 +82,8 @@ function Node:exec(request) end
 ---@field name string
 ---@field nodes Node[]        in order of preference
 ---@field active_node Node?  the owner of the group, or nil
+---@field last_active Node?  the owner, or else the node that was the owner last
+---@field down_for number?   seconds since a node last served; nil while one does
 ---@field epoch integer  a counter that rises each time a node is given ownership of the group
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
@@ -96,6 +99,11 @@ function Node:exec(request) end
 ---@field ping_hosts string[]  the ping hosts, each as "address:port"
 group = {}
 
+--- The settings, with their defaults: those of baton-policy(7), and those of `settings.declare`. Reading any other name
+--- is an error.
+---@type table<string, any>
+set = {}
+
 --- The values of the <set name= value=/> elements, by name. Numbers, "true" and "false" are converted from strings. A
 --- name that is not set is nil.
 ---@type table<string, string|number|boolean>
@@ -110,18 +118,21 @@ param = {}
 
 --- An automatic move, in the policy key `transitions`.
 ---@class Transition
----@field from "Standby"
----@field to "FailingOver"|"FailingBack"
+---@field from "Standby"|"Degraded"  the state of the node that takes over. "Degraded" is the last resort: it applies
+---   only while the service is down
+---@field to "FailingOver"|"FailingBack"  "FailingBack" is a planned move, which hooks can veto
 ---@field when Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
 ---   to call it again
 
 --- A repair that is tried on a node before the service moves.
 ---@class Remediation
 ---@field name? string           the name in the journal (default: the name of `run`)
----@field when fun(node: Node): boolean, string?  returns whether the repair is needed, and why
----@field run "restart"|Action|fun(node: Node): boolean?, string?  the repair. "restart", only for the active node,
----   stops the resources back to the first broken one, and starts them again
----@field deadline? number       for "restart": seconds for each start (default: the resource's timeout)
+---@field when? fun(node: Node): boolean, string?  a function(node) that returns whether the repair is needed, and why
+---   (default: the node is unhealthy)
+---@field run "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that repairs, and may wait. It
+---   fails by returning false or a failed Result. "restart" is the repair of `remediation.restart`
+---@field deadline? number       seconds for one attempt (default: 10); for "restart", for each start (default: the
+---   resource's timeout)
 ---@field requirement? boolean   this repairs a requirement and starts no resource, so it runs while a requirement fails
 ---@field attempts? integer      maximum attempts in `within` seconds, after which a failover may follow (default: 2)
 ---@field within? number         the period for `attempts`, in seconds (default: 60)
@@ -135,20 +146,15 @@ param = {}
 ---@field clear? "nothing"|"failback"  on an all-clear, fail back once the preferred node is healthy (default:
 ---   "nothing")
 
+--- The keys of `policy`. The default of each is the base's value.
 ---@class PolicySpec
----@field resources (Resource|Resource[])[]  started first to last, stopped last to first
----@field requires? table<string, Probe|Resource|false>  preconditions for a start on a node; a move does not touch them
----@field probes? table<string, Probe|false>  added to the default probes; false removes one. A probe must not have the
----   name of a field of Node
----@field warn_only? string[]           probes that the default `health` ignores
----@field health? Health                returns whether a node may serve, and why
----@field transitions? Transition[]     the automatic moves; {}: the service never moves by itself
----@field remediation? (Remediation|function)[]  repairs to try before a move; see the module remediation
----@field fence? Action[]               fence levels, mildest first, for a node that can't be confirmed stopped. They
----   are tried before the <fence> elements
----@field settings? table               the result of defaults.read, if the policy has its own settings
----@field defaults? boolean             false: no default probes, remediation, transitions or fence, and a node is
----   healthy if all probes are ok (default: true)
+---@field extends? string|false         the base: a shipped policy, a file beside this one, or none (default: "default")
+---@field resources? (Resource|Resource[])[]  added to <resources>; one that is already there gains the options given
+---@field requires? table<string, Probe|Resource|false>  by name: probes and services that a node needs before a start
+---@field probes? table<string, Probe|false>  by name: the probes of a node. The name must not be a field of Node
+---@field health? Health                a function(node) that returns whether the node may serve (nil: unknown), and why
+---@field transitions? (Transition|Transition[])[]  the automatic moves; {}: the service never moves by itself
+---@field remediation? (Remediation|Remediation[])[]  repairs to try, in this order, before a move
 ---@field status_every? number          seconds between two status checks (default: the setting `every`)
 ---@field settle? number                seconds to wait for silent nodes after batond starts (default: 10)
 ---@field status_deadline? number       timeout in seconds of one status check (default: 5)
@@ -161,9 +167,15 @@ param = {}
 ---@field migrate? Step[]               the steps of `baton migrate`, which converts an existing installation
 ---@field clean? Step[]                 the steps of `baton migrate --clean`, which removes what a migration moved aside
 
---- Validates a policy and fills in its defaults. Raises an error with file and line for an unknown key or a wrong type.
+--- The parts of a policy that another one can reuse, as in `require("default").transitions`.
+---@class Policy
+---@field health Health
+---@field transitions Transition[]   the list; its items are also the fields `failover`, `last_resort` and `failback`
+---@field remediation Remediation[]  the list; its items are also fields with their names, such as `restart`
+
+--- Merges a policy with its base. Raises an error with file and line for an unknown key or a wrong type.
 ---@param spec PolicySpec
----@return PolicySpec
+---@return Policy
 function policy(spec) end
 
 -- ---- Probes ------------------------------------------------------------------------------
@@ -173,12 +185,15 @@ function policy(spec) end
 --- The keys that all periodic probes accept.
 ---@class ProbeOptions
 ---@field every? number    the interval in seconds (default: 2)
----@field timeout? number  seconds (default: 1)
+---@field timeout? number  seconds (default: 1; for exec and custom 10)
+---@field warn_only? boolean  a failure is shown in the status, history and metrics, but the default `health` ignores
+---   it (default: false). For a hook's notification, use a `check`, whose failure is the event `unready`
 ---@field response_timeout? number seconds to wait for a response once connected, for tcp with `expect`, smtp, imap,
 ---   pop3 and http. After that the probe fails at once, regardless of `fall` (default: 30)
 ---@field fall? integer    consecutive failed or unknown results that change the status (default: 3)
 ---@field rise? integer    consecutive successes that change the status (default: 2)
----@field on? "all"|"active"|"others"  the nodes to probe; on the rest the status is "resting" (default: "all")
+---@field on? "all"|"active"|"others"  the nodes to probe; on the rest the status is "resting" (default: "all"; on a
+---   resource "active")
 ---@field via? "node"|"floating"  "floating": probe the first floating address, not the node's own (default: "node")
 
 probe = {}
@@ -265,12 +280,14 @@ function probe.http(spec) end
 
 --- The keys of `probe.exec`.
 ---@class ExecProbe : ProbeOptions
----@field command string[]|fun(node: Node): string[]  the program and its arguments
+---@field command string|string[]|fun(node: Node): string|string[]  a line for the node's shell, a list of a program
+---   and its arguments, or a function(node) that returns either
 ---@field where? "node"|"controller"  the machine on which the command runs (default: "node")
 ---@field input? string    the command's standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables whose values name a <secret>; masked in the output
----@field query? string     the condition that the command tests, for the simulator: "service:postfix.running"
+---@field query? string     the condition that the command tests, for the simulator: "service:postfix.running",
+---   or ".works", which a hung service fails too. Without `query`, the scenario says what the command prints
 ---@field tripwire? string a pid file, as for `probe.smtp`; ignored for remote nodes
 
 --- Returns a probe that runs a command. Exit code 0 is ok, any other is failed; an ssh error or a timeout is unknown.
@@ -309,8 +326,8 @@ function probe.clock(spec) end
 
 --- The keys of `probe.custom`.
 ---@class CustomProbe : ProbeOptions
----@field run fun(node: Node): boolean|Result|nil, string?, number?  returns true, false or nil (unknown), a detail, and
----   a measured value. May wait
+---@field run fun(node: Node): boolean|Result|nil, string?, number?  a function(node) that returns true, false or nil
+---   (unknown), a detail, and a measured value; or a Result. May wait
 ---@field pure? boolean  true: `run` changes no outside variable, so `health` and the guards need not be evaluated again
 ---   after each run (default: false)
 
@@ -318,6 +335,50 @@ function probe.clock(spec) end
 ---@param spec CustomProbe
 ---@return Probe
 function probe.custom(spec) end
+
+--- Returns a probe of Baton's login: by ssh or WinRM. Peers need none.
+---@param spec ProbeOptions
+---@return Probe
+function probe.login(spec) end
+
+--- The keys of `probe.disk`.
+---@class DiskProbe : ProbeOptions
+---@field path? string  the directory (default: the setting `disk`)
+
+--- Returns a probe that writes a file on the node's own disk.
+---@param spec DiskProbe
+---@return Probe
+function probe.disk(spec) end
+
+--- Returns a probe that pings the group's gateway from the node.
+---@param spec ProbeOptions
+---@return Probe
+function probe.gateway(spec) end
+
+--- Returns a probe of the controller's own network. While the probe named `uplink` fails, no move begins.
+---@param spec ProbeOptions
+---@return Probe
+function probe.uplink(spec) end
+
+--- Returns a `probe.ping` of the active node, if the group has a fence, and a gateway or ping host.
+---@param spec ProbeOptions
+---@return Probe
+function probe.heartbeat(spec) end
+
+--- Returns a probe that announces the floating addresses, and fails if another machine has one.
+---@param spec ProbeOptions
+---@return Probe
+function probe.announce(spec) end
+
+--- Returns a probe that fails if another machine has the address of an NLB cluster. `port` is probed at each address.
+---@param spec ProbeOptions|{ port?: integer }
+---@return Probe
+function probe.neighbour(spec) end
+
+--- Returns a probe of the service's port at the floating address.
+---@param spec ProbeOptions
+---@return Probe
+function probe.clients(spec) end
 
 ---@class AlertProbe
 ---@field expires? number  seconds after which the status becomes unknown again (default: 86400)
@@ -494,7 +555,7 @@ function from_base64(text) end
 
 --- The keys of `exec`.
 ---@class ExecRequest
----@field command string[]    the program and its arguments; no shell interprets them
+---@field command string|string[]  a line for the shell (on Windows: PowerShell), or a program and its arguments
 ---@field node? Node          the node on which the command runs (default: the controller)
 ---@field host? string        instead of `node`: the name of a <host> of one of the group's fences
 ---@field input? string       the command's standard input
@@ -632,6 +693,12 @@ function now() end
 ---@return number
 function wall() end
 
+--- Returns the time in batond's time zone as a table: year, month, day, hour, min, sec, weekday ("mon" … "sun"), and
+--- utc_offset in seconds.
+---@param seconds? number  since 1970 (default: now)
+---@return table
+function local_time(seconds) end
+
 --- Works like math.random, but is reproducible in simulations.
 ---@param m? integer
 ---@param n? integer
@@ -648,9 +715,15 @@ function log(level, text) end
 ---@return string name  for the fields `secret` and `secrets` of requests and probes
 function secret(name) end
 
--- ---- Guards: globals, also available from `require "guards"` and `require "damping"` -----------------
+-- ---- Guards ------------------------------------------------------------------------------
 
---- Returns a guard that is true if the group has no active node, or that node has been unhealthy for `s` seconds.
+--- Returns a guard that is true if no node has served for `s` seconds.
+---@param s number
+---@return Guard
+function service_down_for(s) end
+
+--- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
+--- node that is shutting down or can't start the service is unhealthy.
 ---@param s number
 ---@return Guard
 function active_unhealthy_for(s) end
@@ -680,39 +753,8 @@ function any(...) end
 ---@return Guard
 function negate(guard) end
 
---- Returns a guard that is true while there were fewer than `moves` unplanned moves in the last `within` seconds.
----@param spec { moves: integer, within: number }
----@return Guard
-function not_flapping(spec) end
-
---- Returns a guard that is true while the move penalty is below `limit`. Each unplanned move adds 1 to the penalty,
---- which halves every `half_life` seconds.
----@param spec { limit: number, half_life: number }
----@return Guard
-function damped(spec) end
-
---- Returns a `health` function for a probe's value: unhealthy above `worse`, and healthy again only below `better`.
----@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }
----@return fun(node: Node): boolean, string
-function hysteresis(spec) end
-
---- Returns a guard that is true if the last unplanned move was at least `s` seconds ago.
----@param s number
----@return Guard
-function grace(s) end
-
---- Returns a guard that is true within a time window: { from = "22:00", to = "04:00", days = { "sat" }, utc_offset = 1
---- }.
+--- Returns a guard that is true within a time window, such as { from = "22:00", to = "04:00", days = { "sat" } }. The
+--- times are batond's local time, unless `utc_offset` gives hours. `days` are those on which the window begins.
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: number }
 ---@return Guard
 function within_hours(spec) end
-
---- Returns a guard that is false if the active node's only failure would also affect the target node.
----@param spec { shared: string[], own: string[], client_path?: string[], conflict?: AddressConflict }  probe names
----@return Guard
-function move_would_help(spec) end
-
---- Returns a guard that is false while the controller itself is cut off from the network.
----@param name? string  the name of the isolation.probe in `probes` (default: "uplink")
----@return Guard
-function not_isolated(name) end

@@ -21,7 +21,7 @@ function scenario(name) end
 ---@field by? number    at least once by this time, and not before `from`
 ---@field at? number    exactly at this time
 
---- Overrides settings of the configuration.
+--- Overrides settings of the configuration; `fence = "hook"` or `"none"` replaces its <fence> elements.
 ---@param settings table<string, string|number|boolean>
 ---@return ScenarioItem
 function set(settings) end
@@ -47,6 +47,39 @@ function step(name, options) end
 ---@param time number
 ---@return ScenarioItem
 function ends(time) end
+
+--- Sets the local time at which the scenario begins, as "21:30" or "2027-07-01 21:30".
+---@param time string
+---@return ScenarioItem
+function begins(time) end
+
+-- ---- Your own probes ----------------------------------------------------------------------------
+
+--- Makes a probe fail on a node, from now on.
+---@param node string
+---@param name string  the probe's name
+---@return ScenarioAction
+function fail_probe(node, name) end
+
+--- Makes a probe pass on a node, from now on.
+---@param node string
+---@param name string  the probe's name
+---@return ScenarioAction
+function pass_probe(node, name) end
+
+--- Makes each command that contains the text `part` print `output`, with the options `on` (a node) and `code` (0).
+---@param part string
+---@param output string
+---@param options? { on?: string, code?: integer }
+---@return ScenarioAction
+function command_prints(part, output, options) end
+
+--- Makes each URL that contains the text `part` answer with `body`, with the options `on` (a node) and `status` (200).
+---@param part string
+---@param body string
+---@param options? { on?: string, status?: integer }
+---@return ScenarioAction
+function url_answers(part, body, options) end
 
 -- ---- Faults: servers and services ---------------------------------------------------------------
 
@@ -563,7 +596,7 @@ function expect.owner(node, when) end
 function expect.serves(node, when) end
 
 --- Expects the group to be blocked for this reason.
----@param kind "split-brain"|"unconfirmed"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
+---@param kind "split-brain"|"unconfirmed"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
 ---@return ScenarioItem
 function expect.blocked(kind, when) end

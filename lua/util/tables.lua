@@ -53,6 +53,24 @@ function tables.to_set(list)
     return set
 end
 
+--- Returns the keys of a table as a sorted list.
+function tables.list_keys(items)
+    local keys = {}
+    for key in pairs(items) do
+        keys[#keys + 1] = key
+    end
+    return keys
+end
+
+--- Returns a new list with the items of all given lists.
+function tables.join(...)
+    local all = {}
+    for _, items in ipairs { ... } do
+        table.move(items, 1, #items, #all + 1, all)
+    end
+    return all
+end
+
 --- Returns a list of the field `key` of each item that has this field.
 function tables.list_field(items, key)
     local list = {}

@@ -2,11 +2,10 @@
 -- intervals match those of keepalived in the comparison.
 
 local address  = require "address"
-local guards   = require "guards"
 local settings = require "settings"
 
-local set = settings.read {
-    every = settings.number(1, 0.01),
+settings.declare {
+    every = settings.number(1, 0.05),
     fall  = settings.number(3, 1),
     port  = settings.number(2525, 1),
 }
@@ -15,7 +14,7 @@ local addresses = address.floating()
 addresses[1].start_timeout, addresses[1].stop_timeout = 2, 2
 
 return policy {
-    defaults      = false,
+    extends       = false,
     resources     = addresses,
     probes        = {
         service = probe.tcp { port = set.port, expect = "220", every = set.every, timeout = set.every,
@@ -25,8 +24,7 @@ return policy {
         alive   = probe.ping { every = math.min(set.every, 0.1), fall = set.fall, on = "active" },
     },
     health        = function(node) return node.service.ok and not node.alive.failed end,
-    transitions   = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) } },
-    fence         = { hook "fence" },
+    transitions   = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
     status_every  = set.every,
     status_deadline = 2,
     settle        = 1,

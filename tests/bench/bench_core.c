@@ -109,7 +109,7 @@ static void bench_policy(void)
     struct run *run = start_settled_run();
     const struct group *group = controller_group(run_first_controller(run));
     struct policy *host = (struct policy *)(uintptr_t)controller_policy(run_first_controller(run));
-    int n_transitions = policy_definition(host)->n_transitions, i, node, t;
+    int n_transitions = policy_definition(host)->rules.n_transitions, i, node, t;
     static double took[ROUNDS];
     struct policy_verdict verdict;
     struct baton_error error;
@@ -118,7 +118,6 @@ static void bench_policy(void)
     for (i = 0; i < ROUNDS; i++) {
         policy_bind_group(host, group); /* clears the cached results */
         began = now_s(CLOCK_MONOTONIC);
-        policy_share_budget(host, true);
         for (node = 0; node < group->n_nodes; node++) {
             if (policy_evaluate_health(host, node, &verdict, &error) != BATON_OK) {
                 die("policy_evaluate_health", &error);
@@ -127,7 +126,6 @@ static void bench_policy(void)
                 policy_evaluate_guard(host, t, node, &verdict, &error);
             }
         }
-        policy_share_budget(host, false);
         took[i] = now_s(CLOCK_MONOTONIC) - began;
     }
     print_spread("policy_us", took, ROUNDS);

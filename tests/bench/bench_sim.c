@@ -192,7 +192,8 @@ static void bench_failure(int count)
         if (run_execute_action(run, &crash, &error) != BATON_OK) {
             die("run_execute_action", &error);
         }
-        while (more && controller_group(run_first_controller(run))->node[1].state != FSM_ACTIVE) {
+        while (more &&
+               controller_group(run_first_controller(run))->node[1].fsm.state != FSM_ACTIVE) {
             if (run_next_event(run, SERVES_MS, &more, &error) != BATON_OK) {
                 die("run_next_event", &error);
             }

@@ -5,7 +5,7 @@ local service = require("resource").new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     status_every = 60,
     probes = { port = probe.tcp { port = tonumber(param.port), every = 0.5, timeout = 0.4, fall = 1, rise = 1 } },

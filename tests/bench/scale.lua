@@ -11,7 +11,7 @@ for kind in param.kinds:gmatch "%S+" do
 end
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     status_every = 60,
     probes = probes,

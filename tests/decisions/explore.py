@@ -3,6 +3,7 @@ number of events in each run. Prints each counterexample as a fault sequence."""
 import sys
 import time
 from model import World, NOBODY, BUDGET
+from table import LEASE_ROWS
 
 BOUND = 25   # maximum ticks without service after the last fault, if some server could serve
 CALM, RESTLESS = 64, 3   # the service may be interrupted at most RESTLESS times in CALM ticks without events
@@ -116,6 +117,9 @@ RUNS = [  # name, servers, fence, failback, what may happen, how often, cold sta
     ("2 servers, repairs, fence", 2, True, False, "hang ill slow crash late".split(), 3, False),
     ("2 servers, started by hand", 2, False, False, "hand crash refuse cut keep restart".split(), 3, False),
     ("2 servers, started by hand, fence", 2, True, False, "hand crash refuse cut keep restart".split(), 3, False),
+    ("2 servers, slow starts, upkeep", 2, False, False, "slow shows die upkeep".split(), 3, False),
+    ("2 servers, fence drill", 2, True, False, "drill crash nofence".split(), 3, False),
+    ("2 servers, approval", 2, True, False, "ask crash refuse ill".split(), 3, False),
     ("3 servers", 3, False, False, FAULTS, 2, False),
     ("3 servers, fence, failback", 3, True, True, FAULTS + ["nofence", "ill"], 2, False),
     ("3 servers, pause, fence", 3, True, False, "crash cut pause ill".split(), 4, False),
@@ -127,7 +131,7 @@ RUNS = [  # name, servers, fence, failback, what may happen, how often, cold sta
 
 
 def run(runs, report=True, more=0, **bugs):
-    """Returns the number of counterexamples; with report=False the name of the first run that has one."""
+    """Returns the number of counterexamples and unreached rows; with report=False the name of the first run that has one."""
     bad, used = 0, set()
     for name, n, fence, failback, kinds, budget, cold in runs:
         w = World(n, fence, failback, **bugs)
@@ -143,8 +147,9 @@ def run(runs, report=True, more=0, **bugs):
         elif failures:
             return "%s, %s" % (failures[0][0].split(":")[0], name)
     if report:
-        print("rows that were never needed:", sorted(r[0] for r in w.rows if r[0] not in used) or "none")
-        return bad
+        unreached = sorted({r[0] for r in w.rows} - used - LEASE_ROWS)
+        print("rows that were never reached:", unreached or "none")
+        return bad + len(unreached)
     return None
 
 

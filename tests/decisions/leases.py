@@ -3,12 +3,12 @@
 Each peer checks only its own server and the store, and acts only on its own server. It relies on the lease for the
 others: a peer that can't renew its lease stops before the lease expires. `hidden`, `more` and `fence` never occur."""
 import sys
-from table import BIT, ROWS, matches
+from table import BIT, LEASE_ROWS, ROWS, matches
 from model import EVER, NOBODY, BACKOFFS
 from explore import distances, path, BOUND
 
 OFF, CUT, REFUSE, RUN, LEASE, FAILS, REST, PER = range(8)
-KEY, TTL, FREE, WANTED, PAUSED, BUDGET = range(6)
+KEY, TTL, FREE, WANTED, PAUSED, GIVEN, BUDGET = range(7)
 STORE_TTL, OWN_TTL = 4, 3     # the local deadline comes first; the difference covers the stop and a margin
 
 
@@ -19,7 +19,7 @@ class Leases:
 
     def start(self, budget, first=False):
         """`first`: server2 runs already, and nobody ever had a lease."""
-        s = [0] * (self.n * PER) + [NOBODY if first else 0, 0 if first else STORE_TTL, 0, NOBODY, 0, budget]
+        s = [0] * (self.n * PER) + [NOBODY if first else 0, 0 if first else STORE_TTL, 0, NOBODY, 0, 0, budget]
         s[RUN + PER * first], s[LEASE] = 2, 0 if first else self.own
         return tuple(s)
 
@@ -50,6 +50,8 @@ class Leases:
         reported = state == "clear" and not mine and any(   # each peer publishes its status in the store
             s[i * PER + RUN] and not s[i * PER + CUT] for i in range(self.n))
         f = BIT[state] | BIT["other"] * (other or reported) | BIT["ready"] * (best != NOBODY) | BIT["away"] * (mine and best not in (NOBODY, me))
+        f |= BIT["lease-free"] * (mine and reach and key == NOBODY)
+        f |= BIT["lease-unused"] * bool(reach and key == me and s[g + GIVEN] and not s[o + RUN])
         if s[g + PAUSED] and not other:     # a pause does not lengthen a lease
             f |= BIT["paused"]
         return f, best
@@ -58,16 +60,18 @@ class Leases:
         g, o = self.g, me * PER
         reach = not s[o + CUT]
         if reach and s[g + KEY] == me:
-            s[g + TTL], s[o + LEASE] = STORE_TTL, self.own
-        elif s[o + LEASE]:
-            s[o + LEASE] = 0 if reach else s[o + LEASE] - 1
+            s[g + TTL], s[o + LEASE] = STORE_TTL, 0 if s[g + GIVEN] else self.own
+        elif s[o + LEASE]:                   # FREE below 0: the others have promised not to take over
+            s[o + LEASE] = 0 if reach and s[g + FREE] >= 0 else s[o + LEASE] - 1
         f, best = self.facts(s, me, reach)
         row = matches(self.rows, f)[0]
         self.used.add(row[0])
         do = row[3]
         if do == "adopt" and not s[o + RUN]:
             return None                      # the peer on that server adopts it
-        if do == "stop":                     # a peer only ever stops its own server
+        if do == "release":
+            s[g + KEY], s[g + GIVEN] = NOBODY, 0
+        elif do == "stop":                   # a peer only ever stops its own server
             s[o + RUN] = 0
         elif do == "adopt" or do == "start" and best != me or do == "start" and not s[o + LEASE]:
             if reach:                        # one transaction, which fails if another peer was first
@@ -92,7 +96,7 @@ class Leases:
         if s[g + KEY] != NOBODY:
             s[g + TTL] -= 1
             if s[g + TTL] == 0:
-                s[g + KEY] = NOBODY
+                s[g + KEY], s[g + GIVEN] = NOBODY, 0
         s[g + FREE] = min(s[g + FREE] + 1, self.n) if s[g + KEY] == NOBODY else 0
         for i in range(self.n):
             if not s[i * PER + OFF]:
@@ -118,6 +122,9 @@ class Leases:
             out.append((w + "'s service dies", put((o + RUN, 1)), lambda s, o=o: s[o + RUN] == 2))
             out.append((w + "can't start it any more", put((o + REFUSE, EVER)), lambda s, o=o: not s[o + REFUSE]))
             out.append(("the operator moves it to " + w, put((g + WANTED, i)), lambda s, i=i: s[g + KEY] not in (i, NOBODY)))
+            owns = lambda s, i=i, o=o: s[g + KEY] == i and s[o + LEASE]
+            out.append((w + "loses its key, and the others agree to wait", put((g + KEY, NOBODY), (g + FREE, -STORE_TTL)), owns))
+            out.append((w + "has stopped, and its request to pass the key is lost", put((g + GIVEN, 1), (o + LEASE, 0), (o + RUN, 0)), owns))
         out.append(("the store is away for 6 ticks", put(*[(i * PER + CUT, 6) for i in range(self.n)]), lambda s: True))
         out.append(("the operator pauses", put((g + PAUSED, 1)), lambda s: not s[g + PAUSED]))
         out.append(("the operator resumes", put((g + PAUSED, 0)), lambda s: s[g + PAUSED]))
@@ -160,6 +167,6 @@ if __name__ == "__main__":
             n, budget, ", first start" if first else "", count, what or "holds", " ".join(map(str, sorted(w.used)))))
         for t, e in enumerate(steps):
             print("    %3d  %s" % (t, e[0] if e else ""))
-        bad += what is not None
+        bad += what is not None or not LEASE_ROWS <= w.used
     print("broken on purpose, the local deadline is not before the store's → %s" % explore(Leases(2, own_ttl=STORE_TTL + 1), 2)[1])
     sys.exit(bad)

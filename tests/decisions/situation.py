@@ -4,7 +4,7 @@ import os
 
 C = ctypes.CDLL(os.environ["SITUATION"])
 SERVERS_MAX = 16
-NAMES = ["", "owner", "next", "other", "hidden", "in the way", "that node"]   # in the order of enum decision_server
+NAMES = ["", "owner", "next", "other", "hidden", "in the way", "to stop", "unproven", "to repair", "this node"]   # in the order of enum decision_server
 
 
 def fields(words, kind):
@@ -13,7 +13,8 @@ def fields(words, kind):
 
 class Server(ctypes.Structure):
     _fields_ = (fields("seen serves in_grace unhealthy out silent backs_off maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
-                fields("stopped stop_backs_off newcomer starting upkeep lease_free lease_unused drilled", ctypes.c_bool))
+                fields("stopped stop_backs_off newcomer starting upkeep lease_free lease_unused drilled forbidden", ctypes.c_bool) +
+                fields("rank", ctypes.c_int))
 
 
 class Situation(ctypes.Structure):

@@ -5,19 +5,21 @@ local minihost = require "minihost"
 local equal, contains, refuses, test = minihost.equal, minihost.contains, minihost.refuses, minihost.test
 local observed = minihost.observed
 
-local function make_http_fence(answer, spec)
+local function make_http_fence(answer, settings)
     local host = minihost.new { answer = answer }
-    return host, host.require "fence".http(spec), host.node("server01", { owns_group = true })
+    local node = host.node("server01", { owns_group = true })
+    local element = { attributes = { kind = "http", secret = "cloud" }, settings = settings }
+    return host, host.require "fence_http".from_xml(element)[1], node
 end
 
-test("http: with `off`, the node counts as fenced when that URL confirms it", function()
+test("http: with status-url, the node counts as fenced when that URL confirms it", function()
     local stopped = false
     local host, level, node = make_http_fence(function(request)
         stopped = stopped or request.method == "POST"
-        return request.method == "GET" and { code = stopped and 0 or 404 } or {}
+        return not request.method and { code = stopped and 0 or 404 } or {}
     end, {
-        url = function(of) return "https://cloud/servers/" .. of.name .. "/stop" end, secret = "cloud",
-        off = { url = function(of) return "https://cloud/servers/" .. of.name end, match = '"status":"stopped"' },
+        ["server01/url"] = "https://cloud/servers/server01/stop",
+        ["server01/status-url"] = "https://cloud/servers/server01", ["status-match"] = '"status":"stopped"',
     })
     equal((level.status(node)), false)
     equal((level.run(node)), true)
@@ -45,7 +47,9 @@ end
 -- Returns the fence that a <fence> element configures for these resources, in the state of a first start.
 local function make_fence(host, attributes, resources, settings)
     local record = { share_boots = {}, set_boot_id = function() end }
-    resources.settings, resources.seen = { every = 2 }, setmetatable({}, { __index = function() return {} end })
+    local function unknown() end
+    resources.settings = { every = 2 }
+    resources.get_boot, resources.get_state, resources.get_start_expiry = unknown, unknown, unknown
     resources.get_start_record, resources.list_started = function() return record end, function(list) return list end
     return host.require("fence_" .. attributes.kind).from_xml(
         { tag = "fence", attributes = attributes, settings = settings or {}, where = "baton.xml:9" }, resources)
@@ -149,7 +153,7 @@ test("nlb: the other nodes try the stop, one after another", function()
     local node = host.node("server01", { owns_group = true })
     host.node "server02"
     host.node "server03"
-    equal({ host.require "fence".nlb { interface = "WAN" }.run(node) }, { true, "exit 0" })
+    equal({ host.require "nlb_fence".make { interface = "WAN" }.run(node) }, { true, "exit 0" })
     local script = host.requests[2].command[3]
     equal(host.requests[2].node.name, "server03")
     contains(script, "$interface = 'WAN'; $short = 'server01'")
@@ -163,9 +167,9 @@ test("nlb: the fence fails unless the service is seen stopped", function()
     host.node "server02"
     local runs = true
     local mail = stub_resource(host, function() return runs end)
-    local level = host.require "fence".nlb { interface = "WAN" }
+    local level = host.require "nlb_fence".make { interface = "WAN" }
     host.require "fence_levels".require_writers_stopped(level,
-        { mail, seen = { [node] = { { state = "stopped" } } }, list_started = function(list) return list end })
+        { mail, get_state = function() return "stopped" end, list_started = function(list) return list end })
     equal({ level.run(node) }, { false,
         "MailService is running: after this fence the service would keep running, cut off from its clients" })
     runs = nil
@@ -181,7 +185,7 @@ test("nlb: the node counts as fenced when another node reports it stopped", func
     local state = {}
     local host = minihost.new { answer = function(request) return state[request.node.name] end }
     local node = host.node("server01", { owns_group = true })
-    local level = host.require "fence".nlb { interface = "WAN" }
+    local level = host.require "nlb_fence".make { interface = "WAN" }
     equal({ level.status(node) }, { nil, "no other node can send the fencing request" })
     host.node "server02"
     host.node "server03"

@@ -1,4 +1,4 @@
--- Tests guards, damping, isolation and health: the results, their reasons and their wake-up times.
+-- Tests guards, isolation and health: the results, their reasons and their wake-up times.
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
@@ -117,59 +117,6 @@ test("within_hours: inside, outside, past midnight, by day, with an offset", fun
     refuses(function() guards.within_hours { from = "1:00", to = "2:00", days = { "someday" } } end, "no day someday")
 end)
 
-test("not_flapping: counts only recent moves, and reports when the oldest expires", function()
-    local host = minihost.new { group = { moves = { 4000, 900, 10 } } }
-    local guards = host.require "guards"
-    equal((guards.not_flapping { moves = 3, within = 3600 }(nil, host.group)), true)
-    equal({ guards.not_flapping { moves = 2, within = 3600 }(nil, host.group) },
-        { false, "flapping: 2 moves within 3600 s, 2 are allowed", 2700 })
-end)
-
-test("grace: no second move too soon", function()
-    local host = minihost.new { group = { moves = { 400, 20 } } }
-    local guards = host.require "guards"
-    equal({ guards.grace(60)(nil, host.group) },
-        { false, "the last move was 20 s ago, and the grace time is 60 s", 40 })
-    equal((guards.grace(20)(nil, host.group)), true)
-    host.group.moves = {}
-    equal((guards.grace(60)(nil, host.group)), true)
-end)
-
-test("not_flapping and grace: ages and times have fractions", function()
-    local host = minihost.new { group = { moves = { 20.417, 0.25 } } }
-    local guards = host.require "guards"
-    equal({ guards.grace(60)(nil, host.group) },
-        { false, "the last move was 0.2 s ago, and the grace time is 60 s", 59.75 })
-    equal({ guards.grace(0.5)(nil, host.group) },
-        { false, "the last move was 0.2 s ago, and the grace time is 0.5 s", 0.25 })
-    equal({ guards.not_flapping { moves = 3, within = 7.5 }(nil, host.group) }, { true, "1 of 3 moves within 7.5 s" })
-    equal({ guards.not_flapping { moves = 1, within = 7.5 }(nil, host.group) },
-        { false, "flapping: 1 moves within 7.5 s, 1 are allowed", 7.25 })
-    refuses(function() guards.not_flapping { moves = 2.5, within = 60 } end, "moves must be a whole number")
-end)
-
-test("damped: the penalty decays, and clears at the reported time", function()
-    local host = minihost.new { group = { moves = { 0, 0, 0 } } }
-    local guard = host.require "damping".damped { limit = 2, half_life = 900 }
-    local holds, why, again = guard(nil, host.group)
-    equal(holds, false)
-    equal(why, "damped: penalty 3.00 of 2.00")
-    local function set_move_age(s) host.group.moves = { s, s, s } end
-    set_move_age(again - 1)
-    equal((guard(nil, host.group)), false)
-    set_move_age(again)
-    equal((guard(nil, host.group)), true)
-end)
-
-test("hysteresis: between the thresholds the last verdict stays", function()
-    local host = minihost.new {}
-    local steady = host.require "damping".hysteresis { probe = "clock", better = 1, worse = 2 }
-    local function at(value, healthy)
-        return (steady(host.node("n", { healthy = healthy, clock = observed("ok", { value = value }) })))
-    end
-    equal({ at(-2.5, true), at(1.5, true), at(1.5, false), at(-0.5, false) }, { false, true, false, true })
-end)
-
 test("isolation: any answer counts, a refusal too; silence of all does not", function()
     local silent = { ["10.9.0.254"] = true, ["192.0.2.7"] = true }
     local host = minihost.new {
@@ -201,7 +148,7 @@ test("not_isolated: a heartbeat that fails counts once the gateway has answered 
     local host, active_node, target = make_pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
         alive = observed("failed", { since_for = 0.1, seen_for = 0.05, latency = 0.05 }) },
         { uplink = observed "resting" })
-    local guard = host.require "guards".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
+    local guard = host.require "isolation".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
     equal({ guard(target, host.group) },
         { false, "server01 does not answer, but the controller may be cut off: waiting for uplink" })
     active_node.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
@@ -212,7 +159,7 @@ test("not_isolated: false while the uplink probe fails", function()
     local host, active_node, target = make_pair({ uplink = observed("failed",
         { detail = "no answer from gateway 10.9.0.254" }) },
         { uplink = observed "resting" })
-    local guard = host.require "guards".not_isolated "uplink"
+    local guard = host.require "isolation".not_isolated "uplink"
     equal({ guard(target, host.group) },
         { false, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254" })
     active_node.uplink = observed "unknown"
@@ -222,7 +169,7 @@ end)
 test("not_isolated: probe results from the time of isolation do not count", function()
     local host, active_node, target = make_pair({ uplink = observed("ok", { since_for = 2 }),
         smtp = observed("failed", { seen_for = 1.5, latency = 1 }) }, { uplink = observed "resting" })
-    local guard = host.require "guards".not_isolated "uplink"
+    local guard = host.require "isolation".not_isolated "uplink"
     equal({ guard(target, host.group) },
         { false, "the controller may have been cut off until 2 s ago: waiting for a new smtp probe" })
     active_node.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
@@ -237,7 +184,7 @@ end)
 test("move_would_help: a failed shared probe waits for a new result from the target", function()
     local host, active_node, target = make_pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
-    local guard = host.require "guards".move_would_help { shared = { "share" }, own = { "smtp" } }
+    local guard = host.require "move_checks".would_help { shared = { "share" }, own = { "smtp" } }
     equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a new probe from server02" })
     target.share = observed("ok", { seen_for = 1, last = "failed" })
     equal((guard(target, host.group)), false)
@@ -251,7 +198,7 @@ end)
 
 test("move_would_help: false if the probe has just failed on the target too, unless the target is healthy", function()
     local host, _, target = make_pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
-    local guard = host.require "guards".move_would_help { shared = {}, own = { "smtp" } }
+    local guard = host.require "move_checks".would_help { shared = {}, own = { "smtp" } }
     equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: a move would not help" })
     target.smtp = observed "failed" -- as on a cold standby
     equal((guard(target, host.group)), true)

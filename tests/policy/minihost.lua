@@ -9,7 +9,7 @@ minihost.root = root
 
 --- Returns the path of a module's file, relative to the root of the tree.
 function minihost.find(name)
-    local path = ("policy;resources;fences;runtime;checks;util;os;smartermail;migrate"):gsub("%l+", "@/%0/?.lua")
+    local path = ("policy;resources;fences;loader;runtime;checks;util;os;smartermail;migrate"):gsub("%l+", "@/%0/?.lua")
     return assert(package.searchpath(name, (path:gsub("@", { ["@"] = root .. "/lua" })))):sub(#root + 2)
 end
 
@@ -102,7 +102,11 @@ function minihost.new(options)
             end
         end,
         param = options.param or {},
-        policy = function(spec) return spec end,
+        local_time = function() return { utc_offset = 0 } end,
+        parse_json = function(text, null)
+            local value, _, why = require("dkjson").decode(text)
+            return text == "null" and null or value, why and "invalid JSON: " .. why
+        end,
         action = function(spec) return spec end,
         check = function(spec) return spec end,
         step = function(spec) return spec end,
@@ -142,7 +146,8 @@ function minihost.new(options)
         to_base64 = minihost.to_base64,
         now = function() return host.time end,
         wall = function() return host.wall end,
-        group = { name = "mail", nodes = {}, ping_hosts = {}, resources = {}, requires = {}, fences = {}, moves = {} },
+        group = { name = "mail", nodes = {}, ping_hosts = {}, resources = {}, requires = {}, fences = {}, moves = {},
+            epoch = 0 },
     }
     for key, value in pairs(options.group or {}) do
         env.group[key] = value
@@ -154,6 +159,7 @@ function minihost.new(options)
     env.group.floating = env.group.floating and env.group.addresses[1].cidr
     for _, kind in ipairs {
         "tcp", "ssh", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom",
+        "login", "disk", "gateway", "uplink", "heartbeat", "announce", "clients", "neighbour",
     } do
         env.probe[kind] = make_constructor(kind)
     end
@@ -172,7 +178,28 @@ function minihost.new(options)
     end
 
     host.group = env.group
-    host.load = run
+
+    -- Loads and completes a policy. Returns its table and its ResourceList.
+    function host.load(file)
+        local loader, list = env.require "policy_loader", nil
+        local core = {
+            site = { policy_file = file, attributes = {} },
+            load = function(name, globals)
+                local text = slurp(root .. "/" .. (name or file))
+                return load(text, "@" .. (name or file), "t", globals), text
+            end,
+            make = function(_, _, fields) return env.require "tables".merge({}, fields) end,
+            refuse = function(_, text) error(text, 0) end,
+            keep_caller = function(f) return f end,
+            raise_here = error, where = tostring, lacks_return = function() return false end,
+        }
+        return loader.load(core, function(spec)
+            list = env.require "assembly".complete(spec,
+                { changed = function() end, run_probe = function() end, find_module = loader.find_module,
+                    record = { report_recovery = function() end, probe_stub = function() end } })
+            return list
+        end), list
+    end
     host.require = env.require
 
     -- Returns the sorted names of the node's probes: all, or those with this status.

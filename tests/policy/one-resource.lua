@@ -2,15 +2,15 @@
 -- It then ignores listeners too, because they would reveal the process.
 local resource = require "resource"
 
-local settings = require("defaults").read { hidden_state = "none" }
+require("settings").declare { hidden_state = "none" }
 
 local function parse(output)
-    return output:match "^%l+" == settings.hidden_state and { state = "stopped", detail = "hidden" } or nil
+    return output:match "^%l+" == set.hidden_state and { state = "stopped", detail = "hidden" } or nil
 end
 
 local db = resource.new {
-    kind = "unit", name = "db", port = 5432, parse = parse, shared_port = settings.hidden_state ~= "none",
+    kind = "unit", name = "db", port = 5432, parse = parse, shared_port = set.hidden_state ~= "none",
     start = { "db", "start" }, stop = { "db", "stop" }, kill = { "db", "kill" }, status = { "db", "status" },
 }
 
-return policy { resources = { db }, settings = settings }
+return policy { resources = { db } }

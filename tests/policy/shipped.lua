@@ -13,8 +13,7 @@ local function load_policy(file, options)
     local host = minihost.new(options)
     host.node "server01"
     host.node "server02"
-    local spec = host.load("policies/" .. file)
-    local list = host.require "defaults".complete(spec, { changed = function() end, run_probe = function() end })
+    local spec, list = host.load("policies/" .. file)
     local record = { old = {}, recovery_ends = {}, inherited = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
     list.get_start_record, list.has_ever_passed = function() return record end, function() return true end
@@ -59,7 +58,7 @@ test("postfix: hot standby with production settings by default", function()
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port, policy.probes.smtp.on },
         { 2, 3, 25, "all" })
     equal(policy.probes.ssh.kind, "ssh")
-    equal({ policy.fence or false, #policy.remediation, #policy.transitions }, { false, 6, 2 })
+    equal({ #policy.fence, #policy.remediation, #policy.transitions }, { 0, 6, 3 })
     equal({ policy.probes.clients.kind, policy.probes.clients.via }, { "smtp", "floating" })
 end)
 
@@ -67,7 +66,7 @@ test("postfix: tunable down to fractions of a second", function()
     local _, policy = postfix { every = 0.2, fall = 2, rise = 1, timeout = 0.5, restarts = 0, fence = "hook",
         smtp_port = 2525, failback = false }
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port }, { 0.2, 2, 2525 })
-    equal({ #policy.remediation, #policy.transitions, #policy.fence }, { 5, 1, 1 })
+    equal({ #policy.remediation, #policy.transitions, #policy.fence }, { 5, 3, 1 })
     equal(policy.remediation[3].on, "any")
 end)
 
@@ -97,7 +96,7 @@ local function evaluate_failover(param, first, second)
     end
     update_health(one)
     update_health(two)
-    return one, two, policy.transitions[1].when(two, host.group)
+    return one, two, host.require "guards".all(policy.transitions[1].when, policy.transitions[1].helps)(two, host.group)
 end
 
 local refused = observed("failed", { run = 3, detail = "connection refused" })
@@ -324,7 +323,7 @@ test("each shipped policy begins with its purpose and what to change", function(
     for _, name in ipairs { "postfix-floating-ip", "default", "smartermail-nlb", "smartermail-linux" } do
         local text = minihost.slurp(minihost.root .. "/policies/" .. name .. ".lua")
         equal(text:sub(1, 9), "--- For: ", name)
-        contains(text:match("^(.-)\nlocal"), "--- To change a setting")
+        contains(text:match("^(.-)\nlocal"), "<set")
     end
 end)
 

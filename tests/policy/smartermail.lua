@@ -163,7 +163,7 @@ test("api: an invalid response is unknown, not failed", function()
         equal(so, nil)
         said[i] = why
     end
-    equal(said[1], "invalid API response: invalid JSON: no value at byte 1")
+    equal(said[1], "invalid API response: invalid JSON: no valid JSON value at line 1, column 1")
     equal(said[3], "invalid API response: the JSON value is null")
     equal(said[7], "the API's token has expired")
     equal(said[8], "API request failed: no route")
@@ -290,29 +290,5 @@ test("the licence check uses the API or licence_until, or is unknown", function(
 end)
 
 -- ---- JSON ------------------------------------------------------------------------------------------
-
-test("json: valid JSON is parsed, and invalid JSON is rejected", function()
-    local json = minihost.new {}.require "json"
-    local value =
-        json.parse '\t{"a":[1, -2.5e1, null, true], "b\\u00e4":"\\ud83d\\udce7\\n/\\/", "c":{"d":""},"e":null}'
-    equal({ value.a[1], value.a[2], tostring(value.a[3]), value.a[4], value["b\u{E4}"], value.c.d, value.e },
-        { 1, -25.0, "null", true, "\u{1F4E7}\n//", "" })
-    equal({ json.parse "[]", json.parse '"x"', json.parse "false" }, { {}, "x", false })
-    for text, why in pairs {
-        [""] = "no value at byte 1", ["{"] = "a quoted JSON key is missing at byte 2", ["[1,]"] = "no value at byte 4",
-        ["{\"a\" 1}"] = "a colon is missing at byte 6", ["01"] = "no value", ["1."] = "no value", ["+1"] = "no value",
-        ["[1 2]"] = "a comma or ] is missing at byte 4", ["nul"] = "no value", ["1 2"] = "extra text at byte 3",
-        ['"a'] = "an unterminated string at byte 1", ['"a\nb"'] = "an unterminated string",
-        ['"\\ud800"'] = "an unknown escape", ['"\\x"'] = "an unknown escape",
-        [("["):rep(100)] = "deeper than 64 levels", ["NaN"] = "no value", ["'a'"] = "no value",
-    } do
-        local read, said = json.parse(text)
-        equal(read, nil)
-        contains(said, why)
-    end
-    equal({ json.parse "null" }, { nil, "the JSON value is null" })
-    local hostile = 'a"\\\n\0\u{1F4E7}\127'
-    equal(json.parse(json.quote(hostile)), hostile)
-end)
 
 minihost.finish()

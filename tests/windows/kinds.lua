@@ -239,4 +239,23 @@ test("status: a reboot changes the node's line, and a step of the clock does not
     equal(boot() ~= before, true)
 end)
 
+test("commands: start, stop and status are PowerShell", function()
+    local own = host.require "commands".new { name = "mail", status = "(Get-Service MailService).Status -ne 'Stopped'",
+        start = "Start-Service -Name MailService", stop = "Stop-Service -Name MailService" }
+    has_state(own, "running")
+    succeeds("stop", own)
+    equal(model "return mail.status", "Stopped")
+    succeeds("start", own)
+    model "host.services.MailService = nil"
+    has_state(own, "unknown", "MailService")
+end)
+
+test("a command line fails by an exit code, an error or $false", function()
+    for line, code in pairs { ["'it''s'"] = 0, ["1 -eq 1"] = 0, ["1 -eq 2"] = 3, ["exit 0"] = 0, ["exit 7"] = 7,
+        ["throw 'no'"] = 1, ["Write-Error no"] = 1, ["if ("] = 1, ["Get-Nothing"] = 1 } do
+        local result = node:exec { command = host.require "remote".command_line(line) }
+        equal(result.code, code, line .. ": " .. result.err)
+    end
+end)
+
 minihost.finish()

@@ -81,6 +81,13 @@ local made = {
         return function(node) return m.from_xml(element, {})[1].run(node) end
     end,
     windows_login = function(_, m) return m.check_login end,
+    windows_commands = function(_, m)
+        return function()
+            m.command_line(HOSTILE)
+            m.make_commands { start = HOSTILE, stop = HOSTILE, status = HOSTILE }
+            m.make_hook("gain", HOSTILE, { BATON_GROUP = "mail", BATON_NODE = HOSTILE })
+        end
+    end,
     windows_copies = wrap_copies,
     windows_file_edits = function(_, m) return wrap_all(m) end,
     files = function(_, m) return wrap_all(m) end,

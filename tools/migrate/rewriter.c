@@ -2,6 +2,7 @@
 #include "rewriter.h"
 
 #include "base/memory.h"
+#include "check/loader.h"
 #include "engine/policy/host.h"
 #include "migrate/rewrite/rewrite.h"
 
@@ -351,6 +352,7 @@ void rewriter_register(lua_State *L)
     static const luaL_Reg methods[] = {
         {"feed", lua_rewriter_feed}, {"finish", lua_rewriter_finish}, {NULL, NULL}};
 
+    loader_add_globals(L);
     lua_pushglobaltable(L);
     luaL_setfuncs(L, functions, 0);
     lua_pushboolean(L, 1);

@@ -184,5 +184,5 @@ groups:
         annotations:
           summary: "The policy of {{ $labels.group }} is near its memory limit"
           description: >-
-            At the limit the policy is stopped and the group is blocked. Look for a growing table in the policy,
+            At the limit the function that uses the memory fails. Look for a growing table in the policy,
             or raise the limit: memory= of the policy in baton.xml.

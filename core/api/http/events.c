@@ -125,12 +125,12 @@ static json_t *state_to_json(const struct controller *controller)
         const struct group_node *node = node_view_get(controller, i, &copy);
 
         json_array_append_new(
-            nodes,
-            json_pack(
-                "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
-                site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
-                group_answer_name(node->healthy), "status", node_view_running_name(node->running),
-                "maintenance", control_json_text(node->maintenance)));
+            nodes, json_pack(
+                       "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
+                       site->is_controller[i], "state", fsm_state_name(node->fsm.state), "healthy",
+                       group_answer_name(node->health.ok), "status",
+                       node_view_running_name(node->status.running), "maintenance",
+                       control_json_text(node->maintenance.why)));
     }
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
@@ -337,7 +337,7 @@ static void queue_probe_event(
 {
     struct world *world = streams->api->control->setup.world;
     const struct group *group = controller_group(controller);
-    const struct group_health *health = &group->node[record->node].health[record->probe];
+    const struct group_health *health = &group->node[record->node].health.probe[record->probe];
     const struct stream *stream;
     json_t *line;
     char *text;

@@ -124,7 +124,7 @@ static int find_bucket(const int64_t *bound, int n, int64_t value)
 static void count_probe_result(
     struct metrics_group *m, const struct group *group, const struct group_record *record)
 {
-    const struct group_health *health = &group->node[record->node].health[record->probe];
+    const struct group_health *health = &group->node[record->node].health.probe[record->probe];
     struct metrics_probe *probe;
 
     if (record->probe >= m->n_probes ||
@@ -182,7 +182,7 @@ static bool is_service_down(const struct controller *controller)
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (node_view_get(controller, i, &copy)->state == FSM_ACTIVE) {
+        if (node_view_get(controller, i, &copy)->fsm.state == FSM_ACTIVE) {
             return node_view_is_serving(controller) == GROUP_NO;
         }
     }

@@ -86,7 +86,7 @@ static void write_group_active(struct cursor *cursor)
     for (i = 0; i < cursor->group->n_nodes; i++) {
         struct group_node copy;
 
-        count += node_view_get(cursor->controller, i, &copy)->state == FSM_ACTIVE;
+        count += node_view_get(cursor->controller, i, &copy)->fsm.state == FSM_ACTIVE;
     }
     write_sample(cursor, count > 0 && node_view_is_serving(cursor->controller) != GROUP_NO);
 }
@@ -307,7 +307,7 @@ static void write_node_state(struct cursor *cursor)
 
     for (i = 0; i < FSM_STATES; i++) {
         write_labelled_sample(
-            cursor, "state", fsm_state_name((enum fsm_state)i), (int)cursor->shown->state == i);
+            cursor, "state", fsm_state_name((enum fsm_state)i), (int)cursor->shown->fsm.state == i);
     }
 }
 
@@ -322,7 +322,8 @@ static void write_node_healthy(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
-            cursor, "healthy", group_answer_name(answers[i]), cursor->shown->healthy == answers[i]);
+            cursor, "healthy", group_answer_name(answers[i]),
+            cursor->shown->health.ok == answers[i]);
     }
 }
 
@@ -331,21 +332,21 @@ static void write_node_status(struct cursor *cursor)
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         write_labelled_sample(
             cursor, "status", node_view_running_name(answers[i]),
-            cursor->shown->running == answers[i]);
+            cursor->shown->status.running == answers[i]);
     }
 }
 
 static void write_node_maintenance(struct cursor *cursor)
 {
-    write_sample(cursor, cursor->group->node[cursor->node].maintenance[0] != '\0');
+    write_sample(cursor, cursor->group->node[cursor->node].maintenance.why[0] != '\0');
 }
 
 static void write_maintenance_end(struct cursor *cursor)
 {
     const struct group_node *node = &cursor->group->node[cursor->node];
 
-    if (node->maintenance[0] != '\0' && node->maintenance_wall.until_ms != 0) {
-        write_seconds(cursor, node->maintenance_wall.until_ms);
+    if (node->maintenance.why[0] != '\0' && node->maintenance.wall.until_ms != 0) {
+        write_seconds(cursor, node->maintenance.wall.until_ms);
     }
 }
 
@@ -371,7 +372,7 @@ static void write_resource_state(struct cursor *cursor)
         for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_PENDING; each++) {
             write_labelled_sample(
                 cursor, "state", group_resource_state_name((enum group_resource_state)each),
-                (int)cursor->shown->resource[i].shown == each);
+                (int)cursor->shown->status.resource[i].shown == each);
         }
         cursor->labels.len = len;
     }
@@ -382,9 +383,9 @@ static void write_resource_seconds(struct cursor *cursor)
     size_t len = cursor->labels.len;
 
     for (int i = 0; i < cursor->group->rules.n_resources; i++) {
-        if (cursor->shown->resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
+        if (cursor->shown->status.resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
             add_resource_labels(cursor, i);
-            write_seconds(cursor, cursor->now_ms - cursor->shown->resource[i].since_ms);
+            write_seconds(cursor, cursor->now_ms - cursor->shown->status.resource[i].since_ms);
             cursor->labels.len = len;
         }
     }
@@ -429,7 +430,7 @@ static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOW
 
 static void write_probe_status(struct cursor *cursor)
 {
-    const struct group_health *health = &cursor->shown->health[cursor->probe];
+    const struct group_health *health = &cursor->shown->health.probe[cursor->probe];
     size_t i;
 
     for (i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
@@ -572,7 +573,7 @@ static const struct metric {
     {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory,
      "Memory that the policy currently uses."},
     {"baton_lua_memory_max_bytes", GROUP, "gauge", write_lua_memory_max,
-     "Memory limit of the policy. A policy that exceeds it is stopped, and its group is blocked."},
+     "Memory limit of the policy. Beyond it, a function that holds much memory fails."},
 };
 
 static void write_node_samples(const struct metric *metric, struct cursor *cursor)

@@ -96,10 +96,6 @@ export function get_blocked_advice(group) {
         },
         ask: { todo: `A failover waits for your approval. Shall ${node} take over?` },
         "split-brain": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
-        policy: {
-            todo: "Correct the policy, reload it, then resume.",
-            risk: "Without a correction the policy fails again, and the group is blocked again.",
-        },
         epoch: {
             todo: "Another batond has moved this service. Stop the wrong one, then resume on the right one.",
             risk: "This batond assumes that it is the right one. If another one still runs, they move the service against each other.",

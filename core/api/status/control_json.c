@@ -112,13 +112,13 @@ static json_t *probe_to_json(
 
 static void add_maintenance_keys(json_t *object, const struct group_node *node, int64_t wall_ms)
 {
-    int64_t since_ms = node->maintenance_wall.since_ms, until_ms = node->maintenance_wall.until_ms;
+    int64_t since_ms = node->maintenance.wall.since_ms, until_ms = node->maintenance.wall.until_ms;
 
-    if (node->maintenance[0] == '\0') {
+    if (node->maintenance.why[0] == '\0') {
         set_member(object, "maintenance", json_null());
         return;
     }
-    set_string(object, "maintenance", node->maintenance);
+    set_string(object, "maintenance", node->maintenance.why);
     set_member(object, "maintenance_since", control_json_time(since_ms));
     set_integer(object, "maintenance_for_ms", wall_ms > since_ms ? wall_ms - since_ms : 0);
     set_member(object, "maintenance_until", control_json_optional_time(until_ms));
@@ -136,7 +136,7 @@ static json_t *resources_to_json(
     json_t *array = json_array();
 
     for (int i = 0; i < rules->n_resources; i++) {
-        const struct group_resource *resource = &node->resource[i];
+        const struct group_resource *resource = &node->status.resource[i];
         bool known = resource->status.state != GROUP_RESOURCE_UNKNOWN;
         json_t *object = json_object();
 
@@ -205,31 +205,32 @@ static json_t *node_to_json(
     set_string(object, "name", node->name);
     set_string(object, "address", site->node[index].address);
     set_integer(object, "priority", node->priority);
-    set_string(object, "state", fsm_state_name(node->state));
+    set_string(object, "state", fsm_state_name(node->fsm.state));
     set_member(
         object, "since",
-        control_json_time(moment->wall_ms - compute_age_ms(moment, node->state_since_ms)));
-    set_integer(object, "for_ms", compute_age_ms(moment, node->state_since_ms));
-    set_string(object, "state_why", node->state_why);
+        control_json_time(moment->wall_ms - compute_age_ms(moment, node->fsm.since_ms)));
+    set_integer(object, "for_ms", compute_age_ms(moment, node->fsm.since_ms));
+    set_string(object, "state_why", node->fsm.why);
     set_boolean(object, "owns_group", group->owner == index);
     set_boolean(object, "is_controller", site->is_controller[index]);
-    set_string(object, "healthy", group_answer_name(node->healthy));
-    set_integer(object, "health_for_ms", compute_age_ms(moment, node->health_since_ms));
-    set_string(object, "health_why", node->health_why);
+    set_string(object, "healthy", group_answer_name(node->health.ok));
+    set_integer(object, "health_for_ms", compute_age_ms(moment, node->health.since_ms));
+    set_string(object, "health_why", node->health.why);
     add_maintenance_keys(object, node, moment->wall_ms);
-    set_string(object, "status", node_view_running_name(node->running));
-    set_string(object, "status_why", node->status_why);
-    if (node->running_seen_ms != 0) {
-        set_integer(object, "status_age_ms", compute_age_ms(moment, node->running_seen_ms));
-        set_integer(object, "status_for_ms", compute_age_ms(moment, node->status_since_ms));
+    set_string(object, "status", node_view_running_name(node->status.running));
+    set_string(object, "status_why", node->status.why);
+    if (node->status.seen_ms != 0) {
+        set_integer(object, "status_age_ms", compute_age_ms(moment, node->status.seen_ms));
+        set_integer(object, "status_for_ms", compute_age_ms(moment, node->status.since_ms));
     }
     set_member(object, "resources", resources_to_json(moment, controller, index, node));
     set_member(
         object, "start_failure",
         start_failure_to_json(moment, controller_last_failed_start(controller, index)));
     set_member(
-        object, "stop_error", node->stop_fails > 0 ? text_to_json(node->stop_error) : json_null());
-    set_member(object, "listener", control_json_text(node->listener));
+        object, "stop_error",
+        node->failures.stops > 0 ? text_to_json(node->failures.stop_error) : json_null());
+    set_member(object, "listener", control_json_text(node->status.listener));
     set_boolean(object, "answers", group_is_node_reachable(group, index));
     set_boolean(object, "clear", group_node_is_clear(node));
     if (group->peers != NULL) {
@@ -243,7 +244,7 @@ static json_t *node_to_json(
     for (i = 0; i < group->rules.n_probes; i++) {
         json_array_append_new(
             probes, probe_to_json(
-                        moment, &group->rules.probe[i], &node->health[i],
+                        moment, &group->rules.probe[i], &node->health.probe[i],
                         group->peers == NULL || group->peers->self == index));
     }
     set_member(object, "probes", probes);
@@ -356,12 +357,22 @@ static json_t *failovers_to_json(const struct moment *moment, const struct group
     return moves;
 }
 
-static json_t *lua_usage_to_json(const struct policy *policy)
+static json_t *policy_to_json(const struct controller *controller)
 {
+    const struct policy *policy = controller_policy(controller);
+    const char *error = policy_current_error(policy);
+    char text[2 * GROUP_TEXT_MAX];
     struct policy_usage usage = policy_get_usage(policy);
     json_t *object = json_object();
 
     set_string(object, "file", policy_file(policy));
+    if (error != NULL) {
+        snprintf(text, sizeof text, "%.*s", (int)strcspn(error, "\n"), error);
+        set_string(object, "error", text);
+    }
+    if (controller_explain_refusal(controller, text, sizeof text)) {
+        set_string(object, "refusal", text);
+    }
     set_integer(object, "memory", (int64_t)usage.memory);
     set_integer(object, "memory_max", (int64_t)usage.memory_max);
     set_integer(object, "entries", usage.entries);
@@ -386,7 +397,7 @@ static const char *describe_etcd_outage(const struct controller *controller)
                : NULL;
 }
 
-#define WHY_MAX (GROUP_NODES_MAX * POLICY_TRANSITIONS_MAX)
+#define WHY_MAX (GROUP_NODES_MAX * GROUP_TRANSITIONS_MAX)
 
 static json_t *reasons_to_json(const struct controller *controller)
 {
@@ -424,7 +435,8 @@ static json_t *decision_to_json(const struct controller *controller)
     const struct decision_row *row = group_current_decision(group);
     const char *instead = describe_etcd_outage(controller);
     bool impaired = row->operation == DECISION_WAIT && (row->needs & DECISION_SERVES) != 0 &&
-                    group->owner != GROUP_NOBODY && group->node[group->owner].state == FSM_DEGRADED;
+                    group->owner != GROUP_NOBODY &&
+                    group->node[group->owner].fsm.state == FSM_DEGRADED;
     json_t *object = json_object();
 
     set_integer(object, "row", row->id);
@@ -491,7 +503,7 @@ json_t *control_json_status(const struct controller *controller, struct world *w
         group->move.kind != GROUP_MOVE_NONE ? move_to_json(&moment, group, &group->move)
                                             : json_null());
     set_member(object, "waiting", awaited_step_to_json(&moment, controller));
-    set_member(object, "policy", lua_usage_to_json(controller_policy(controller)));
+    set_member(object, "policy", policy_to_json(controller));
     set_member(
         object, "readiness",
         controller_readiness(controller) != NULL

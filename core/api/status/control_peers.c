@@ -122,7 +122,7 @@ static bool has_move_ended(const struct control_wait *wait, bool *completed)
     const struct group *group = controller_group(wait->controller);
     int owner = group->owner;
 
-    if (owner < 0 || group->epoch <= wait->epoch || group->node[owner].state != FSM_ACTIVE) {
+    if (owner < 0 || group->epoch <= wait->epoch || group->node[owner].fsm.state != FSM_ACTIVE) {
         return false;
     }
     *completed = wait->wanted >= 0 ? owner == wait->wanted : owner != wait->from;

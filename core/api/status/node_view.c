@@ -21,14 +21,14 @@ static const struct group_node *add_report_time(
     int64_t reported_ms = group->peers != NULL ? group->peers->reported_wall_ms[node] : 0;
     char date[DATE_SIZE];
 
-    if (reported_ms <= 0 || group->node[node].healthy == GROUP_YES ||
+    if (reported_ms <= 0 || group->node[node].health.ok == GROUP_YES ||
         reported_ms > group->wall_ms - REPORT_OLD_MS) {
         return &group->node[node];
     }
     *copy = group->node[node];
     snprintf(
-        copy->health_why, sizeof copy->health_why, "%.200s (as of %s)",
-        group->node[node].health_why, date_format(reported_ms, false, date));
+        copy->health.why, sizeof copy->health.why, "%.200s (as of %s)",
+        group->node[node].health.why, date_format(reported_ms, false, date));
     return copy;
 }
 
@@ -44,18 +44,17 @@ const struct group_node *node_view_get(
         return add_report_time(controller_group(controller), node, copy);
     }
     *copy = (struct group_node){
-        .priority = last->priority, .health = unknown, .resource = unknown_resources};
-    copy->state = FSM_UNKNOWN;
-    copy->healthy = copy->running = GROUP_UNSURE;
-    copy->state_since_ms = copy->health_since_ms = peer_view.current_ms;
-    copy->maintenance_wall = last->maintenance_wall;
+        .priority = last->priority, .health.probe = unknown, .status.resource = unknown_resources};
+    copy->fsm.state = FSM_UNKNOWN;
+    copy->health.ok = copy->status.running = GROUP_UNSURE;
+    copy->fsm.since_ms = copy->health.since_ms = peer_view.current_ms;
+    copy->maintenance.wall = last->maintenance.wall;
     snprintf(copy->name, sizeof copy->name, "%s", last->name);
-    snprintf(copy->maintenance, sizeof copy->maintenance, "%s", last->maintenance);
+    snprintf(copy->maintenance.why, sizeof copy->maintenance.why, "%s", last->maintenance.why);
     snprintf(
-        copy->state_why, sizeof copy->state_why,
-        "no updates through etcd; the node was %s %lld s ago", fsm_state_name(last->state),
-        (long long)(peer_view.stale_ms / 1000));
-    snprintf(copy->health_why, sizeof copy->health_why, "%s", copy->state_why);
+        copy->fsm.why, sizeof copy->fsm.why, "no updates through etcd; the node was %s %lld s ago",
+        fsm_state_name(last->fsm.state), (long long)(peer_view.stale_ms / 1000));
+    snprintf(copy->health.why, sizeof copy->health.why, "%s", copy->fsm.why);
     return copy;
 }
 
@@ -70,7 +69,7 @@ bool node_view_is_alive(const struct controller *controller, int node)
     struct controller_peer_visibility peer_view;
 
     return peers == NULL || peers->self == node ||
-           (controller_group(controller)->node[node].alive &&
+           (controller_group(controller)->node[node].member.alive &&
             !is_stale(controller, node, &peer_view));
 }
 
@@ -112,8 +111,8 @@ static int find_busy_resource(const struct controller *controller, int node)
     const struct group_node *shown = node_view_get(controller, node, &copy);
 
     for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
-        if (shown->resource[i].shown == GROUP_RESOURCE_STARTING ||
-            shown->resource[i].shown == GROUP_RESOURCE_STOPPING) {
+        if (shown->status.resource[i].shown == GROUP_RESOURCE_STARTING ||
+            shown->status.resource[i].shown == GROUP_RESOURCE_STOPPING) {
             return i;
         }
     }
@@ -149,7 +148,7 @@ bool node_view_find_wait(const struct controller *controller, struct node_view_w
         int i = find_busy_resource(controller, node);
 
         if (i >= 0 && group_is_node_reachable(group, node)) {
-            const struct group_resource *resource = &group->node[node].resource[i];
+            const struct group_resource *resource = &group->node[node].status.resource[i];
 
             wait->node = node;
             snprintf(

@@ -356,13 +356,6 @@ static bool report_blocked(const json_t *group, struct verdict *verdict)
         APPEND(
             verdict->advice,
             "Stop the service by hand on all servers but one; Baton adopts that one.");
-    } else if (member_equals(blocked, "name", "policy")) {
-        APPEND(
-            verdict->text, "The group can't fail over, the policy is broken: %s.",
-            get_string(blocked, "why"));
-        APPEND(
-            verdict->advice, "Correct %s. Then: baton reload",
-            get_string(json_object_get(group, "policy"), "file"));
     } else if (
         member_equals(blocked, "name", "epoch") &&
         json_is_object(json_object_get(group, "peers"))) {
@@ -459,6 +452,30 @@ static bool report_starting(const json_t *group, struct verdict *verdict)
     return true;
 }
 
+/* Names the guard that keeps a healthy standby from taking over, if there is one. */
+static bool add_refusal(const json_t *group, struct verdict *verdict)
+{
+    const char *refusal = get_string(json_object_get(group, "policy"), "refusal");
+
+    if (refusal[0] != '\0') {
+        APPEND(verdict->text, "The policy allows no move: %s.", refusal);
+        APPEND(verdict->advice, "To move it anyway: baton failover %s", get_string(group, "name"));
+    }
+    return refusal[0] != '\0';
+}
+
+static bool report_policy_error(const json_t *group, struct verdict *verdict)
+{
+    const char *error = get_string(json_object_get(group, "policy"), "error");
+
+    if (error[0] != '\0') {
+        verdict->level = VERDICT_WARNING;
+        APPEND(verdict->text, "The policy has an error: %s.", error);
+        APPEND(verdict->advice, "Correct the policy. Then: baton reload");
+    }
+    return error[0] != '\0';
+}
+
 static bool report_move(const json_t *group, struct verdict *verdict)
 {
     const json_t *move = json_object_get(group, "move");
@@ -498,6 +515,7 @@ static bool report_move(const json_t *group, struct verdict *verdict)
         verdict->level = VERDICT_CRITICAL;
         describe_node_problem(group, find_active_node(group), verdict);
         APPEND(verdict->text, "Baton is repairing it there.");
+        add_refusal(group, verdict);
     } else {
         return false;
     }
@@ -577,6 +595,9 @@ static bool report_service_down(const json_t *group, struct verdict *verdict)
         return true;
     }
     describe_standbys(group, verdict);
+    if (add_refusal(group, verdict)) {
+        return true;
+    }
     if (find_item(group, "nodes", "blocked", "ask") != NULL) {
         APPEND(
             verdict->advice, "Shall another server take over? Then: baton failover %s",
@@ -656,7 +677,8 @@ void verdict_compute(const json_t *group, struct verdict *verdict)
     static bool (*const checks[])(const json_t *, struct verdict *) = {
         report_unreachable, report_blocked,          report_etcd_outage, report_starting,
         report_move,        report_service_down,     report_peer_errors, report_paused,
-        report_unproven,    report_impaired_standby, report_maintenance, verdict_warn_risk,
+        report_unproven,    report_impaired_standby, report_maintenance, report_policy_error,
+        verdict_warn_risk,
     };
     size_t i = 0;
 

@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define REFUSAL_ALARM_MS 30000 /* a guard may delay a failover this long without an alarm */
+
 int controller_unsettled_resource(const struct group *group, int node)
 {
     int i = group_find_resource(group, node, GROUP_RESOURCE_FAILED);
@@ -22,7 +24,7 @@ const char *controller_resource_detail(const struct controller *controller, int 
     const struct group_member *member;
 
     if (controller_probes_node(controller, node)) {
-        return controller->group->node[node].resource[resource].status.detail;
+        return controller->group->node[node].status.resource[resource].status.detail;
     }
     member = lease_keeper_peer_state(controller, node);
     return member != NULL && resource == controller_unsettled_resource(controller->group, node)
@@ -77,11 +79,32 @@ static void notify_standby_stopped(struct controller *c)
         const struct group_node *n = &c->group->node[i];
         char text[GROUP_TEXT_MAX];
 
-        if (c->availability.unexpected[i] && group_node_is_clear(n) && n->running != GROUP_YES) {
+        if (c->availability.unexpected[i] && group_node_is_clear(n) &&
+            n->status.running != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
             send_event(c, GROUP_NOTICE_UNEXPECTED, i, text);
             c->availability.unexpected[i] = false;
         }
+    }
+}
+
+/* Raises an alarm, once in an outage, if the policy keeps forbidding the move that would end it. */
+static void report_refusal(struct controller *c)
+{
+    const struct group *g = c->group;
+    char why[GROUP_TEXT_MAX], text[2 * GROUP_TEXT_MAX];
+
+    if (g->down_since_ms > g->now_ms - REFUSAL_ALARM_MS) {
+        c->refusal_reported = false;
+    } else if (
+        !c->refusal_reported && !g->shadow && controller_explain_refusal(c, why, sizeof why)) {
+        c->refusal_reported = true;
+        snprintf(
+            text, sizeof text,
+            "the service is down; `baton failover %s` overrides the policy, which allows no move: "
+            "%s",
+            g->name, why);
+        send_event(c, GROUP_NOTICE_BLOCKED, g->owner, text);
     }
 }
 
@@ -119,6 +142,7 @@ void availability_update(struct controller *c)
         a->server = service.node;
         a->start_failure[service.node].step[0] = '\0';
     }
+    report_refusal(c);
 }
 
 void availability_handle_record(struct controller *c, const struct group_record *record)

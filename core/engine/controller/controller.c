@@ -17,6 +17,7 @@ struct group_event controller_make_event(struct controller *c, enum group_event_
     event.kind = kind;
     event.now_ms = world_now_ms(c->world);
     event.wall_ms = c->world->ops->wall_ms(c->world);
+    policy_add_evidence(c->policy, &event);
     return event;
 }
 
@@ -101,7 +102,7 @@ static enum baton_err process_event(
     assert(!c->stepping); /* I/O must never complete synchronously */
     c->stepping = true;
     effects.count = 0;
-    for (node = 0; node < c->group->n_nodes; node++) {
+    for (node = c->group->first_node; node < c->group->end_node; node++) {
         group_record_response(c->group, node, policy_last_reply_ms(c->policy, node));
     }
     err = group_process_event(c->group, event, &effects, error);
@@ -240,7 +241,6 @@ struct controller *controller_new(const struct controller_setup *setup)
     record_queue_init(c);
     memory_replace_string(&c->start_record.data, setup->memory.start_record);
     attach_policy(c, setup->policy);
-    c->end_node = c->group->n_nodes;
     lease_keeper_start(c, setup);
     evaluate_init(c);
     schedule_start_probes(c);

@@ -260,6 +260,7 @@ void controller_set_readiness_period(struct controller *controller, int64_t read
 /* The last result of the policy's guard for one transition and node; it explains why no move
  * begins. controller_get_verdicts copies at most `max`, and returns the total number. */
 struct controller_verdict {
+    int transition; /* index into rules.transition */
     int node;
     enum fsm_state from, to;
     enum group_answer answer; /* result of the transition's guard */
@@ -269,5 +270,9 @@ struct controller_verdict {
 };
 int controller_get_verdicts(
     const struct controller *controller, struct controller_verdict *why, int max);
+
+/* Returns true if the service is down, and only the policy keeps a healthy node from taking over.
+ * `text` then names the guard and its reason. */
+bool controller_explain_refusal(const struct controller *controller, char *text, size_t size);
 
 #endif

@@ -122,10 +122,10 @@ static enum group_answer poll_target_check(struct controller *c, int target)
     int64_t now = world_now_ms(c->world);
     int64_t until = c->drill.target_check_ms + c->group->rules.status_deadline_ms + DRILL_POLL_MS;
 
-    if (n->running_seen_ms > c->drill.target_check_ms && n->running != GROUP_UNSURE) {
+    if (n->status.seen_ms > c->drill.target_check_ms && n->status.running != GROUP_UNSURE) {
         return GROUP_YES;
     }
-    if (n->running_seen_ms > c->drill.target_check_ms || now >= until) {
+    if (n->status.seen_ms > c->drill.target_check_ms || now >= until) {
         return GROUP_NO;
     }
     drill_set_timer(c, until - now);
@@ -184,7 +184,7 @@ static bool is_move_finished(struct controller *c)
 
 static bool is_active_node(const struct group *g, int node)
 {
-    return g->owner == node && g->node[node].state == FSM_ACTIVE;
+    return g->owner == node && g->node[node].fsm.state == FSM_ACTIVE;
 }
 
 /* Writes the reason why a drill can't move the service back to its original node, or "". */
@@ -193,12 +193,12 @@ static void describe_obstacle(const struct group *g, int home, char *why, size_t
     const struct group_node *n = &g->node[home];
 
     why[0] = '\0';
-    if (n->healthy != GROUP_YES) {
+    if (n->health.ok != GROUP_YES) {
         snprintf(
             why, size, "that node is %s: %s",
-            n->healthy == GROUP_NO ? "not healthy" : "of unknown health", n->health_why);
-    } else if (n->state != FSM_STANDBY) {
-        snprintf(why, size, "that node is not in Standby: %s", n->status_why);
+            n->health.ok == GROUP_NO ? "not healthy" : "of unknown health", n->health.why);
+    } else if (n->fsm.state != FSM_STANDBY) {
+        snprintf(why, size, "that node is not in Standby: %s", n->status.why);
     }
 }
 
@@ -217,7 +217,7 @@ static bool try_move_back(struct controller *c, char *why, size_t size)
     case GROUP_NO:
         d->target_check_ms = 0; /* repeat the status check on the next call */
         snprintf(
-            why, size, "that node does not answer: %s", c->group->node[d->state.home].status_why);
+            why, size, "that node does not answer: %s", c->group->node[d->state.home].status.why);
         return false;
     case GROUP_YES:
         break;
@@ -285,7 +285,7 @@ static void start_move_away(struct controller *c)
     if (answer == GROUP_NO) {
         snprintf(
             error.text, sizeof error.text, "%s does not answer: %s",
-            group_node_name(c->group, d->state.away), c->group->node[d->state.away].status_why);
+            group_node_name(c->group, d->state.away), c->group->node[d->state.away].status.why);
     } else if (
         (!d->fences || drill_fence_check(c, d->state.home, &error) == BATON_OK) &&
         start_move(c, d->state.away, &error) == BATON_OK) {
@@ -384,7 +384,8 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].healthy == GROUP_YES && g->node[i].state == FSM_STANDBY) {
+        if (i != g->owner && g->node[i].health.ok == GROUP_YES &&
+            g->node[i].fsm.state == FSM_STANDBY) {
             *standby = i;
             return BATON_OK;
         }
@@ -392,8 +393,8 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
     other = &g->node[g->owner == 0];
     return baton_fail(
         error, BATON_REFUSED, "no standby is healthy for a drill: %s is %s: %s", other->name,
-        other->healthy == GROUP_YES ? "not in Standby" : "not healthy",
-        other->healthy == GROUP_YES ? other->status_why : other->health_why);
+        other->health.ok == GROUP_YES ? "not in Standby" : "not healthy",
+        other->health.ok == GROUP_YES ? other->status.why : other->health.why);
 }
 
 /* A drill is never urgent, so its conditions are stricter than those of an ordinary move. */
@@ -414,7 +415,7 @@ enum baton_err drill_check_preconditions(
         return err;
     }
     if (g->owner == GROUP_NOBODY || !is_active_node(g, g->owner) ||
-        g->node[g->owner].running != GROUP_YES) {
+        g->node[g->owner].status.running != GROUP_YES) {
         return baton_fail(
             error, BATON_REFUSED,
             "a failover drill needs an active node that serves and is healthy, and %s %s",
@@ -441,7 +442,7 @@ enum baton_err drill_begin(
         d->reason, sizeof d->reason, "a drill%s%.200s", reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
     d->fences = fences;
-    d->boot = c->group->node[home].known_boot;
+    d->boot = c->group->node[home].status.known_boot;
     d->state.home = home;
     d->state.away = standby;
     d->state.outage_ms[0] = d->state.outage_ms[1] = d->state.took_ms[0] = d->state.took_ms[1] = -1;

@@ -27,8 +27,8 @@ static enum baton_err check_self_fence(const struct group *g, struct baton_error
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (strcmp(g->rules.probe[i].name, "watcher") == 0) {
-            detail = g->node[g->owner].health[i].detail;
-            lease_s = g->node[g->owner].health[i].value;
+            detail = g->node[g->owner].health.probe[i].detail;
+            lease_s = g->node[g->owner].health.probe[i].value;
         }
     }
     if (lease_s > 0) {
@@ -69,7 +69,7 @@ enum baton_err drill_fence_check(const struct controller *c, int node, struct ba
     if (uses_self_fence(g) && check_self_fence(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (g->node[g->owner].known_boot == 0 && !only_kills_services(c, g->owner)) {
+    if (g->node[g->owner].status.known_boot == 0 && !only_kills_services(c, g->owner)) {
         return baton_fail(
             error, BATON_REFUSED, "%s has not reported its boot ID, so a reset could not be proven",
             g->node[g->owner].name);
@@ -109,10 +109,11 @@ enum group_answer drill_fence_result(const struct controller *c)
     const struct drill *d = &c->drill;
     const struct group_node *n = &c->group->node[d->state.home];
 
-    if (only_kills_services(c, d->state.home) || n->known_boot != d->boot) {
+    if (only_kills_services(c, d->state.home) || n->status.known_boot != d->boot) {
         return GROUP_YES;
     }
-    return n->boot != 0 && n->running != GROUP_UNSURE && n->running_seen_ms > d->ended_ms
+    return n->status.boot != 0 && n->status.running != GROUP_UNSURE &&
+                   n->status.seen_ms > d->ended_ms
                ? GROUP_NO
                : GROUP_UNSURE;
 }

@@ -1,37 +1,22 @@
 /* Evaluates the policy after every event: the health of each node, remediations and moves. The
  * group may refuse what the policy proposes. The reasons are kept for `baton why`.
  *
+ * The policy host reports an error in a function, and supplies the answer that counts instead.
  * In peer mode only this node's health is evaluated; the other peers publish their own. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define BROKEN_MS      1000  /* minimum interval between logged policy errors */
-#define BROKEN_SAME_MS 60000 /* minimum interval for logging the same policy error again */
-
 void evaluate_init(struct controller *c)
 {
-    int count = c->group->n_nodes * policy_definition(c->policy)->n_transitions;
+    int count = c->group->n_nodes * policy_definition(c->policy)->rules.n_transitions;
 
     c->n_why = 0;
     memory_free(c->why);
     c->why = memory_calloc((size_t)count + 1, sizeof c->why[0]);
-}
-
-void evaluate_report_error(struct controller *c, int node, const char *why)
-{
-    struct group_event event = controller_make_event(c, GROUP_EV_POLICY_BROKEN);
-    bool same = strncmp(c->broken_why, why, sizeof c->broken_why - 1) == 0;
-
-    if (c->broken_ms == 0 || event.now_ms - c->broken_ms >= (same ? BROKEN_SAME_MS : BROKEN_MS)) {
-        controller_log(c, WORLD_ALERT, node, "policy", "%s", why);
-        snprintf(c->broken_why, sizeof c->broken_why, "%s", why);
-        c->broken_ms = event.now_ms;
-    }
-    event.u.policy_broken.why = why;
-    controller_handle_event(c, &event, NULL);
 }
 
 static void schedule_reevaluation(struct controller *c, const struct policy_verdict *verdict)
@@ -39,21 +24,18 @@ static void schedule_reevaluation(struct controller *c, const struct policy_verd
     c->again_ms = verdict->again_ms < c->again_ms ? verdict->again_ms : c->again_ms;
 }
 
-static bool evaluate_health(struct controller *c)
+static void evaluate_health(struct controller *c)
 {
-    struct baton_error error;
     int node;
 
-    for (node = c->first_node; node < c->end_node; node++) {
+    for (node = c->group->first_node; node < c->group->end_node; node++) {
         const struct group_node *n = &c->group->node[node];
         struct policy_verdict verdict;
 
-        if (policy_evaluate_health(c->policy, node, &verdict, &error) != BATON_OK) {
-            evaluate_report_error(c, node, error.text);
-            return false;
-        }
+        policy_evaluate_health(c->policy, node, &verdict, NULL);
         schedule_reevaluation(c, &verdict);
-        if (verdict.answer != n->verdict || strcmp(verdict.why, n->verdict_why) != 0) {
+        if (verdict.answer != n->health.verdict ||
+            strcmp(verdict.why, n->health.verdict_why) != 0) {
             struct group_event event = controller_make_event(c, GROUP_EV_VERDICT);
 
             event.u.verdict.node = node;
@@ -62,16 +44,14 @@ static bool evaluate_health(struct controller *c)
             controller_handle_event(c, &event, NULL);
         }
     }
-    return true;
 }
 
-/* Returns true if a remediation has begun or the policy has failed, which ends the evaluation. */
+/* Returns true if a remediation has begun, which ends the evaluation. */
 static bool evaluate_remediations(struct controller *c)
 {
-    struct baton_error error;
     int node, remediation;
 
-    for (node = c->first_node; node < c->end_node; node++) {
+    for (node = c->group->first_node; node < c->group->end_node; node++) {
         for (remediation = 0; remediation < c->group->rules.n_remediations; remediation++) {
             struct policy_verdict verdict;
             struct group_event event;
@@ -79,11 +59,7 @@ static bool evaluate_remediations(struct controller *c)
             if (group_check_remediation(c->group, node, remediation, NULL) != BATON_OK) {
                 continue;
             }
-            if (policy_evaluate_remediation(c->policy, remediation, node, &verdict, &error) !=
-                BATON_OK) {
-                evaluate_report_error(c, node, error.text);
-                return true;
-            }
+            policy_evaluate_remediation(c->policy, remediation, node, &verdict, NULL);
             schedule_reevaluation(c, &verdict);
             if (verdict.answer != GROUP_YES) {
                 continue;
@@ -100,69 +76,121 @@ static bool evaluate_remediations(struct controller *c)
     return false;
 }
 
-static bool propose_move(
-    struct controller *c, int node, enum fsm_event on, const struct policy_verdict *verdict,
-    struct controller_verdict *why)
+/* Proposes the move of a true guard, unless the runtime objects. Returns true if it has begun. */
+static bool propose_move(struct controller *c, struct controller_verdict *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_PROPOSE);
     struct baton_error error = {BATON_OK, ""};
+    struct policy_verdict helps;
 
-    event.u.propose.node = node;
-    event.u.propose.on = on;
-    event.u.propose.why = verdict->why;
+    policy_evaluate_move(c->policy, why->transition, why->node, &helps);
+    schedule_reevaluation(c, &helps);
+    if (helps.answer != GROUP_YES) {
+        text_copy(why->legal, sizeof why->legal, helps.why);
+        return false;
+    }
+    event.u.propose.node = why->node;
+    event.u.propose.transition = why->transition;
+    event.u.propose.why = why->why;
     if (controller_handle_event(c, &event, &error) == BATON_OK) {
         return true;
     }
-    snprintf(why->legal, sizeof why->legal, "%.*s", (int)sizeof why->legal - 1, error.text);
+    text_copy(why->legal, sizeof why->legal, error.text);
     return false;
 }
 
-/* Evaluates the guards for each node except the owner, and proposes the moves that they allow. */
+static struct controller_verdict *evaluate_guard(struct controller *c, int transition, int node)
+{
+    struct controller_verdict *why = &c->why[c->n_why++];
+    struct policy_verdict verdict;
+
+    policy_evaluate_guard(c->policy, transition, node, &verdict, NULL);
+    schedule_reevaluation(c, &verdict);
+    why->node = node;
+    why->transition = transition;
+    why->from = c->group->rules.transition[transition].from;
+    why->to = c->group->rules.transition[transition].to;
+    why->answer = verdict.answer;
+    why->again_ms = verdict.again_ms;
+    why->legal[0] = '\0';
+    memcpy(why->why, verdict.why, sizeof why->why);
+    return why;
+}
+
+/* Evaluates the guards for each node except the owner, and proposes the moves that they allow. An
+ * earlier transition goes before a preferred node. */
 static void evaluate_guards(struct controller *c)
 {
-    const struct policy_table *table = policy_definition(c->policy);
-    struct baton_error error;
-    int node, t;
+    const struct group *g = c->group;
+    struct group_event event = controller_make_event(c, GROUP_EV_GUARDS);
+    bool changed = false;
+    int owner = g->owner;
 
+    memset(event.u.guards, 0, sizeof event.u.guards);
     c->n_why = 0;
-    for (node = 0; node < c->group->n_nodes; node++) {
-        for (t = 0; t < table->n_transitions; t++) {
-            struct controller_verdict *why = &c->why[c->n_why];
-            struct policy_verdict verdict;
+    for (int t = 0; t < g->rules.n_transitions; t++) {
+        for (int node = 0; node < g->n_nodes; node++) {
+            struct controller_verdict *why;
 
-            if (node == c->group->owner) {
+            if (node == owner || (g->rules.transition[t].from == FSM_DEGRADED &&
+                                  !group_transition_applies(g, t, node))) {
                 continue;
             }
-            if (policy_evaluate_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
-                evaluate_report_error(c, node, error.text);
+            why = evaluate_guard(c, t, node);
+            if (why->answer == GROUP_YES && (propose_move(c, why) || g->owner != owner)) {
                 return;
             }
-            schedule_reevaluation(c, &verdict);
-            c->n_why++;
-            why->node = node;
-            why->from = table->transition[t].from;
-            why->to = table->transition[t].to;
-            why->answer = verdict.answer;
-            why->again_ms = verdict.again_ms;
-            why->legal[0] = '\0';
-            memcpy(why->why, verdict.why, sizeof why->why);
-            if (verdict.answer == GROUP_YES &&
-                propose_move(c, node, table->transition[t].on, &verdict, why)) {
-                return;
-            }
+            event.u.guards[node] |= (unsigned)(why->answer == GROUP_YES) << t;
         }
+    }
+    for (int node = 0; node < g->n_nodes; node++) {
+        changed = changed || event.u.guards[node] != g->node[node].guards;
+    }
+    if (changed) {
+        controller_handle_event(c, &event, NULL);
     }
 }
 
 void evaluate_policy(struct controller *c)
 {
     c->again_ms = GROUP_NEVER_MS;
-    if (c->group->blocked == GROUP_BLOCKED_POLICY || c->group->blocked == GROUP_BLOCKED_FROZEN) {
+    if (c->group->blocked == GROUP_BLOCKED_FROZEN) {
         return;
     }
-    policy_share_budget(c->policy, true);
-    if (evaluate_health(c) && !evaluate_remediations(c)) {
+    evaluate_health(c);
+    if (!evaluate_remediations(c)) {
         evaluate_guards(c);
     }
-    policy_share_budget(c->policy, false);
+}
+
+bool controller_explain_refusal(const struct controller *controller, char *text, size_t size)
+{
+    const struct group *g = controller->group;
+    int target = GROUP_NOBODY;
+
+    for (int i = g->n_nodes - 1; i >= 0; i--) {
+        if (i != g->owner && g->node[i].health.ok == GROUP_YES) {
+            if (group_is_move_allowed(g, i)) {
+                return false;
+            }
+            target = i;
+        }
+    }
+    if (target == GROUP_NOBODY || g->down_since_ms == GROUP_NEVER_MS || g->paused ||
+        g->intent.kind != GROUP_MOVE_NONE ||
+        (g->owner != GROUP_NOBODY && g->node[g->owner].health.ok != GROUP_NO)) {
+        return false;
+    }
+    snprintf(text, size, "it has no transition Standby → FailingOver");
+    for (int i = 0; i < controller->n_why; i++) {
+        const struct controller_verdict *why = &controller->why[i];
+
+        if (why->node == target && why->from == FSM_STANDBY && why->to == FSM_FAILING_OVER) {
+            snprintf(
+                text, size, "the guard of %s is false: %s",
+                g->rules.transition[why->transition].name, why->why);
+        }
+    }
+    text_repair_utf8(text);
+    return true;
 }

@@ -31,13 +31,7 @@ void executor_end_step(
 
 static void on_task_done(void *arg, const struct policy_result *result)
 {
-    struct running_step *step = arg;
-    struct controller *c = step->controller;
-
-    if (result->broken) {
-        controller_log(c, WORLD_ALERT, GROUP_NOBODY, "policy", "%s", result->detail);
-    }
-    report_result(step, result);
+    report_result(arg, result);
 }
 
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)

@@ -76,7 +76,7 @@ static void start_check(struct controller *c, int node, bool write)
     struct world_request request = {.kind = WORLD_FENCING_TOKEN, .timeout_ms = TOKENS_MS};
     bool durable = c->group->recorded_seq >= c->group->grant_seq;
     /* If the node should have a fencing token, read first: a replaced machine has none. */
-    bool met = !c->group->node[node].has_token || m->reported_epoch[node] > 0;
+    bool met = !c->group->node[node].identity.has_token || m->reported_epoch[node] > 0;
 
     m->write_due[node] = m->request[node] != 0 && (m->write_due[node] || write);
     if (m->request[node] != 0) {

@@ -345,7 +345,6 @@ struct controller {
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
-    int first_node, end_node; /* range of nodes that this controller probes and evaluates */
     struct running_step step;
     struct record_queue journal_queue;
     struct policy_start_record start_record;
@@ -361,18 +360,17 @@ struct controller {
     int64_t wake_ms, again_ms;
     struct controller_verdict *why; /* results of the policy's guards, per node and transition */
     int n_why;
-    int64_t broken_ms; /* when a policy error was last logged; 0: never */
-    char broken_why[GROUP_TEXT_MAX];
+    bool refusal_reported; /* in this outage, the alarm has named the guard that forbids a move */
 };
 
 static inline bool controller_probes_node(const struct controller *c, int node)
 {
-    return node >= c->first_node && node < c->end_node;
+    return group_manages(c->group, node);
 }
 
 static inline bool controller_probes_all(const struct controller *c)
 {
-    return c->end_node - c->first_node == c->group->n_nodes;
+    return c->group->end_node - c->group->first_node == c->group->n_nodes;
 }
 
 /* controller.c: controller_dispatch passes an event to the group and executes the effects,
@@ -416,8 +414,6 @@ void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 void evaluate_init(struct controller *c);
 /* Evaluates the health of all nodes, then the remediations, then the guards of moves. */
 void evaluate_policy(struct controller *c);
-/* Reports a policy error in a probe or verdict to the group, and logs it with a rate limit. */
-void evaluate_report_error(struct controller *c, int node, const char *why);
 
 /* executor.c */
 void executor_run_effects(struct controller *c, const struct group_effects *effects);

@@ -34,7 +34,6 @@ static const struct {
     [READINESS_ETCD_SPACE] = {"etcd-space", "etcd has free space"},
     [READINESS_ETCD_COMPACTION] = {"etcd-compaction", "etcd compacts its history"},
     [READINESS_FENCE] = {"fence", "the handling of an unreachable server is configured"},
-    [READINESS_EXPLORED] = {"explored", "the current policy was tested with baton explore"},
     [READINESS_DRILL] = {"drill", "a planned move was tested recently"},
     [READINESS_CERTIFICATES] = {"certificates", "no certificate expires within 30 days"},
 };

@@ -4,7 +4,7 @@
  * (readiness_loop.c). No failover decision depends on the results.
  *
  * A policy's check runs as a task of that policy. *Facts* are checks that involve no node (how an
- * unreachable server is handled, whether the policy was explored, the time of the last drill); the
+ * unreachable server is handled, the time of the last drill); the
  * caller provides them through a callback. */
 #ifndef BATON_ENGINE_CONTROLLER_READINESS_H
 #define BATON_ENGINE_CONTROLLER_READINESS_H
@@ -36,7 +36,6 @@ enum readiness_fact {
     READINESS_ETCD_SPACE,      /* "etcd-space" */
     READINESS_ETCD_COMPACTION, /* "etcd-compaction" */
     READINESS_FENCE,           /* "fence" */
-    READINESS_EXPLORED,        /* "explored" */
     READINESS_DRILL,           /* "drill" */
     READINESS_CERTIFICATES,    /* "certificates"; must be last, because it is optional */
     READINESS_FACTS,

@@ -183,8 +183,8 @@ static bool has_node_recovered(const struct controller *c, const struct readines
         const struct group_node *node = &c->group->node[i];
 
         if ((item->node == i || item->node == GROUP_NOBODY) &&
-            (node->state == FSM_STANDBY || node->state == FSM_ACTIVE) &&
-            (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms)) {
+            (node->fsm.state == FSM_STANDBY || node->fsm.state == FSM_ACTIVE) &&
+            (node->fsm.since_ms > item->at_ms || node->status.since_ms > item->at_ms)) {
             return true;
         }
     }
@@ -234,7 +234,7 @@ void readiness_loop_start(struct controller *c)
         .policy = c->policy,
         .world = c->world,
         .n_nodes = c->group->n_nodes,
-        .self = controller_probes_all(c) ? GROUP_NOBODY : c->first_node,
+        .self = controller_probes_all(c) ? GROUP_NOBODY : c->group->first_node,
         .fencing_tokens = c->group->fencing_tokens,
         .certificates = c->ready.certificates,
         .etcd = c->ready.etcd,

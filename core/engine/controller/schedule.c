@@ -62,7 +62,7 @@ static void report_probe_change(
 static bool is_redundant_heartbeat(
     const struct controller *c, const struct controller_observation *seen)
 {
-    const struct group_health *health = &c->group->node[seen->node].health[seen->probe];
+    const struct group_health *health = &c->group->node[seen->node].health.probe[seen->probe];
 
     return c->group->rules.probe[seen->probe].heartbeat && seen->outcome == GROUP_OK &&
            health->last == GROUP_OK && health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
@@ -74,7 +74,7 @@ void controller_report_probe(
     struct controller *c = controller;
     struct group_event event = controller_make_event(c, GROUP_EV_OBSERVED);
     int node = observation->node, probe = observation->probe;
-    const struct group_health *health = &c->group->node[node].health[probe];
+    const struct group_health *health = &c->group->node[node].health.probe[probe];
     enum group_outcome before = health->status;
     bool redundant = is_redundant_heartbeat(c, observation);
     bool journaled = health->seen_ms == 0 || observation->outcome != health->last ||
@@ -141,10 +141,15 @@ static void report_probe(
     struct controller *c = slot->controller;
     struct controller_observation observation = {slot->node, slot->probe, outcome,
                                                  latency_us, value,       detail};
-    const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
-    bool missed = c->group->rules.probe[slot->probe].heartbeat && outcome == GROUP_FAIL &&
-                  health->last == GROUP_OK;
+    const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
+    const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
+    bool missed = rules->heartbeat && outcome == GROUP_FAIL && health->last == GROUP_OK;
+    enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
 
+    if (stubbed != GROUP_UNKNOWN) {
+        observation.outcome = stubbed;
+        observation.detail = "as the scenario says";
+    }
     slot->busy = false;
     slot->request = 0;
     slot->task = NULL;
@@ -157,7 +162,7 @@ static void report_probe(
 
 static const char *running_state_name(const struct group_node *n)
 {
-    return n->running_seen_ms == 0 ? "unknown" : group_answer_name(n->running);
+    return n->status.seen_ms == 0 ? "unknown" : group_answer_name(n->status.running);
 }
 
 /* Logs when a node's status becomes unknown or known again. A node with an unknown status can't be
@@ -170,7 +175,7 @@ static void log_status_change(struct controller *c, int node, const char *before
     if (strcmp(before, now) != 0 && (strcmp(before, unsure) == 0 || strcmp(now, unsure) == 0)) {
         controller_log(
             c, WORLD_INFO, node, "probe", CONTROLLER_STATUS_NAME " %s → %s: %s", before, now,
-            n->status_why);
+            n->status.why);
     }
 }
 
@@ -222,13 +227,14 @@ static void handle_status(struct schedule_slot *slot, const struct policy_result
 static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
-    struct controller *c = slot->controller;
 
-    if (result->broken) {
-        evaluate_report_error(c, slot->node, result->detail);
-    }
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
         handle_status(slot, result);
+    } else if (result->raised && slot->controller->group->rules.probe[slot->probe].needed) {
+        /* The requirement keeps its status: an unknown one would bar every start. */
+        report_probe(
+            slot, slot->controller->group->node[slot->node].health.probe[slot->probe].status,
+            result->latency_us, 0, result->detail);
     } else {
         report_probe(slot, result->outcome, result->latency_us, result->value, result->detail);
     }
@@ -279,7 +285,7 @@ static void track_latency(struct schedule_slot *slot, const struct world_result 
     /* A real timer may fire a millisecond early. */
     bool timed_out =
         result->outcome == WORLD_FAIL && world_now_ms(c->world) - slot->began_ms >= timeout_ms - 1;
-    const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
+    const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
 
     slot->latency_ms = result->outcome == WORLD_OK ? result->latency_us / 1000 : 0;
     if (!timed_out) {
@@ -349,7 +355,7 @@ static void start_probe(struct schedule_slot *slot, bool periodic)
 static void refresh_external_probe(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
-    const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
+    const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
 
     if (health->last == GROUP_UNKNOWN && group_find_open_alert(c->group, slot->node) != NULL) {
         schedule_alert_expiry(c, slot->node, slot->probe);
@@ -381,7 +387,7 @@ static void detect_stall(struct schedule_slot *slot)
 static bool can_stop_repeats(const struct schedule_slot *slot)
 {
     const struct group *group = slot->controller->group;
-    const struct group_health *health = &group->node[slot->node].health[slot->probe];
+    const struct group_health *health = &group->node[slot->node].health.probe[slot->probe];
 
     return is_probe_inactive(slot) ||
            (slot->asked && !slot->busy &&
@@ -446,7 +452,7 @@ enum baton_err controller_announce_address(struct controller *controller, struct
     return baton_fail(
         error, BATON_REFUSED,
         "the policy has no probe \"" CONTROLLER_ANNOUNCED
-        "\" to announce the address: see floating_ip.announce_probe "
+        "\" to announce the address: see probe.announce "
         "in baton-lua(7)%s",
         !controller_probes_node(c, owner) ? "; or run this command on the node that has the address"
                                           : "");
@@ -487,7 +493,7 @@ void schedule_alert_expiry(struct controller *c, int node, int probe)
 void schedule_start_probes(struct controller *c)
 {
     int n_probes = c->group->rules.n_probes;
-    int first = c->first_node, end = c->end_node;
+    int first = c->group->first_node, end = c->group->end_node;
     int64_t now = world_now_ms(c->world) + c->delay_ms;
     int node, probe, i = 0;
 
@@ -502,7 +508,7 @@ void schedule_start_probes(struct controller *c)
             slot->probe = probe;
             slot->due_ms = now - (int64_t)(c->phase * (double)slot_interval_ms(slot));
             if (is_external_probe(slot) &&
-                c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
+                c->group->node[node].health.probe[probe].last != GROUP_UNKNOWN) {
                 /* expiry timer for an alarm from before the reload */
                 arm_probe_timer(slot, policy_definition(c->policy)->probe[probe].expires_ms);
             } else {

@@ -38,8 +38,8 @@ static bool client_probes_pass(const struct group *g, const struct group_node *n
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0 &&
-            !n->health[i].resting) {
-            if (n->health[i].last != GROUP_OK) {
+            !n->health.probe[i].resting) {
+            if (n->health.probe[i].last != GROUP_OK) {
                 return false;
             }
             passed = true;
@@ -51,7 +51,7 @@ static bool client_probes_pass(const struct group *g, const struct group_node *n
 /* Returns for how long the probe has been running or retried without passing. */
 static int64_t probe_pending_ms(const struct controller *c, int node, int probe)
 {
-    const struct group_health *health = &c->group->node[node].health[probe];
+    const struct group_health *health = &c->group->node[node].health.probe[probe];
     int64_t ms = health->last == GROUP_OK
                      ? 0
                      : health->run * policy_definition(c->policy)->probe[probe].every_ms;
@@ -69,7 +69,7 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
     const struct group_probe_rules *rules = &g->rules.probe[probe];
-    const struct group_health *health = &n->health[probe];
+    const struct group_health *health = &n->health.probe[probe];
     const char *kind = rules->needed ? "requirement" : "probe";
     bool overdue = probe_pending_ms(c, service->node, probe) >= OVERDUE_MS;
 
@@ -77,9 +77,10 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
             ? health->last != GROUP_OK
             : health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
         /* If the policy keeps the node Active, it considers the failed probe unreliable. */
-        bool counts = health->status == GROUP_FAIL && (rules->needed || n->state != FSM_ACTIVE);
-        bool reached = !n->managed || (!n->stranger && n->heard_ms >= health->since_ms &&
-                                       group_is_node_reachable(g, service->node));
+        bool counts = health->status == GROUP_FAIL && (rules->needed || n->fsm.state != FSM_ACTIVE);
+        bool reached = !group_manages(g, service->node) ||
+                       (!n->identity.stranger && n->health.heard_ms >= health->since_ms &&
+                        group_is_node_reachable(g, service->node));
 
         add_finding(
             service,
@@ -89,7 +90,8 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
             "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
-        if (overdue && !(client_probes_pass(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
+        if (overdue &&
+            !(client_probes_pass(g, n) && (rules->own || n->status.running == GROUP_UNSURE))) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
                 rules->name, health->detail);
@@ -108,7 +110,7 @@ static void assess_probes(
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         if ((requirements ? g->rules.probe[i].needed : g->rules.probe[i].own) &&
-            !g->node[service->node].health[i].resting) {
+            !g->node[service->node].health.probe[i].resting) {
             assess_probe(c, i, service);
         }
     }
@@ -123,12 +125,12 @@ static void assess_infrastructure(const struct group *g, struct controller_servi
     for (int i = 0; i < g->rules.n_probes; i++) {
         const char *name = g->rules.probe[i].name;
 
-        if (n->health[i].status == GROUP_FAIL && n->health[i].last == GROUP_FAIL &&
+        if (n->health.probe[i].status == GROUP_FAIL && n->health.probe[i].last == GROUP_FAIL &&
             (g->rules.probe[i].heartbeat || strcmp(name, CONTROLLER_ANNOUNCED) == 0 ||
              strcmp(name, "clients") == 0 || strcmp(name, "disk") == 0)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
-                n->health[i].detail);
+                n->health.probe[i].detail);
         }
     }
 }
@@ -137,10 +139,12 @@ static void assess_infrastructure(const struct group *g, struct controller_servi
 static bool may_serve_without(const struct group *g, const struct group_node *n, int resource)
 {
     if (!g->rules.resource[resource].address) {
-        return n->listener[0] != '\0' || (n->running == GROUP_YES && client_probes_pass(g, n));
+        return n->status.listener[0] != '\0' ||
+               (n->status.running == GROUP_YES && client_probes_pass(g, n));
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->rules.resource[i].address && n->resource[i].status.state == GROUP_RESOURCE_RUNNING) {
+        if (g->rules.resource[i].address &&
+            n->status.resource[i].status.state == GROUP_RESOURCE_RUNNING) {
             return true;
         }
     }
@@ -155,9 +159,10 @@ static void explain_resource(const struct controller *c, int i, struct controlle
     const char *name = g->rules.resource[i].name;
     const char *detail = controller_resource_detail(c, service->node, i);
     const char *colon = detail[0] != '\0' ? ": " : "";
-    enum group_resource_state state = n->resource[i].shown;
+    enum group_resource_state state = n->status.resource[i].shown;
     enum controller_service_level level =
-        n->running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
+        n->status.running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT
+                                                                        : SERVICE_DOWN;
     char span[64];
 
     if (state == GROUP_RESOURCE_UNKNOWN) {
@@ -169,7 +174,7 @@ static void explain_resource(const struct controller *c, int i, struct controlle
             service, level, "On %s, %s has been %s for %s", n->name, name,
             group_resource_state_name(state),
             date_format_duration(
-                (g->now_ms - n->resource[i].since_ms) / 1000 * 1000, span, sizeof span));
+                (g->now_ms - n->status.resource[i].since_ms) / 1000 * 1000, span, sizeof span));
     } else if (failure != NULL) {
         add_finding(
             service, level, "On %s, \"%s\" failed: %s", n->name, failure->step, failure->error);
@@ -186,27 +191,27 @@ static void assess_node(const struct controller *c, int node, struct controller_
     const struct group_node *n = &g->node[node];
 
     *service = (struct controller_service){.level = SERVICE_UP, .node = node};
-    if (!n->managed && g->blocked == GROUP_BLOCKED_EPOCH) {
+    if (!group_manages(g, node) && g->blocked == GROUP_BLOCKED_EPOCH) {
         add_finding(
             service, SERVICE_IN_DOUBT, "The status of %s may come from an old copy of etcd",
             n->name);
         return;
     }
-    if (n->running == GROUP_UNSURE && n->managed && group_node_is_clear(n)) {
+    if (n->status.running == GROUP_UNSURE && group_manages(g, node) && group_node_is_clear(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
-    } else if (n->running == GROUP_UNSURE && !client_probes_pass(g, n)) {
-        if (n->state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
+    } else if (n->status.running == GROUP_UNSURE && !client_probes_pass(g, n)) {
+        if (n->fsm.state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
-                n->status_why);
+                n->status.why);
         } else {
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
     }
     assess_probes(c, true, service);
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (n->resource[i].shown != GROUP_RESOURCE_RUNNING &&
-            n->resource[i].shown != GROUP_RESOURCE_PENDING) {
+        if (n->status.resource[i].shown != GROUP_RESOURCE_RUNNING &&
+            n->status.resource[i].shown != GROUP_RESOURCE_PENDING) {
             explain_resource(c, i, service);
         }
     }
@@ -228,7 +233,7 @@ void controller_assess_service(const struct controller *controller, struct contr
                                            GROUP_NOBODY, "There is no active node"};
     }
     for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
-        enum group_answer runs = g->node[i].running;
+        enum group_answer runs = g->node[i].status.running;
 
         if (i != g->owner && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->owner < 0))) {
             assess_node(controller, i, &other);

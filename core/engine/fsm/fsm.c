@@ -21,10 +21,12 @@ static const struct fsm_row rows[] = {
     {  16, UNKNOWN,                     FSM_ADOPTED,   FSM_OWNS_GROUP,                           FSM_VERIFIED,     FSM_DEGRADED,     "the journal names the node as owner, but the node is not seen serving" },
     {  18, UNKNOWN,                     FSM_RESUMED,   FSM_OWNS_GROUP,                           FSM_PLANNED_BACK, FSM_FAILING_OVER, "an interrupted failover continues: the node already owns the group" },
     {  20, UNKNOWN,                     FSM_RESUMED,   FSM_OWNS_GROUP | FSM_PLANNED_BACK,        0,                FSM_FAILING_BACK, "an interrupted failback continues: the node already owns the group" },
-    {  22, UNKNOWN,                     FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED,   0,                FSM_FAILING_OVER, "an operator forces a failover to a node that has not been checked yet" },
+    {  22, UNKNOWN,                     FSM_PROMOTE,   FSM_IDLE | FSM_FORCED,                    0,                FSM_FAILING_OVER, "an operator forces a failover to a node that has not been checked yet" },
     {  30, STANDBY,                     FSM_UNHEALTHY, 0,                                        0,                FSM_DEGRADED,     "the standby is unhealthy, so it can't take over" },
-    {  32, STANDBY,                     FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,                0,                FSM_FAILING_OVER, "the active node has failed, and this standby takes over" },
-    {  34, STANDBY,                     FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, 0,                FSM_FAILING_BACK, "the preferred node is healthy again and takes the service back" },
+    {  32, STANDBY,                     FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,                FSM_PLANNED,      FSM_FAILING_OVER, "the active node has failed or there is none, and this standby takes over" },
+    {  33, STANDBY,                     FSM_PROMOTE,   FSM_IDLE | FSM_PLANNED,                   0,                FSM_FAILING_OVER, "a planned move: this standby takes over from a working node" },
+    {  34, STANDBY,                     FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, FSM_OWNS_GROUP,   FSM_FAILING_BACK, "the preferred node is healthy again and takes the service back" },
+    {  36, STANDBY | DEGRADED,          FSM_RECLAIM,   FSM_IDLE | FSM_OWNS_GROUP,                0,                FSM_FAILING_BACK, "peer mode: the active node has handed the group back to this node" },
     {  40, ACTIVE,                      FSM_UNHEALTHY, FSM_OWNS_GROUP,                           0,                FSM_DEGRADED,     "the active node is unhealthy, but still owns the group" },
     {  42, ACTIVE,                      FSM_RELEASED,  FSM_CLEAR,                                FSM_OWNS_GROUP,   FSM_STANDBY,      "the node has stopped the service and released ownership" },
     {  44, ACTIVE,                      FSM_LOST,      0,                                        FSM_OWNS_GROUP,   FSM_DEGRADED,     "the node has lost ownership of the group" },
@@ -32,7 +34,8 @@ static const struct fsm_row rows[] = {
     {  52, DEGRADED,                    FSM_RECOVERED, FSM_OWNS_GROUP | FSM_VERIFIED,            0,                FSM_ACTIVE,       "the active node is healthy again and serves" },
     {  54, DEGRADED,                    FSM_RELEASED,  FSM_CLEAR,                                FSM_OWNS_GROUP,   FSM_DEGRADED,     "the node is confirmed stopped, and has released ownership" },
     {  56, DEGRADED,                    FSM_LOST,      0,                                        FSM_OWNS_GROUP,   FSM_DEGRADED,     "the node has lost ownership of the group" },
-    {  58, DEGRADED,                    FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED,   0,                FSM_FAILING_OVER, "an operator forces a failover to a node that is not healthy" },
+    {  58, DEGRADED,                    FSM_PROMOTE,   FSM_IDLE | FSM_FORCED,                    0,                FSM_FAILING_OVER, "an operator forces a failover to a node that is not healthy" },
+    {  59, UNKNOWN | DEGRADED,          FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,                FSM_FORCED,       FSM_FAILING_OVER, "last resort: the service is down, and no healthy node can take over" },
     {  60, FAILING_OVER | FAILING_BACK, FSM_COMPLETED, FSM_OWNS_GROUP | FSM_VERIFIED,            0,                FSM_ACTIVE,       "all steps of the move are done, and the node serves clients" },
     {  62, FAILING_OVER | FAILING_BACK, FSM_CANCELLED, 0,                                        FSM_OWNS_GROUP,   FSM_STANDBY,      "the move was cancelled before the node became the owner" },
     {  66, FAILING_OVER | FAILING_BACK, FSM_FAILED,    FSM_OWNS_GROUP,                           0,                FSM_DEGRADED,     "the start failed; the node owns the group until it is stopped or fenced" },
@@ -42,6 +45,25 @@ static const struct fsm_row rows[] = {
 };
 
 #define N_ROWS (sizeof rows / sizeof rows[0])
+
+static const struct fsm_ignored ignored[] = {
+    /* clang-format off */
+    /* in                          on             why */
+    { UNKNOWN,                     FSM_CANCELLED, "a move from before the restart was not resumed" },
+    { UNKNOWN,                     FSM_FAILED,    "a move from before the restart was not resumed" },
+    { UNKNOWN,                     FSM_RELEASED,  "the node still has to be checked" },
+    { UNKNOWN,                     FSM_LOST,      "the node still has to be checked" },
+    { UNKNOWN,                     FSM_FORGOTTEN, "there is nothing to forget" },
+    { DEGRADED,                    FSM_ADOPTED,   "the node becomes Active when it is healthy" },
+    { FAILING_OVER | FAILING_BACK, FSM_HEALTHY,   "the result of the move decides" },
+    { FAILING_OVER | FAILING_BACK, FSM_UNHEALTHY, "the result of the move decides" },
+    { FAILING_OVER | FAILING_BACK, FSM_ADOPTED,   "the result of the move decides" },
+    { FAILING_OVER | FAILING_BACK, FSM_RELEASED,  "the result of the move decides" },
+    { FAILING_OVER | FAILING_BACK, FSM_FORGOTTEN, "the result of the move decides" },
+    /* clang-format on */
+};
+
+#define N_IGNORED (sizeof ignored / sizeof ignored[0])
 
 static const char *const state_names[FSM_STATES] = {
     [FSM_UNKNOWN] = "Unknown",
@@ -71,12 +93,29 @@ static const char *const fact_names[FSM_FACTS] = {
     "if the node is seen serving clients",
     "if an operator has forced the move",
     "if the move is a failback",
+    "if the move is planned",
 };
 
 const struct fsm_row *fsm_rows(size_t *count)
 {
     *count = N_ROWS;
     return rows;
+}
+
+const struct fsm_ignored *fsm_ignored_events(size_t *count)
+{
+    *count = N_IGNORED;
+    return ignored;
+}
+
+bool fsm_is_ignored(enum fsm_state state, enum fsm_event event)
+{
+    for (size_t i = 0; i < N_IGNORED; i++) {
+        if ((ignored[i].in & FSM_BIT(state)) != 0 && ignored[i].on == event) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *fsm_state_name(enum fsm_state state)
@@ -179,7 +218,7 @@ enum baton_err fsm_find_transition(
             *taken = row;
             return BATON_OK;
         }
-        near = row;
+        near = near != NULL ? near : row;
     }
     return refuse_transition(state, event, facts, near, error);
 }
@@ -199,7 +238,7 @@ int fsm_edge_exists(enum fsm_state from, enum fsm_state to)
 enum baton_err fsm_find_event(
     enum fsm_state from, enum fsm_state to, enum fsm_event *event, struct baton_error *error)
 {
-    if (from == FSM_STANDBY && to == FSM_FAILING_OVER) {
+    if ((from == FSM_STANDBY || from == FSM_DEGRADED) && to == FSM_FAILING_OVER) {
         *event = FSM_PROMOTE;
         return BATON_OK;
     }
@@ -209,7 +248,8 @@ enum baton_err fsm_find_event(
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "%s → %s is %s; a policy can ask for Standby → FailingOver and Standby → FailingBack",
+        "%s → %s is %s; a policy can ask for Standby → FailingOver, Degraded → FailingOver and "
+        "Standby → FailingBack",
         fsm_state_name(from), fsm_state_name(to),
         fsm_edge_exists(from, to) ? "a transition that Baton makes by itself"
                                   : "not a transition of the state machine");

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* The state of a node. UNKNOWN is the initial pseudo-state, which lasts from the daemon's start
@@ -18,7 +19,8 @@ enum fsm_state {
     FSM_STANDBY,      /* healthy, not serving, and ready to take over */
     FSM_ACTIVE,       /* owns the group, and is verified to be serving */
     FSM_DEGRADED,     /* unhealthy; if the node owns the group, it may still serve */
-    FSM_FAILING_OVER, /* taking over because the owner has failed */
+    FSM_FAILING_OVER, /* taking over because the owner has failed, or an operator moves the service
+                       */
     FSM_FAILING_BACK, /* taking over from a healthy owner, in a planned move */
 };
 #define FSM_STATES 6
@@ -28,7 +30,7 @@ enum fsm_event {
     FSM_UNHEALTHY,   /* the policy considers the node unhealthy */
     FSM_ADOPTED,     /* at start-up: only this node serves, or the journal names it as owner */
     FSM_RESUMED,     /* at start-up: an interrupted move to this node continues */
-    FSM_PROMOTE,     /* take over from a failed owner */
+    FSM_PROMOTE,     /* take over from a failed owner, or in an operator's move */
     FSM_RECLAIM,     /* take the service back from a healthy owner */
     FSM_COMPLETED,   /* all steps of the move are done and verified */
     FSM_CANCELLED,   /* the move ended before its target became the owner */
@@ -44,13 +46,14 @@ enum fsm_event {
 enum fsm_fact {
     FSM_OWNS_GROUP = 1 << 0,   /* this node owns the group */
     FSM_IDLE = 1 << 1,         /* no other move is in progress in the group */
-    FSM_OWNER_GONE = 1 << 2,   /* the group has no owner, or the owner has failed */
+    FSM_OWNER_GONE = 1 << 2,   /* no other node owns the group, or that node has failed */
     FSM_PREFERRED = 1 << 3,    /* this node is preferred over the owner */
     FSM_REACHABLE = 1 << 4,    /* the owner is reachable, and can be stopped cleanly */
     FSM_CLEAR = 1 << 5,        /* this node is confirmed stopped: it does not serve */
     FSM_VERIFIED = 1 << 6,     /* a status check shows that this node serves */
-    FSM_FORCED = 1 << 7,       /* an operator forces the move, and has given a reason */
+    FSM_FORCED = 1 << 7,       /* an operator has chosen this node */
     FSM_PLANNED_BACK = 1 << 8, /* the current move is a failback */
+    FSM_PLANNED = 1 << 9,      /* the current move leaves a node that was working */
 };
 
 struct fsm_row {
@@ -63,7 +66,14 @@ struct fsm_row {
     const char *why;   /* one-sentence description of the transition */
 };
 
-#define FSM_FACTS      9
+/* An event that may occur in these states, and changes nothing. */
+struct fsm_ignored {
+    unsigned in; /* bit set of states: see FSM_BIT */
+    enum fsm_event on;
+    const char *why;
+};
+
+#define FSM_FACTS      10
 
 #define FSM_BIT(state) (1u << (unsigned)(state))
 
@@ -74,6 +84,10 @@ struct fsm_row {
 enum baton_err fsm_find_transition(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row **taken,
     struct baton_error *error);
+
+/* Returns true if the pair is listed as ignored. Any other event without a row is a bug. */
+bool fsm_is_ignored(enum fsm_state state, enum fsm_event event);
+const struct fsm_ignored *fsm_ignored_events(size_t *count);
 
 int fsm_edge_exists(enum fsm_state from, enum fsm_state to);
 

@@ -7,7 +7,7 @@
 
 static const char *const fact_words[FSM_FACTS] = {
     "owns-group", "idle",   "owner-gone", "preferred", "reachable",
-    "clear",      "serves", "forced",     "failback",
+    "clear",      "serves", "forced",     "failback",  "planned",
 };
 
 static void append_conditions(
@@ -23,6 +23,23 @@ static void append_conditions(
             text_append(
                 out, "%s%s%s", before, (row->excludes & bit) != 0 ? "not " : "", fact_words[i]);
             before = separator;
+        }
+    }
+}
+
+static void append_ignored(struct text_buffer *out)
+{
+    size_t count;
+    const struct fsm_ignored *ignored = fsm_ignored_events(&count);
+
+    text_append(out, "\nThese events are ignored. Any other event without a row is a bug.\n");
+    for (size_t i = 0; i < count; i++) {
+        for (int state = 0; state < FSM_STATES; state++) {
+            if ((ignored[i].in & FSM_BIT(state)) != 0) {
+                text_append(
+                    out, "     %-12s %-10s %s\n", fsm_state_name((enum fsm_state)state),
+                    fsm_event_name(ignored[i].on), ignored[i].why);
+            }
         }
     }
 }
@@ -49,6 +66,7 @@ size_t fsm_print_text(char *buffer, size_t size)
             text_append(&out, "\n     %s\n", rows[i].why);
         }
     }
+    append_ignored(&out);
     return out.len;
 }
 

@@ -42,21 +42,21 @@ static uint32_t count_exclusive_resources(const struct group_rules *list)
  * resources than were proven stopped: one added since then may be running. */
 static bool withdraw_stop_proof(struct group_node *n, const struct group_rules *list)
 {
-    if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
-        n->belief_scope >= count_exclusive_resources(list)) {
+    if (n->status.belief == GROUP_MAY_RUN || n->status.belief_scope == 0 ||
+        n->status.belief_scope >= count_exclusive_resources(list)) {
         return false;
     }
-    n->belief = GROUP_NO_RECORD;
+    n->status.belief = GROUP_NO_RECORD;
     return true;
 }
 
 void belief_restore(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].resource =
+        g->node[i].status.resource =
             memory_calloc((size_t)g->rules.n_resources, sizeof(struct group_resource));
-        g->node[i].belief = memory->belief[i];
-        g->node[i].belief_scope = memory->belief_scope[i];
+        g->node[i].status.belief = memory->belief[i];
+        g->node[i].status.belief_scope = memory->belief_scope[i];
         withdraw_stop_proof(&g->node[i], &g->rules);
     }
 }
@@ -68,34 +68,34 @@ void belief_apply(struct group *g, struct group_effects *fx, int node, enum evid
     struct group_record *record;
     uint32_t scope;
 
-    if ((rules[evidence].from & BIT(n->belief)) == 0) {
+    if ((rules[evidence].from & BIT(n->status.belief)) == 0) {
         return;
     }
-    scope = evidence == EVIDENCE_SEEN ? n->boot
+    scope = evidence == EVIDENCE_SEEN ? n->status.boot
             : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED
                 ? 0
                 : count_exclusive_resources(&g->rules);
-    if (n->belief == rules[evidence].to && n->belief_scope == scope) {
+    if (n->status.belief == rules[evidence].to && n->status.belief_scope == scope) {
         return;
     }
-    n->belief = rules[evidence].to;
-    n->belief_scope = scope;
+    n->status.belief = rules[evidence].to;
+    n->status.belief_scope = scope;
     record = effects_add_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
     record->node = node;
-    record->value[0] = n->belief;
+    record->value[0] = n->status.belief;
     record->value[1] = scope;
     if (group_node_is_clear(n)) {
-        n->listener[0] = '\0';
-        n->stop_fails = 0;
-        n->failing_ms = 0;
-        n->instance_reported = false;
+        n->status.listener[0] = '\0';
+        failures_reset_stops(g, node);
+        n->status.failing_ms = 0;
+        failures_mark_reported(g, node, false);
     }
 }
 
 int group_find_resource(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->node[node].resource[i].status.state == state) {
+        if (g->node[node].status.resource[i].status.state == state) {
             return i;
         }
     }
@@ -104,7 +104,7 @@ int group_find_resource(const struct group *g, int node, enum group_resource_sta
 
 bool belief_is_crash_loop(const struct group *g, int node, int resource)
 {
-    int64_t first_ms = g->node[node].resource[resource].restart_ms[0];
+    int64_t first_ms = g->node[node].status.resource[resource].restart_ms[0];
 
     return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS;
 }
@@ -117,7 +117,7 @@ static void set_resource_state(
     r->status.state = state == GROUP_RESOURCE_PENDING ? GROUP_RESOURCE_RUNNING : state;
     if (state == GROUP_RESOURCE_RUNNING && g->operation.row != NULL &&
         step->kind == GROUP_STEP_START && step->status == GROUP_STEP_RUNNING &&
-        r == &g->node[step->node].resource[step->action]) {
+        r == &g->node[step->node].status.resource[step->action]) {
         state = GROUP_RESOURCE_STARTING; /* The start step still waits for the resource's probe. */
     }
     if (r->shown != state) {
@@ -129,7 +129,7 @@ static void set_resource_state(
 static void apply_resource_status(
     struct group *g, int node, int i, struct group_resource_status status)
 {
-    struct group_resource *r = &g->node[node].resource[i];
+    struct group_resource *r = &g->node[node].status.resource[i];
     bool looped = belief_is_crash_loop(g, node, i);
     bool counts = r->status.state != GROUP_RESOURCE_UNKNOWN;
 
@@ -147,7 +147,7 @@ static void apply_resource_status(
             status.detail, "crash loop: %d automatic restarts within two minutes",
             GROUP_CRASH_LOOP);
         if (!looped) {
-            node_exhaust_restarts(g, node);
+            failures_exhaust_restarts(g, node);
         }
     }
     r->status = status;
@@ -159,7 +159,7 @@ static void apply_resource_status(
 static bool are_all_resources_up(const struct group_rules *list, const struct group_node *n)
 {
     for (int i = 0; i < list->n_resources; i++) {
-        const struct group_resource_status *status = &n->resource[i].status;
+        const struct group_resource_status *status = &n->status.resource[i].status;
 
         if (status->state != GROUP_RESOURCE_RUNNING && status->state != GROUP_RESOURCE_UNKNOWN &&
             !status->by_probe) {
@@ -174,7 +174,7 @@ static enum group_answer is_any_resource_running(const struct group *g, const st
     enum group_answer runs = GROUP_NO;
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        enum group_resource_state state = n->resource[i].status.state;
+        enum group_resource_state state = n->status.resource[i].status.state;
 
         if (g->rules.resource[i].exclusive && state != GROUP_RESOURCE_STOPPED) {
             if (state != GROUP_RESOURCE_UNKNOWN) {
@@ -191,22 +191,22 @@ static void set_running(struct group *g, int node, enum group_answer running, co
     struct group_node *n = &g->node[node];
     bool whole = are_all_resources_up(&g->rules, n);
 
-    if (n->running_seen_ms == 0 || n->running != running || n->whole != whole) {
-        n->status_run = 0;
-        n->status_since_ms = g->now_ms;
+    if (n->status.seen_ms == 0 || n->status.running != running || n->status.whole != whole) {
+        n->status.run = 0;
+        n->status.since_ms = g->now_ms;
     }
-    n->running = running;
-    n->whole = whole;
-    n->status_run++;
-    n->running_seen_ms = g->now_ms;
-    SET_TEXT(n->status_why, why);
+    n->status.running = running;
+    n->status.whole = whole;
+    n->status.run++;
+    n->status.seen_ms = g->now_ms;
+    SET_TEXT(n->status.why, why);
 }
 
 void belief_set_resource_state(
     struct group *g, int node, int resource, enum group_resource_state state, const char *detail)
 {
     struct group_node *n = &g->node[node];
-    struct group_resource *r = &n->resource[resource];
+    struct group_resource *r = &n->status.resource[resource];
 
     set_resource_state(g, r, state);
     r->status.by_probe = false;
@@ -214,7 +214,7 @@ void belief_set_resource_state(
     if (state == GROUP_RESOURCE_STOPPED) {
         memset(r->restart_ms, 0, sizeof r->restart_ms);
     }
-    n->evidence_ms = g->now_ms;
+    n->status.evidence_ms = g->now_ms;
     set_running(g, node, is_any_resource_running(g, n), detail);
 }
 
@@ -227,33 +227,40 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
         for (int from = 0; from < g->rules.n_resources; from++) {
             if (strcmp(new_rules->resource[to].name, g->rules.resource[from].name) == 0 &&
                 strcmp(new_rules->resource[to].kind, g->rules.resource[from].kind) == 0) {
-                list[to] = n->resource[from];
+                list[to] = n->status.resource[from];
             }
         }
     }
-    if (!n->managed && n->belief_scope != 0) {
-        n->belief = GROUP_CLEAR; /* Assume the peer stopped, then check that its proof suffices. */
+    if (!group_manages(g, node) && n->status.belief_scope != 0) {
+        n->status.belief =
+            GROUP_CLEAR; /* Assume the peer stopped, then check that its proof suffices. */
         withdraw_stop_proof(n, new_rules);
     } else if (withdraw_stop_proof(n, new_rules)) {
         belief_invalidate_status(g, node, "no status since a resource was added");
     } else if (
-        new_rules->n_resources < g->rules.n_resources && n->running == GROUP_YES && !n->whole) {
+        new_rules->n_resources < g->rules.n_resources && n->status.running == GROUP_YES &&
+        !n->status.whole) {
         /* The resource that was down may have been removed. */
         belief_invalidate_status(g, node, "no answer yet");
     }
-    memory_free(n->resource);
-    n->resource = list;
-    n->whole = are_all_resources_up(new_rules, n);
+    memory_free(n->status.resource);
+    n->status.resource = list;
+    n->status.whole = are_all_resources_up(new_rules, n);
+}
+
+void belief_set_failing(struct group *g, int node, bool failing)
+{
+    g->node[node].status.failing_ms = failing ? g->now_ms : 0;
 }
 
 void belief_invalidate_shutdown(struct group *g, int node)
 {
-    g->node[node].shutdown_evidence_ms = g->now_ms;
+    g->node[node].status.shutdown_evidence_ms = g->now_ms;
 }
 
 void belief_invalidate_status(struct group *g, int node, const char *why)
 {
-    g->node[node].evidence_ms = g->node[node].shutdown_evidence_ms = g->now_ms;
+    g->node[node].status.evidence_ms = g->node[node].status.shutdown_evidence_ms = g->now_ms;
     set_running(g, node, GROUP_UNSURE, why);
 }
 
@@ -261,24 +268,25 @@ void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
 {
     belief_apply(g, fx, node, EVIDENCE_PAUSE_ENDED);
     belief_invalidate_status(g, node, "no answer yet");
-    g->node[node].met = false;
-    g->node[node].failing_ms = 0;
+    g->node[node].status.met = false;
+    g->node[node].status.failing_ms = 0;
 }
 
 void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
-    bool rebooted = n->belief == GROUP_MAY_RUN && n->belief_scope != 0 && n->boot != 0 &&
-                    n->boot != n->belief_scope;
+    bool rebooted = n->status.belief == GROUP_MAY_RUN && n->status.belief_scope != 0 &&
+                    n->status.boot != 0 && n->status.boot != n->status.belief_scope;
 
-    if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_is_unverified(g, node) &&
+    if (n->status.running == GROUP_NO && n->status.listener[0] == '\0' &&
+        !fencing_token_is_unverified(g, node) &&
         (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE) ||
-         (n->shutting_down && !step_starts_resource(g)))) {
+         (n->status.shutting_down && !step_starts_resource(g)))) {
         belief_apply(
             g, fx, node,
-            n->shutting_down ? EVIDENCE_STOPPED
-            : rebooted       ? EVIDENCE_REBOOTED
-                             : EVIDENCE_NOT_SEEN);
+            n->status.shutting_down ? EVIDENCE_STOPPED
+            : rebooted              ? EVIDENCE_REBOOTED
+                                    : EVIDENCE_NOT_SEEN);
     }
 }
 
@@ -289,27 +297,26 @@ static void apply_status_reply(
     uint32_t boot = status->boot[0] == '\0'
                         ? 0
                         : (uint32_t)(text_hash(TEXT_HASH, status->boot) % UINT32_MAX) + 1;
-    bool was_up = n->met && n->whole && group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
+    bool was_up = n->status.met && n->status.whole &&
+                  group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
-    if (n->boot != 0 && boot != 0 && boot != n->boot) {
+    if (n->status.boot != 0 && boot != 0 && boot != n->status.boot) {
         fencing_token_invalidate(g, node);
     }
-    n->boot = boot;
-    n->known_boot = boot != 0 ? boot : n->known_boot;
-    n->shutting_down = status->stopped_at_shutdown;
-    n->has_share = status->has_share;
-    n->met = true;
-    if (status->recovery_ms > 0 && g->recovery_ms == 0) {
-        g->recovery_ms = g->now_ms + status->recovery_ms;
-    }
-    SET_TEXT(n->listener, status->listener);
+    n->status.boot = boot;
+    n->status.known_boot = boot != 0 ? boot : n->status.known_boot;
+    n->status.shutting_down = status->stopped_at_shutdown;
+    n->status.has_share = status->has_share;
+    n->status.met = true;
+    n->status.cached_ms = status->age_ms > 0 ? g->now_ms - status->age_ms : 0;
+    SET_TEXT(n->status.listener, status->listener);
     for (int i = 0; i < g->rules.n_resources; i++) {
         apply_resource_status(g, node, i, status->resource[i]);
-        detail = belief_is_crash_loop(g, node, i) ? n->resource[i].status.detail : detail;
+        detail = belief_is_crash_loop(g, node, i) ? n->status.resource[i].status.detail : detail;
     }
     set_running(g, node, is_any_resource_running(g, n), detail);
-    if (n->whole || was_up) {
-        n->failing_ms = n->whole ? 0 : g->now_ms;
+    if (n->status.whole || was_up) {
+        n->status.failing_ms = n->status.whole ? 0 : g->now_ms;
     }
 }
 
@@ -331,14 +338,14 @@ static bool is_status_stale(
     const struct group *g, const struct group_node *n, const struct group_status *status,
     int64_t requested_ms, bool is_starting)
 {
-    bool is_recent = requested_ms >= n->evidence_ms;
+    bool is_recent = requested_ms >= n->status.evidence_ms;
 
     if (!proves_shutdown(g, status)) {
         return !is_recent;
     }
     /* During a start, the report of a shutdown can't clear the node, and only ends that start. So
      * it is safe to accept one that overlaps a failed attempt. */
-    return requested_ms < n->shutdown_evidence_ms && !(is_starting && is_recent);
+    return requested_ms < n->status.shutdown_evidence_ms && !(is_starting && is_recent);
 }
 
 /* A "stopped" long after the deadline counts as unknown: it predates a suspend of this machine. */
@@ -357,16 +364,16 @@ void belief_apply_status(
         node_update_health(g, node);
         return;
     }
-    if (requested_ms > n->shutdown_evidence_ms) {
-        n->shutdown_evidence_ms = requested_ms;
+    if (requested_ms > n->status.shutdown_evidence_ms) {
+        n->status.shutdown_evidence_ms = requested_ms;
     }
-    if (requested_ms > n->evidence_ms) {
-        n->evidence_ms = requested_ms;
+    if (requested_ms > n->status.evidence_ms) {
+        n->status.evidence_ms = requested_ms;
     }
     apply_status_reply(g, node, status, detail);
-    if (n->running == GROUP_YES || n->listener[0] != '\0') {
+    if (n->status.running == GROUP_YES || n->status.listener[0] != '\0') {
         belief_apply(g, fx, node, is_starting ? EVIDENCE_START : EVIDENCE_SEEN);
-    } else if (n->stranger) {
+    } else if (n->identity.stranger) {
         set_running(g, node, GROUP_UNSURE, fencing_token_missing_text);
     } else if (g->now_ms - requested_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
         set_running(g, node, GROUP_UNSURE, "the response to the status check came too late");
@@ -385,12 +392,12 @@ void belief_copy_from_peer(struct group *g, int node, const struct group_member 
     struct group_node *n = &g->node[node];
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        set_resource_state(g, &n->resource[i], member->resource[i]);
+        set_resource_state(g, &n->status.resource[i], member->resource[i]);
     }
     set_running(g, node, member->running, member->status_why);
-    SET_TEXT(n->listener, member->has_listener ? member->status_why : "");
-    n->met = n->met || (n->alive && n->running != GROUP_UNSURE);
-    n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
-    n->belief_scope = member->may_run ? 0 : member->belief_scope;
+    SET_TEXT(n->status.listener, member->has_listener ? member->status_why : "");
+    n->status.met = n->status.met || (n->member.alive && n->status.running != GROUP_UNSURE);
+    n->status.belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
+    n->status.belief_scope = member->may_run ? 0 : member->belief_scope;
     withdraw_stop_proof(n, &g->rules);
 }

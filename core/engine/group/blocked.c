@@ -8,14 +8,11 @@
 #include <string.h>
 
 /* Ranks the reasons for blocking a group; a lower rank never replaces a higher one. Reasons that
- * need an operator or a new policy rank highest, then a journal failure, then all others. */
+ * need an operator rank highest, then a journal failure, then all others. */
 static int reason_priority(enum group_blocked blocked)
 {
     static const int ranks[] = {
-        [GROUP_BLOCKED_JOURNAL] = 1,
-        [GROUP_BLOCKED_POLICY] = 2,
-        [GROUP_BLOCKED_EPOCH] = 3,
-        [GROUP_BLOCKED_FROZEN] = 4};
+        [GROUP_BLOCKED_JOURNAL] = 1, [GROUP_BLOCKED_EPOCH] = 2, [GROUP_BLOCKED_FROZEN] = 3};
 
     return (unsigned)blocked <= GROUP_BLOCKED_EPOCH ? ranks[blocked] : 0;
 }
@@ -61,15 +58,15 @@ static void await_stop(struct group *g, struct group_effects *fx, int node, bool
     const struct group_node *n = &g->node[node];
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
 
-    if (!n->managed) {
+    if (!group_manages(g, node)) {
         FORMAT_TEXT(
             advice, ". Check batond on that server. If it is off: baton failover %s", g->name);
-    } else if (n->running != GROUP_UNSURE && n->listener[0] != '\0') {
+    } else if (n->status.running != GROUP_UNSURE && n->status.listener[0] != '\0') {
         SET_TEXT(
             advice, ", and belongs to no resource that Baton manages. Stop that process; if it is "
                     "another service, "
                     "set shared-port=\"true\"");
-    } else if (seen && n->stop_fails > 0) {
+    } else if (seen && n->failures.stops > 0) {
         SET_TEXT(
             advice,
             ". Baton keeps trying to stop the service. Repair the server, or switch it off");
@@ -90,21 +87,22 @@ static int find_blocking_node(
 {
     int node = facts->server[row->server];
 
-    if (node != GROUP_NOBODY && (g->node[node].managed || (g->epoch == 0 && !g->node[node].met)) &&
+    if (node != GROUP_NOBODY &&
+        (group_manages(g, node) || (g->epoch == 0 && !g->node[node].status.met)) &&
         (row->operation == DECISION_NOTIFY ||
          (row->operation == DECISION_FENCE && node == g->blocked_node))) {
         return node;
     }
-    for (int i = 0; i < g->n_nodes && row->operation != DECISION_FENCE && !g->paused; i++) {
+    for (int i = g->first_node; i < g->end_node && row->operation != DECISION_FENCE && !g->paused;
+         i++) {
         const struct group_node *n = &g->node[i];
-        bool stuck =
-            n->stop_fails > 0 &&
-            (i != g->owner ||
-             (n->healthy == GROUP_NO &&
-              (i == g->blocked_node || (facts_in_stop_backoff(g, i) && n->verdict == GROUP_NO))));
+        bool stuck = n->failures.stops > 0 &&
+                     (i != g->owner || (n->health.ok == GROUP_NO &&
+                                        (i == g->blocked_node || (facts_in_stop_backoff(g, i) &&
+                                                                  n->health.verdict == GROUP_NO))));
 
-        if (n->managed && (stuck || n->listener[0] != '\0' ||
-                           (g->owner == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
+        if (stuck || n->status.listener[0] != '\0' ||
+            (g->owner == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE])) {
             return i;
         }
     }
@@ -132,11 +130,11 @@ void blocked_update(
             "all "
             "but one, which Baton then adopts");
     } else if (node != GROUP_NOBODY) {
-        if (g->node[node].stop_fails > 0 ||
+        if (g->node[node].failures.stops > 0 ||
             g->now_ms >= node_unreachable_since_ms(g, node) + GROUP_SILENT_MS) {
             await_stop(
                 g, fx, node,
-                g->node[node].running != GROUP_UNSURE ||
+                g->node[node].status.running != GROUP_UNSURE ||
                     (node == g->owner && (facts->set & DECISION_PARTIAL) != 0));
         }
     } else if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
@@ -161,7 +159,7 @@ void blocked_await_approval(struct group *g, struct group_effects *fx, int node)
     blocked_set(
         g, fx, GROUP_BLOCKED_ASK, node,
         "a failover needs your approval. To let %s take over: baton failover %s --to %s%s", n->name,
-        g->name, n->name, n->healthy == GROUP_YES ? "" : " --force --reason TEXT");
+        g->name, n->name, n->health.ok == GROUP_YES ? "" : " --force --reason TEXT");
 }
 
 void blocked_clear(struct group *g, struct group_effects *fx, const char *why)

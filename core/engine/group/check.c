@@ -8,36 +8,38 @@ struct verdict {
     const char *text;
 };
 
-/* Checks invariant 1 (at most one node owns the group) and 4 (at most one move is in progress). */
+/* Checks invariant 1 (at most one node owns the group), 4 (at most one move is in progress) and 9
+ * (the state machine is followed). */
 static struct verdict check_nodes(const struct group *g)
 {
-
-    for (int i = 0; i < g->n_nodes; i++) {
-        if (!g->node[i].managed) {
-            continue; /* The state that a peer publishes may be out of date. */
-        }
-        if (g->node[i].state == FSM_ACTIVE && g->owner != i) {
+    for (int i = g->first_node; i < g->end_node; i++) {
+        if (g->node[i].fsm.state == FSM_ACTIVE && g->owner != i) {
             return (struct verdict){1, "an Active node must own the group"};
         }
-        if (g->node[i].state == FSM_STANDBY && g->owner == i) {
+        if (g->node[i].fsm.state == FSM_STANDBY && g->owner == i) {
             return (struct verdict){1, "a Standby node must not own the group"};
         }
-        if ((g->node[i].state == FSM_FAILING_OVER || g->node[i].state == FSM_FAILING_BACK) &&
+        if ((g->node[i].fsm.state == FSM_FAILING_OVER ||
+             g->node[i].fsm.state == FSM_FAILING_BACK) &&
             (g->intent.kind == GROUP_MOVE_NONE || g->intent.target != i)) {
             return (struct verdict){4,
                                     "a node may take over only while a move to it is in progress"};
         }
     }
+    if (g->illegal_event[0] != '\0') {
+        return (struct verdict){9, g->illegal_event};
+    }
     return (struct verdict){0, NULL};
 }
 
-/* Checks that a step about to run on a node is safe and journalled (invariants 1, 2, 5 and 8). */
+/* Checks that a step about to run on a node is safe and journalled (invariants 1, 2, 5, 8 and 9).
+ */
 static struct verdict check_step(const struct group *g, const struct group_effect *effect)
 {
     enum group_step_kind kind = effect->u.run.kind;
     int node = effect->u.run.node;
 
-    if (!g->node[node].managed && kind != GROUP_STEP_GRANT && kind != GROUP_STEP_ASK &&
+    if (!group_manages(g, node) && kind != GROUP_STEP_GRANT && kind != GROUP_STEP_ASK &&
         kind != GROUP_STEP_PREPARE) {
         return (struct verdict){8,
                                 "batond must not run a step on a node that another batond manages"};
@@ -48,9 +50,15 @@ static struct verdict check_step(const struct group *g, const struct group_effec
     }
     if (kind == GROUP_STEP_START && !g->shadow &&
         (facts_find_other_instance(g, node) != GROUP_NOBODY ||
-         g->node[node].belief != GROUP_MAY_RUN)) {
+         g->node[node].status.belief != GROUP_MAY_RUN)) {
         return (struct verdict){
             1, "a start requires that its node, and no other, is marked as possibly running"};
+    }
+    if (kind == GROUP_STEP_START && !g->shadow && g->intent.kind != GROUP_MOVE_NONE &&
+        g->node[node].fsm.state != FSM_FAILING_OVER &&
+        g->node[node].fsm.state != FSM_FAILING_BACK) {
+        return (struct verdict){9,
+                                "a move may start the service only on a node that is taking over"};
     }
     if ((kind == GROUP_STEP_START || kind == GROUP_STEP_REMEDIATION || kind == GROUP_STEP_FENCE) &&
         effect->u.run.ref.seq > g->recorded_seq) {
@@ -120,5 +128,6 @@ void group_check_invariants(struct group *g, struct group_effects *fx, int first
             "invariant %d is broken: %s. This is a bug in Baton: the service is left as it is, "
             "please report the history",
             broken.number, broken.text);
+        g->illegal_event[0] = '\0';
     }
 }

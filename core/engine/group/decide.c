@@ -22,9 +22,9 @@ static bool is_node_unresponsive(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return facts_is_unresponsive(g, node) ||
-           (n->running == GROUP_UNSURE && g->now_ms - n->status_since_ms >= GROUP_SILENT_MS &&
-            g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
+    return facts_is_unresponsive(g, node) || (n->status.running == GROUP_UNSURE &&
+                                              g->now_ms - n->status.since_ms >= GROUP_SILENT_MS &&
+                                              g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS);
 }
 
 /* Returns true if the running fence only waits for the node to fence itself, and can be cancelled.
@@ -36,32 +36,7 @@ static bool can_cancel_fence(const struct group *g)
 
     return op->step.action + 1 == g->rules.self_fence &&
            (!facts_is_reachable(g, op->node) ||
-            (n->running != GROUP_UNSURE && n->evidence_ms > op->began_ms));
-}
-
-/* Cancels a fence operation that the decision table no longer selects. A fence request that was
- * sent runs to its end, unless it only waits for the node to fence itself. */
-static void cancel_unneeded_fence(struct group *g, struct group_effects *fx, bool selected)
-{
-    const struct group_operation *op = &g->operation;
-    char why[GROUP_TEXT_MAX];
-
-    if (selected || (op->step.kind == GROUP_STEP_FENCE && op->step.status == GROUP_STEP_RUNNING &&
-                     !can_cancel_fence(g))) {
-        return;
-    }
-    if (facts_is_reachable(g, op->node) && node_runs_all_resources(g, op->node) &&
-        !facts_in_stop_backoff(g, op->node)) {
-        FORMAT_TEXT(
-            why,
-            g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
-                             : "%s answers again",
-            g->node[op->node].name);
-        node_reset_failed_probes(g, op->node);
-        operation_abort(g, fx, why);
-    } else {
-        operation_interrupt(g, fx, "the fence is no longer needed, or no other node could serve");
-    }
+            (n->status.running != GROUP_UNSURE && n->status.evidence_ms > op->began_ms));
 }
 
 /* Returns another node that may run the service while the operation starts it, or GROUP_NOBODY. A
@@ -69,80 +44,179 @@ static void cancel_unneeded_fence(struct group *g, struct group_effects *fx, boo
 static int find_conflicting_node(const struct group *g, const struct situation_facts *facts)
 {
     int node = g->operation.node, peer = facts->server[DECISION_HIDDEN_ONE];
-    bool runs = peer != GROUP_NOBODY && peer != node &&
-                (g->node[peer].running == GROUP_YES || g->node[peer].listener[0] != '\0');
+    bool runs =
+        peer != GROUP_NOBODY && peer != node &&
+        (g->node[peer].status.running == GROUP_YES || g->node[peer].status.listener[0] != '\0');
 
     return runs && node == g->owner ? peer : facts_find_other_instance(g, node);
 }
 
-/* Returns true if the decision `row`, which acts on another node, preempts the running operation. A
- * second instance of the service interrupts any wait, even for another instance to stop. */
-static bool is_preempted(
-    const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
-{
-    const struct group_operation *op = &g->operation;
-    const struct group_node *other = &g->node[facts->server[row->server]];
+/* The running operation, and what the decision table would select now. */
+struct review {
+    const struct group *g;
+    const struct group_operation *op;
+    const struct group_node *n; /* the operation's node */
+    const struct decision_row *next;
+    struct situation_facts facts;
+    int node;                 /* the node of `next` */
+    bool same;                /* `next` selects the running operation */
+    bool starts;              /* the operation starts a resource now */
+    char why[GROUP_TEXT_MAX]; /* set by a condition whose row has no fixed reason */
+};
 
-    if (operation_is_preemptible(g)) {
-        return facts->server[DECISION_NEXT] != op->node;
-    }
-    return (row->needs & ~op->row->needs & DECISION_OTHER) != 0 ||
-           (row->server == DECISION_OTHER_ONE && other->running == GROUP_YES &&
-            !other->instance_reported &&
-            group_find_resource(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
+static bool must_finish(struct review *r)
+{
+    return r->op->kill_after_ms > 0 || r->op->step.kind == GROUP_STEP_RELEASE ||
+           operation_has_kind(r->g, DECISION_ADOPT);
 }
 
-static void interrupt_obsolete_operation(struct group *g, struct group_effects *fx)
+static bool is_blocked(struct review *r)
+{
+    SET_TEXT(r->why, r->g->blocked_why);
+    return !r->same && (r->g->blocked == GROUP_BLOCKED_FROZEN ||
+                        (r->g->blocked == GROUP_BLOCKED_JOURNAL &&
+                         r->op->step.status == GROUP_STEP_RECORDING && !r->starts));
+}
+
+static bool is_fence(struct review *r)
+{
+    return operation_has_kind(r->g, DECISION_FENCE);
+}
+
+/* A fence request that was sent runs to its end, unless it only waits for the node to fence itself.
+ */
+static bool is_fence_needed(struct review *r)
+{
+    return is_fence(r) &&
+           (r->same || (r->op->step.kind == GROUP_STEP_FENCE &&
+                        r->op->step.status == GROUP_STEP_RUNNING && !can_cancel_fence(r->g)));
+}
+
+static bool is_fence_target_serving(struct review *r)
+{
+    FORMAT_TEXT(
+        r->why,
+        r->g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
+                            : "%s answers again",
+        r->n->name);
+    return is_fence(r) && facts_is_reachable(r->g, r->op->node) &&
+           node_runs_all_resources(r->g, r->op->node) && !facts_in_stop_backoff(r->g, r->op->node);
+}
+
+static bool is_paused(struct review *r)
+{
+    SET_TEXT(r->why, r->g->paused_why);
+    return facts_is_paused(r->g) && (r->op->row->excludes & DECISION_PAUSED) != 0;
+}
+
+/* A status check during a start proves no stop. The start must end now, because the node powers off
+ * after the next status check. */
+static bool is_shutting_down(struct review *r)
+{
+    return r->n->status.shutting_down && (group_node_is_clear(r->n) || step_starts_resource(r->g));
+}
+
+static bool runs_during_sync(struct review *r)
+{
+    return r->op->step.kind == GROUP_STEP_SYNC && r->n->status.running == GROUP_YES;
+}
+
+static bool has_conflict(struct review *r)
+{
+    int rival = r->starts && !r->g->shadow ? find_conflicting_node(r->g, &r->facts) : GROUP_NOBODY;
+
+    if (rival != GROUP_NOBODY) {
+        FORMAT_TEXT(
+            r->why, "%s might be running the service: %s", r->g->node[rival].name,
+            node_unconfirmed_reason(r->g, rival));
+    }
+    return rival != GROUP_NOBODY;
+}
+
+static bool is_crash_loop(struct review *r)
+{
+    const struct group_step_state *step = &r->op->step;
+
+    if (step->kind != GROUP_STEP_START || step->status != GROUP_STEP_RUNNING) {
+        return false;
+    }
+    SET_TEXT(r->why, r->n->status.resource[step->action].status.detail);
+    return r->n->status.resource[step->action].restart_ms[0] > r->op->began_ms &&
+           belief_is_crash_loop(r->g, r->op->node, step->action);
+}
+
+static bool is_fence_due(struct review *r)
+{
+    FORMAT_TEXT(r->why, "%s does not answer any more", r->n->name);
+    return r->next->operation == DECISION_FENCE && r->node == r->op->node &&
+           is_node_unresponsive(r->g, r->node);
+}
+
+/* A second instance of the service interrupts any wait, even for another instance to stop. */
+static bool is_preempted(struct review *r)
+{
+    const struct group *g = r->g;
+
+    if (!decision_begins_operation(r->next) || r->node == r->op->node) {
+        return false;
+    }
+    SET_TEXT(r->why, r->next->why);
+    if (operation_is_preemptible(g)) {
+        return r->facts.server[DECISION_NEXT] != r->op->node;
+    }
+    return (r->next->needs & ~r->op->row->needs & DECISION_OTHER) != 0 ||
+           (r->next->server == DECISION_OTHER_ONE && g->node[r->node].status.running == GROUP_YES &&
+            !g->node[r->node].failures.instance_reported &&
+            group_find_resource(g, r->op->node, GROUP_RESOURCE_STOPPING) >= 0);
+}
+
+static void abort_fence(struct group *g, struct group_effects *fx, const char *why)
+{
+    node_reset_failed_probes(g, g->operation.node);
+    operation_abort(g, fx, why);
+}
+
+/* When a running operation ends early. The first true condition decides. An abort also ends the
+ * move; after an interruption the move goes on with the next decision. */
+static const struct {
+    bool (*applies)(struct review *r);
+    void (*end)(struct group *g, struct group_effects *fx, const char *why); /* NULL: go on */
+    const char *why;
+} interruptions[] = {
+    /* clang-format off */
+    { must_finish,             NULL,                NULL },
+    { is_blocked,              operation_abort,     NULL },
+    { is_fence_needed,         NULL,                NULL },
+    { is_fence_target_serving, abort_fence,         NULL },
+    { is_fence,                operation_interrupt, "the fence is no longer needed, or no other node could serve" },
+    { is_paused,               operation_abort,     NULL },
+    { is_shutting_down,        operation_interrupt, "the node is shutting down, and has stopped everything" },
+    { runs_during_sync,        operation_interrupt, "a resource has started again while the shared storage was being flushed" },
+    { has_conflict,            operation_interrupt, NULL },
+    { is_crash_loop,           operation_abort,     NULL },
+    { is_fence_due,            operation_interrupt, NULL },
+    { is_preempted,            operation_interrupt, NULL },
+    /* clang-format on */
+};
+
+static void review_operation(struct group *g, struct group_effects *fx)
 {
     const struct group_operation *op = &g->operation;
-    struct situation_facts facts;
-    const struct decision_row *row = look_up_decision(g, &facts);
-    bool same = row->operation == op->row->operation && facts.server[row->server] == op->node;
-    bool starts =
-        op->node == g->owner ? step_starts_resource(g) : operation_has_kind(g, DECISION_START);
-    int rival = starts && !g->shadow ? find_conflicting_node(g, &facts) : GROUP_NOBODY;
-    char why[GROUP_TEXT_MAX];
+    struct review r = {.g = g, .op = op, .n = &g->node[op->node]};
 
-    if (op->kill_after_ms > 0 || op->step.kind == GROUP_STEP_RELEASE ||
-        operation_has_kind(g, DECISION_ADOPT)) {
-        return;
-    }
-    if (g->blocked == GROUP_BLOCKED_FROZEN ||
-        (g->blocked == GROUP_BLOCKED_JOURNAL && op->step.status == GROUP_STEP_RECORDING &&
-         !starts && !same)) {
-        operation_abort(g, fx, g->blocked_why);
-    } else if (operation_has_kind(g, DECISION_FENCE)) {
-        cancel_unneeded_fence(g, fx, same);
-    } else if (facts_is_paused(g) && (op->row->excludes & DECISION_PAUSED) != 0) {
-        operation_abort(g, fx, g->paused_why);
-    } else if (
-        g->node[op->node].shutting_down &&
-        (group_node_is_clear(&g->node[op->node]) || step_starts_resource(g))) {
-        /* A status check during a start proves no stop. End the start now, because the node
-         * powers off after the next status check. */
-        operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
-    } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].running == GROUP_YES) {
-        operation_interrupt(
-            g, fx, "a resource has started again while the shared storage was being flushed");
-    } else if (rival != GROUP_NOBODY) {
-        FORMAT_TEXT(
-            why, "%s might be running the service: %s", g->node[rival].name,
-            node_unconfirmed_reason(g, rival));
-        operation_interrupt(g, fx, why);
-    } else if (
-        op->step.kind == GROUP_STEP_START && op->step.status == GROUP_STEP_RUNNING &&
-        g->node[op->node].resource[op->step.action].restart_ms[0] > op->began_ms &&
-        belief_is_crash_loop(g, op->node, op->step.action)) {
-        operation_abort(g, fx, g->node[op->node].resource[op->step.action].status.detail);
-    } else if (
-        row->operation == DECISION_FENCE && facts.server[row->server] == op->node &&
-        is_node_unresponsive(g, op->node)) {
-        FORMAT_TEXT(why, "%s does not answer any more", g->node[op->node].name);
-        operation_interrupt(g, fx, why);
-    } else if (
-        decision_begins_operation(row) && facts.server[row->server] != op->node &&
-        is_preempted(g, row, &facts)) {
-        operation_interrupt(g, fx, row->why);
+    r.next = look_up_decision(g, &r.facts);
+    r.node = r.facts.server[r.next->server];
+    r.same = r.next->operation == op->row->operation && r.node == op->node;
+    r.starts =
+        op->node == g->owner ? step_starts_resource(g) : operation_has_kind(g, DECISION_START);
+    for (size_t i = 0; i < sizeof interruptions / sizeof interruptions[0]; i++) {
+        if (interruptions[i].applies(&r)) {
+            if (interruptions[i].end != NULL) {
+                interruptions[i].end(
+                    g, fx, interruptions[i].why != NULL ? interruptions[i].why : r.why);
+            }
+            return;
+        }
     }
 }
 
@@ -161,7 +235,7 @@ static enum group_move_kind choose_move_kind(
     case DECISION_STOP:
     case DECISION_FENCE:
         return on_owner && (facts->set & DECISION_AWAY) != 0 && row->needs != DECISION_UNPROVEN &&
-                       (row->operation == DECISION_FENCE || g->node[g->owner].stop_fails == 0)
+                       (row->operation == DECISION_FENCE || g->node[g->owner].failures.stops == 0)
                    ? GROUP_MOVE_FAILOVER
                    : GROUP_MOVE_EVICT;
     case DECISION_REPAIR:
@@ -169,19 +243,6 @@ static enum group_move_kind choose_move_kind(
     default:
         return GROUP_MOVE_NONE;
     }
-}
-
-static void count_remediation(struct group *g)
-{
-    struct group_node *n = &g->node[g->repair.node];
-    int i = g->repair.remediation;
-
-    if (n->remediation_tries[i] == 0 ||
-        g->now_ms - n->remediation_first_ms[i] >= g->rules.remediation[i].within_ms) {
-        n->remediation_tries[i] = 0;
-        n->remediation_first_ms[i] = g->now_ms;
-    }
-    n->remediation_tries[i]++;
 }
 
 static void begin_move(
@@ -195,22 +256,26 @@ static void begin_move(
     SET_TEXT(why, row->why);
     if (kind == GROUP_MOVE_REMEDIATION) {
         SET_TEXT(why, g->repair.why);
-        count_remediation(g);
+        failures_count_repair(g, g->repair.node, g->repair.remediation);
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
         const struct group_node *owner = &g->node[g->owner];
 
         FORMAT_TEXT(
             why, "%s does not serve: %s", owner->name,
-            owner->shutting_down                 ? "it is shutting down"
+            owner->status.shutting_down          ? "it is shutting down"
             : facts_is_unresponsive(g, g->owner) ? "the node does not answer pings"
-                                                 : owner->status_why);
-        if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
-            node_count_failed_start(g, g->owner); /* The service has died soon after its start. */
+                                                 : owner->status.why);
+        if (owner->status.failing_ms != 0 && !owner->failures.proven && !g->shadow) {
+            failures_count_start(
+                g, g->owner, false); /* The service has died soon after its start. */
         }
     }
     if (group_move_changes_owner(kind)) {
-        intent_begin_move(
-            g, fx, (struct group_intent){kind, facts->server[DECISION_NEXT], false, false}, why);
+        int target = facts->server[DECISION_NEXT];
+
+        transition_format_reason(
+            g, kind == GROUP_MOVE_START ? -1 : transition_find(g, target), why, why);
+        intent_begin_move(g, fx, (struct group_intent){kind, target, false, false}, why);
     } else if (kind != GROUP_MOVE_NONE) {
         move_begin(g, fx, kind, node, why);
     }
@@ -219,12 +284,12 @@ static void begin_move(
 static void report_unexpected_instance(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
-    if (node == GROUP_NOBODY || g->shadow || g->node[node].instance_reported ||
-        !g->node[node].managed || g->node[node].running != GROUP_YES ||
+    if (node == GROUP_NOBODY || g->shadow || g->node[node].failures.instance_reported ||
+        g->node[node].status.running != GROUP_YES ||
         (row->needs & (DECISION_OTHER | DECISION_CLEAR)) != DECISION_OTHER) {
         return;
     }
-    g->node[node].instance_reported = true;
+    failures_mark_reported(g, node, true);
     effects_add_notice(
         fx, GROUP_NOTICE_UNEXPECTED, node, "%s runs an unexpected instance: %s", g->node[node].name,
         row->why);
@@ -261,8 +326,7 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
     blocked_update(g, fx, row, &facts);
     report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
     if (!decision_begins_operation(row)) {
-        bool down = g->owner != GROUP_NOBODY && g->node[g->owner].managed &&
-                    !node_runs_all_resources(g, g->owner);
+        bool down = group_manages(g, g->owner) && !node_runs_all_resources(g, g->owner);
 
         /* Pausing the group waits for a running move, and for the restart after a failed one. */
         g->pause_at_ms = g->intent.kind != GROUP_MOVE_NONE || down ? g->pause_at_ms : 0;
@@ -278,7 +342,7 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
 void decide_run(struct group *g, struct group_effects *fx)
 {
     if (g->operation.row != NULL) {
-        interrupt_obsolete_operation(g, fx);
+        review_operation(g, fx);
     }
     while (g->operation.row != NULL ? step_advance(g, fx) : execute_next_decision(g, fx)) {
         if (g->operation.row == NULL) {

@@ -14,11 +14,11 @@ enum group_event_kind {
     GROUP_EV_STATUS,      /* a status check of a node has ended */
     GROUP_EV_VERDICT,     /* the policy has evaluated the health of a node */
     GROUP_EV_PROPOSE,     /* the policy proposes a transition */
+    GROUP_EV_GUARDS,      /* the results of the policy's guards have changed */
     GROUP_EV_REMEDIATION, /* the policy proposes a remediation */
     GROUP_EV_RECORDED,    /* the journal has written all records up to seq */
     GROUP_EV_UNRECORDED,  /* the journal could not be written */
     GROUP_EV_STEP_ENDED,
-    GROUP_EV_POLICY_BROKEN, /* the policy has failed, which blocks the group */
     GROUP_EV_OPERATOR,
     GROUP_EV_FENCING_TOKEN, /* a node has reported the fencing token that it stores */
     GROUP_EV_ALERT,         /* an external monitoring system reports "down" or "all clear" */
@@ -75,6 +75,9 @@ struct group_event {
     enum group_event_kind kind;
     int64_t now_ms;
     int64_t wall_ms; /* wall time of the event in ms since 1970, UTC; 0: unknown */
+    unsigned
+        sightings; /* bit set of nodes on which an unfinished status check has seen a resource */
+    int64_t recovery_ms; /* end of the recovery from a requirement's outage on all nodes; 0: none */
     union {
         struct {
             int64_t stalled_ms; /* lower bound of the time that the process was suspended */
@@ -98,10 +101,10 @@ struct group_event {
             const char *why;
         } verdict;
         struct {
-            int node;
-            enum fsm_event on; /* FSM_PROMOTE or FSM_RECLAIM */
+            int node, transition;
             const char *why;
         } propose;
+        unsigned guards[GROUP_NODES_MAX]; /* for each node, the transitions whose guards are true */
         struct {
             int node, remediation;
             const char *why;
@@ -117,9 +120,6 @@ struct group_event {
             const struct group_status *status; /* result of a status step; NULL: no answer */
             const char *detail;
         } step_ended;
-        struct {
-            const char *why;
-        } policy_broken;
         struct {
             enum group_command command;
             int node;

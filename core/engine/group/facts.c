@@ -8,12 +8,12 @@
 static bool responds_to_probe(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
 
         if ((g->rules.probe[i].answers || g->rules.probe[i].heartbeat) &&
             health->status == GROUP_OK && health->last == GROUP_OK &&
             g->now_ms - health->seen_ms < GROUP_SILENT_MS &&
-            health->since_ms < g->node[node].running_seen_ms - g->rules.status_deadline_ms) {
+            health->since_ms < g->node[node].status.seen_ms - g->rules.status_deadline_ms) {
             return true;
         }
     }
@@ -23,7 +23,7 @@ static bool responds_to_probe(const struct group *g, int node)
 bool facts_has_unmet_requirement(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
 
         if (g->rules.probe[i].needed && !health->resting && health->status != GROUP_OK) {
             return true;
@@ -38,7 +38,7 @@ enum group_answer facts_service_health(const struct group *g, int node)
     enum group_answer answer = GROUP_UNSURE;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
 
         if (g->rules.probe[i].own && !health->resting) {
             if (health->status == GROUP_FAIL) {
@@ -55,17 +55,17 @@ static bool has_restart_failed(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->owner || n->whole) {
+    if (node != g->owner || n->status.whole) {
         return false;
     }
-    for (int i = 0; i < g->rules.n_remediations && n->failing_ms != 0; i++) {
+    for (int i = 0; i < g->rules.n_remediations && n->status.failing_ms != 0; i++) {
         if (!g->rules.remediation[i].on_any &&
-            n->remediation_tries[i] >= g->rules.remediation[i].attempts_max &&
-            g->now_ms - n->remediation_first_ms[i] < g->rules.remediation[i].within_ms) {
+            n->failures.repairs[i] >= g->rules.remediation[i].attempts_max &&
+            g->now_ms - n->failures.first_repair_ms[i] < g->rules.remediation[i].within_ms) {
             return true;
         }
     }
-    return group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->start_fails == 0;
+    return group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->failures.starts == 0;
 }
 
 /* Returns true if the node's heartbeat probe fails, and the node has not responded since. */
@@ -73,29 +73,29 @@ bool facts_is_unresponsive(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].heartbeat && !group_is_probe_inactive(g, node, i) &&
-            g->node[node].health[i].status == GROUP_FAIL &&
-            g->node[node].health[i].since_ms >= g->node[node].heard_ms) {
+            g->node[node].health.probe[i].status == GROUP_FAIL &&
+            g->node[node].health.probe[i].since_ms >= g->node[node].health.heard_ms) {
             return true;
         }
     }
     return false;
 }
 
-static bool appears_to_serve(const struct group *g, int node)
+bool facts_appears_to_serve(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     enum group_answer own = facts_service_health(g, node);
 
-    return n->running == GROUP_UNSURE && node == g->owner && !group_node_is_clear(n) && n->whole &&
-           responds_to_probe(g, node) &&
-           (own == GROUP_YES || (own == GROUP_UNSURE && n->healthy == GROUP_YES));
+    return n->status.running == GROUP_UNSURE && node == g->owner && !group_node_is_clear(n) &&
+           n->status.whole && responds_to_probe(g, node) &&
+           (own == GROUP_YES || (own == GROUP_UNSURE && n->health.ok == GROUP_YES));
 }
 
 bool facts_is_reachable(const struct group *g, int node)
 {
-    return !g->node[node].stranger &&
-           ((g->node[node].running != GROUP_UNSURE && !facts_is_unresponsive(g, node)) ||
-            appears_to_serve(g, node));
+    return !g->node[node].identity.stranger &&
+           ((g->node[node].status.running != GROUP_UNSURE && !facts_is_unresponsive(g, node)) ||
+            facts_appears_to_serve(g, node));
 }
 
 bool group_is_node_reachable(const struct group *group, int node)
@@ -109,20 +109,20 @@ static bool is_in_grace_period(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->owner || group_node_is_clear(n) || n->listener[0] != '\0' ||
+    if (node != g->owner || group_node_is_clear(n) || n->status.listener[0] != '\0' ||
         !operation_is_preemptible(g)) {
         return false;
     }
     if (!facts_is_reachable(g, node)) {
-        return !n->abandoned;
+        return !n->failures.abandoned;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (belief_is_crash_loop(g, node, i)) {
             return false;
         }
     }
-    return n->failing_ms != 0 && g->now_ms - n->failing_ms < GROUP_LEAVE_MS &&
-           (n->status_run <= g->rules.status_fall || n->verdict != GROUP_YES ||
+    return n->status.failing_ms != 0 && g->now_ms - n->status.failing_ms < GROUP_LEAVE_MS &&
+           (n->status.run <= g->rules.status_fall || n->health.verdict != GROUP_YES ||
             node_has_failing_probe(g, node));
 }
 
@@ -130,13 +130,15 @@ static bool is_in_grace_period(const struct group *g, int node)
 static int64_t start_deadline_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int i =
-        n->whole || node != g->owner ? -1 : group_find_resource(g, node, GROUP_RESOURCE_STARTING);
+    int i = n->status.whole || node != g->owner
+                ? -1
+                : group_find_resource(g, node, GROUP_RESOURCE_STARTING);
 
-    if (i < 0 || n->start_fails > 0 || group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0) {
+    if (i < 0 || n->failures.starts > 0 ||
+        group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
     }
-    return n->resource[i].since_ms + step_start_timeout_ms(g, node, i);
+    return n->status.resource[i].since_ms + step_start_timeout_ms(g, node, i);
 }
 
 /* Returns when a failed stop may be retried. Each attempt on a serving node causes an outage, so
@@ -145,15 +147,15 @@ static int64_t next_stop_retry_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (n->stop_fails == 0) {
+    if (n->failures.stops == 0) {
         return 0;
     }
     if (node != g->owner || !node_is_serving(g, node)) {
-        return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
+        return n->failures.stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
-    return n->stop_failed_ms +
+    return n->failures.stop_failed_ms +
            group_backoff_ms(
-               GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
+               GROUP_STOP_AGAIN_MS, 4, n->failures.stops,
                facts_has_unmet_requirement(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
 
@@ -161,14 +163,14 @@ static int64_t next_stop_retry_ms(const struct group *g, int node)
 bool facts_in_stop_backoff(const struct group *g, int node)
 {
     return g->now_ms < next_stop_retry_ms(g, node) ||
-           (g->node[node].stop_fails > 0 && operation_has_kind(g, DECISION_FENCE) &&
+           (g->node[node].failures.stops > 0 && operation_has_kind(g, DECISION_FENCE) &&
             operation_is_on_node(g, node));
 }
 
 int facts_find_other_instance(const struct group *g, int node)
 {
-    for (int i = 0; i < g->n_nodes; i++) {
-        if (i != node && g->node[i].managed && !group_node_is_clear(&g->node[i])) {
+    for (int i = g->first_node; i < g->end_node; i++) {
+        if (i != node && !group_node_is_clear(&g->node[i])) {
             return i;
         }
     }
@@ -193,23 +195,26 @@ static void gather_server(
     bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = facts_is_reachable(g, node);
 
-    s->seen = seen && (n->listener[0] == '\0' || (!owns && n->running == GROUP_YES));
-    s->silent = !seen && !n->stranger;
+    s->seen = seen && (n->status.listener[0] == '\0' || (!owns && n->status.running == GROUP_YES));
+    s->silent = !seen && !n->identity.stranger;
     s->clear = group_node_is_clear(n);
-    s->stopped = n->running == GROUP_NO;
-    s->serves = node_runs_all_resources(g, node) || appears_to_serve(g, node);
+    s->stopped = n->status.running == GROUP_NO;
+    s->serves = node_runs_all_resources(g, node) || facts_appears_to_serve(g, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
-    s->unhealthy =
-        owns ? n->verdict == GROUP_NO && n->running != GROUP_NO : n->healthy != GROUP_YES;
-    s->backs_off = !commanded && n->start_fails > 0 && g->now_ms < n->start_backoff_ms;
+    s->unhealthy = owns ? n->health.verdict == GROUP_NO && n->status.running != GROUP_NO
+                        : n->health.ok != GROUP_YES;
+    s->backs_off = !commanded && n->failures.starts > 0 && g->now_ms < n->failures.start_backoff_ms;
     s->stop_backs_off = facts_in_stop_backoff(g, node);
-    s->newcomer = n->managed && n->running == GROUP_YES && !n->instance_reported;
-    s->maintenance = n->maintenance[0] != '\0' && !owns;
-    s->lacks = n->shutting_down ||
+    s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
+    s->maintenance = n->maintenance.why[0] != '\0' && !owns;
+    s->lacks = n->status.shutting_down ||
                (!commanded && (facts_has_unmet_requirement(g, node) || is_stop_suspended(g, node)));
     s->starting =
         g->now_ms < start_deadline_ms(g, node) && !s->lacks && (!intent->by_operator || commanded);
-    s->fails = n->start_fails + has_restart_failed(g, node) + (n->forgetful && !owns);
+    s->fails = n->failures.starts + has_restart_failed(g, node) + (n->identity.forgetful && !owns);
+    s->forbidden = !s->serves && !group_is_move_allowed(g, node) &&
+                   (intent->kind == GROUP_MOVE_NONE || intent->target != node);
+    s->rank = 1 + transition_find(g, node);
     s->drilled = intent->fences && owns && node != intent->target;
     s->upkeep = g->repair.why != NULL && g->repair.node == node &&
                 g->rules.remediation[g->repair.remediation].on_any;
@@ -233,12 +238,13 @@ static int find_pending_target(const struct group *g)
 {
     int rival = facts_find_other_instance(g, g->owner);
 
-    if (g->owner == GROUP_NOBODY || !g->node[g->owner].managed ||
-        (g->node[g->owner].healthy != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
+    if (!group_manages(g, g->owner) ||
+        (g->node[g->owner].health.ok != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }
     if (g->blocked == GROUP_BLOCKED_ASK && facts_needs_approval(g) && g->blocked_node != g->home &&
-        g->node[g->blocked_node].healthy == GROUP_YES) {
+        g->node[g->blocked_node].health.ok == GROUP_YES &&
+        group_is_move_allowed(g, g->blocked_node)) {
         return g->blocked_node;
     }
     return rival != GROUP_NOBODY && !facts_is_reachable(g, rival) && !g->shadow
@@ -290,11 +296,13 @@ int64_t facts_next_wakeup_ms(const struct group *g)
 
         at = earliest_future_ms(g, at, next_stop_retry_ms(g, i));
         at = earliest_future_ms(g, at, start_deadline_ms(g, i));
-        at = earliest_future_ms(g, at, n->start_backoff_ms);
-        at = earliest_future_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
+        at = earliest_future_ms(g, at, n->failures.start_backoff_ms);
+        at = earliest_future_ms(
+            g, at, n->status.failing_ms != 0 ? n->status.failing_ms + GROUP_LEAVE_MS : 0);
         at = earliest_future_ms(
             g, at,
-            n->running == GROUP_UNSURE ? node_unreachable_since_ms(g, i) + GROUP_SILENT_MS : 0);
+            n->status.running == GROUP_UNSURE ? node_unreachable_since_ms(g, i) + GROUP_SILENT_MS
+                                              : 0);
     }
     return at;
 }

@@ -13,10 +13,7 @@ static void create_nodes(struct group *g, const struct group_setup *setup)
         SET_TEXT(n->name, setup->site->node[i].name);
         n->priority = setup->site->node[i].priority;
         group_set_endpoint(g, i, setup->site);
-        n->state_since_ms = n->health_since_ms = setup->now_ms;
-        FORMAT_TEXT(n->health_why, "health not evaluated yet");
-        FORMAT_TEXT(n->verdict_why, "health not evaluated yet");
-        n->health = memory_calloc((size_t)g->rules.n_probes + 1, sizeof n->health[0]);
+        node_init(g, i);
     }
 }
 
@@ -67,6 +64,7 @@ struct group *group_new(const struct group_setup *setup)
     g->now_ms = g->born_ms = setup->now_ms;
     g->wall_ms = setup->wall_ms;
     g->blocked_node = g->forced = GROUP_NOBODY;
+    g->down_since_ms = GROUP_NEVER_MS;
     g->shadow = setup->shadow;
     if (g->shadow) {
         shadow_init(g);
@@ -75,7 +73,7 @@ struct group *group_new(const struct group_setup *setup)
     rules_allocate_steps(g);
     owner_init(g, setup);
     restore_from_journal(g, setup);
-    rules_mark_inactive_probes(g);
+    node_mark_inactive_probes(g);
     return g;
 }
 
@@ -85,8 +83,8 @@ void group_free(struct group *group)
         return;
     }
     for (int i = 0; i < group->n_nodes; i++) {
-        memory_free(group->node[i].health);
-        memory_free(group->node[i].resource);
+        memory_free(group->node[i].health.probe);
+        memory_free(group->node[i].status.resource);
     }
     memory_free(group->move.steps);
     memory_free(group->node);
@@ -104,15 +102,6 @@ static void on_journal_written(struct group *g, struct group_effects *fx, int64_
     }
 }
 
-static void apply_health_verdict(struct group *g, const struct group_event *ev)
-{
-    struct group_node *n = &g->node[ev->u.verdict.node];
-
-    n->verdict = ev->u.verdict.healthy;
-    SET_TEXT(n->verdict_why, ev->u.verdict.why);
-    node_update_health(g, ev->u.verdict.node);
-}
-
 /* Probes all nodes again after this machine was suspended. */
 static void handle_stall(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
@@ -123,10 +112,8 @@ static void handle_stall(struct group *g, struct group_effects *fx, int64_t stal
         "this machine was suspended for %lld s: its probe results are out of date, so all servers "
         "are probed again",
         (long long)((stalled_ms + 500) / 1000));
-    for (int i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].managed) {
-            node_reset_health(g, fx, i, why);
-        }
+    for (int i = g->first_node; i < g->end_node; i++) {
+        node_reset_health(g, fx, i, why);
     }
     effects_add_notice(fx, GROUP_NOTICE_STALE, GROUP_NOBODY, "%s", why);
 }
@@ -141,6 +128,17 @@ static void report_readiness(
         "%s", ev->u.readiness.why);
 }
 
+/* Returns true for an observation of a node that reports its own state. */
+static bool is_foreign_observation(const struct group *g, const struct group_event *ev)
+{
+    int node = ev->kind == GROUP_EV_OBSERVED  ? ev->u.observed.node
+               : ev->kind == GROUP_EV_STATUS  ? ev->u.status.node
+               : ev->kind == GROUP_EV_VERDICT ? ev->u.verdict.node
+                                              : g->first_node;
+
+    return !group_manages(g, node);
+}
+
 static enum baton_err dispatch_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
@@ -152,24 +150,21 @@ static enum baton_err dispatch_event(
         handle_stall(g, fx, ev->u.awoke.stalled_ms);
         break;
     case GROUP_EV_OBSERVED:
-        if (g->node[ev->u.observed.node].managed) { /* Peers report their own probe results. */
-            node_apply_probe(g, fx, ev);
-        }
+        node_apply_probe(g, fx, ev);
         break;
     case GROUP_EV_STATUS:
-        if (g->node[ev->u.status.node].managed) {
-            belief_apply_status(
-                g, fx, ev->u.status.node, ev->u.status.status, ev->u.status.began_ms,
-                ev->u.status.detail);
-        }
+        belief_apply_status(
+            g, fx, ev->u.status.node, ev->u.status.status, ev->u.status.began_ms,
+            ev->u.status.detail);
         break;
     case GROUP_EV_VERDICT:
-        if (g->node[ev->u.verdict.node].managed) {
-            apply_health_verdict(g, ev);
-        }
+        node_set_verdict(g, ev->u.verdict.node, ev->u.verdict.healthy, ev->u.verdict.why);
         break;
     case GROUP_EV_PROPOSE:
         return commands_propose_move(g, fx, ev, error);
+    case GROUP_EV_GUARDS:
+        transition_set_guards(g, ev->u.guards);
+        break;
     case GROUP_EV_REMEDIATION:
         return commands_propose_repair(g, ev, error);
     case GROUP_EV_RECORDED:
@@ -182,9 +177,6 @@ static enum baton_err dispatch_event(
         break;
     case GROUP_EV_STEP_ENDED:
         step_handle_result(g, fx, ev);
-        break;
-    case GROUP_EV_POLICY_BROKEN:
-        blocked_set(g, fx, GROUP_BLOCKED_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
         break;
     case GROUP_EV_OPERATOR:
         return commands_execute(g, fx, ev, error);
@@ -217,7 +209,7 @@ static enum baton_err dispatch_event(
 void group_recheck_nodes(struct group *g, struct group_effects *fx, const char *why)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        node_apply_transition(g, fx, i, FSM_FORGOTTEN, FSM_IDLE, why);
+        node_apply_transition(g, fx, i, FSM_FORGOTTEN, why);
         belief_invalidate_node(g, fx, i);
         effects_add_status_check(fx, i);
     }
@@ -247,6 +239,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
         maintenance_resolve_request(g, fx, i);
         node_update_state(g, fx, i);
     }
+    transition_track_outage(g);
 }
 
 enum baton_err group_process_event(
@@ -263,15 +256,16 @@ enum baton_err group_process_event(
     if (event->wall_ms != 0) {
         group->wall_ms = event->wall_ms;
     }
-    if (group->rules_new) {
-        group->rules_new = false;
-        blocked_clear(group, effects, "another policy was loaded");
-    }
     group->move_ended = false;
-    err = dispatch_event(group, event, effects, error);
+    group->sightings = event->sightings;
+    if (event->recovery_ms > group->recovery_ms) {
+        group->recovery_ms = event->recovery_ms;
+    }
+    err = is_foreign_observation(group, event) ? BATON_OK
+                                               : dispatch_event(group, event, effects, error);
     advance_group(group, effects);
     if (group->owner != GROUP_NOBODY &&
-        (group->home == GROUP_NOBODY || group->node[group->owner].state == FSM_ACTIVE)) {
+        (group->home == GROUP_NOBODY || group->node[group->owner].fsm.state == FSM_ACTIVE)) {
         group->home = group->owner;
     }
 

@@ -100,7 +100,18 @@ enum baton_err group_set_rules(
 /* Checks whether `node` may take over now by `event` (FSM_PROMOTE or FSM_RECLAIM). Returns
  * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
 enum baton_err group_check_takeover(
-    const struct group *group, int node, enum fsm_event event, struct baton_error *error);
+    const struct group *group, int node, int transition, struct baton_error *error);
+
+/* Returns a bit set of the probes that have failed on `node`. */
+uint32_t group_failed_probes(const struct group *group, int node);
+
+/* Returns true if the node's health is that of the state in which the transition begins. */
+bool group_transition_applies(const struct group *group, int transition, int node);
+
+/* Returns true if the service may be started on `node` without an operator's command. That needs a
+ * true guard, except for the first start, a restart in place, and the return after a failed move.
+ */
+bool group_is_move_allowed(const struct group *group, int node);
 
 /* Returns the decision row that applies now, or the row that began the running operation. */
 const struct decision_row *group_current_decision(const struct group *group);

@@ -5,6 +5,7 @@
  *   rules.c       validates and replaces the rules from the policy
  *   belief.c      tracks the states of resources, and which nodes are clear
  *   node.c        tracks a node's probes, health and state transitions
+ *   failures.c    counts a node's failed starts, failed stops and repairs
  *   owner/        determines the owner, from the journal or from a lease
  *   intent/       handles requests of the policy, operators, alarms and maintenance
  *   facts.c       builds the input of the decision table
@@ -111,13 +112,39 @@ void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
 void belief_copy_from_peer(struct group *g, int node, const struct group_member *member);
 /* Adapts the node's resource list to new `rules`. Call it before the group's rules are replaced. */
 void belief_remap_resources(struct group *g, int node, const struct group_rules *rules);
+/* Begins or ends the time in which the policy may react to a resource that is down. */
+void belief_set_failing(struct group *g, int node, bool failing);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
 
+/* failures.c */
+/* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
+void failures_count_start(struct group *g, int node, bool timed_out);
+void failures_count_stop(struct group *g, int node, const char *why);
+/* Counts a stop that got no reply. Returns true if the stop before it got none either. */
+bool failures_count_unanswered(struct group *g, int node, int64_t began_ms);
+void failures_count_repair(struct group *g, int node, int remediation);
+/* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
+void failures_exhaust_restarts(struct group *g, int node);
+void failures_reset_starts(struct group *g, int node);
+void failures_reset_stops(struct group *g, int node);
+void failures_reset_repairs(struct group *g, int node);
+void failures_reset_role(struct group *g, int node); /* the node has gained or lost the group */
+void failures_mark_proven(struct group *g, int node);
+void failures_mark_given_up(struct group *g, int node);
+void failures_mark_abandoned(struct group *g, int node, bool abandoned);
+void failures_mark_reported(struct group *g, int node, bool reported);
+
 /* node.c */
+void node_init(struct group *g, int node);
+/* Adapts the node's probes to new `rules`. Call it before the group's rules are replaced. */
+void node_remap_probes(struct group *g, int node, const struct group_rules *rules);
+void node_mark_inactive_probes(struct group *g);
+void node_set_verdict(struct group *g, int node, enum group_answer verdict, const char *why);
+void node_copy_from_peer(struct group *g, int node, const struct group_member *member);
 void node_apply_transition(
-    struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
-    const char *why);
-unsigned node_conditions(const struct group *g, int node);
+    struct group *g, struct group_effects *fx, int node, enum fsm_event event, const char *why);
+/* Returns the conditions of the state machine for `node` during the move `intent`, if any. */
+unsigned node_conditions(const struct group *g, int node, const struct group_intent *intent);
 /* Updates both nodes after ownership passed from `from` to g->owner. Either may be GROUP_NOBODY. */
 void node_handle_owner_change(struct group *g, struct group_effects *fx, int from, const char *why);
 void node_adopt(struct group *g, struct group_effects *fx, int node, const char *why);
@@ -127,8 +154,6 @@ void node_reset_health(struct group *g, struct group_effects *fx, int node, cons
 void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms);
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void node_handle_response(struct group *g, int node, int64_t requested_ms);
-void node_count_failed_start(struct group *g, int node);
-void node_exhaust_restarts(struct group *g, int node);
 int64_t node_unreachable_since_ms(const struct group *g, int node);
 const char *node_unconfirmed_reason(const struct group *g, int node);
 bool node_runs_all_resources(const struct group *g, int node);
@@ -151,6 +176,17 @@ void intent_resolve_move(
 bool intent_is_planned(const struct group *g);
 bool intent_involves_node(const struct group *g, int node);
 
+/* transition.c */
+/* Stores, for each node, the bit set of the guards that are true. NULL: none is. */
+void transition_set_guards(struct group *g, const unsigned *guards);
+void transition_add_guard(struct group *g, int node, int transition);
+/* Returns the first transition that allows a failover to `node` now, or -1. */
+int transition_find(const struct group *g, int node);
+/* Writes `why`, followed by the name of the transition unless that is -1. */
+void transition_format_reason(
+    const struct group *g, int transition, const char *why, char text[GROUP_TEXT_MAX]);
+void transition_track_outage(struct group *g);
+
 /* alert.c */
 void alert_restore(struct group *g, const struct group_setup *setup);
 void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
@@ -171,6 +207,7 @@ void override_update(struct group *g, struct group_effects *fx);
 
 /* facts.c */
 bool facts_is_unresponsive(const struct group *g, int node);
+bool facts_appears_to_serve(const struct group *g, int node);
 bool facts_is_reachable(const struct group *g, int node);
 bool facts_has_unmet_requirement(const struct group *g, int node);
 enum group_answer facts_service_health(const struct group *g, int node);
@@ -190,7 +227,6 @@ void decide_run(struct group *g, struct group_effects *fx);
 
 /* rules.c */
 void rules_allocate_steps(struct group *g);
-void rules_mark_inactive_probes(struct group *g);
 
 /* operation.c */
 void operation_begin(
@@ -202,6 +238,8 @@ void operation_handle_outcome(
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
 /* Cancels the current operation and the move request. Completed steps are not rolled back. */
 void operation_abort(struct group *g, struct group_effects *fx, const char *why);
+/* Returns true if another node counts as stopped only by a status that is too old for a start. */
+bool operation_needs_status(const struct group *g, int node);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
 bool operation_is_on_node(const struct group *g, int node);
 /* Returns true if no operation runs, or only a background remediation that may be interrupted. */
@@ -302,6 +340,7 @@ void fencing_token_handle_response(
 void fencing_token_add_to_record(const struct group *g, struct group_record *record);
 /* Returns true if the node has yet to prove its identity by reporting its fencing token. */
 bool fencing_token_is_unverified(const struct group *g, int node);
+void fencing_token_forget(struct group *g, int node); /* accepts the machine that answers next */
 void fencing_token_invalidate(struct group *g, int node);
 
 /* check.c */

@@ -103,7 +103,7 @@ static void announce_end(
         effects_add_notice(
             fx, move->granted ? GROUP_NOTICE_FAILED : GROUP_NOTICE_CANCELLED, move->target,
             "%s to %s %s: %s", move_title(g), target, move->granted ? "failed" : "cancelled", why);
-    } else if (g->node[move->target].managed) {
+    } else if (group_manages(g, move->target)) {
         effects_add_notice(
             fx, GROUP_NOTICE_COMPLETED, move->target, "%s to %s done in %lld ms, epoch %lld",
             move_title(g), target, (long long)(g->now_ms - move->began_ms), (long long)g->epoch);
@@ -119,14 +119,14 @@ static void update_target_state(
 {
     int target = g->move.target;
 
-    if (group_move_changes_owner(g->move.kind) && g->node[target].managed) {
+    if (group_move_changes_owner(g->move.kind)) {
         node_apply_transition(
             g, fx, target,
             done                 ? FSM_COMPLETED
             : g->owner == target ? FSM_FAILED
             : g->move.granted    ? FSM_LOST
                                  : FSM_CANCELLED,
-            FSM_VERIFIED, why);
+            why);
     }
 }
 

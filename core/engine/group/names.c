@@ -123,7 +123,6 @@ const char *group_blocked_name(enum group_blocked blocked)
         [GROUP_BLOCKED_NONE] = "none",
         [GROUP_BLOCKED_SPLIT_BRAIN] = "split-brain",
         [GROUP_BLOCKED_UNCONFIRMED] = "unconfirmed",
-        [GROUP_BLOCKED_POLICY] = "policy",
         [GROUP_BLOCKED_JOURNAL] = "journal",
         [GROUP_BLOCKED_FROZEN] = "frozen",
         [GROUP_BLOCKED_EPOCH] = "epoch",

@@ -1,44 +1,146 @@
 /* Tracks the probe results, the health and the state transitions of one node. */
+#include "base/memory.h"
 #include "internal.h"
 
 #include <string.h>
 
-#define RECOVERY_MS 120000 /* stops are suspended this long after a failure on all nodes */
+void node_init(struct group *g, int node)
+{
+    struct group_node *n = &g->node[node];
 
-/* Returns the state machine's conditions that follow from the group's state. The caller adds those
- * that depend on the event, such as FSM_IDLE, FSM_OWNER_GONE and FSM_FORCED. */
-unsigned node_conditions(const struct group *g, int node)
+    n->fsm.since_ms = n->health.since_ms = g->now_ms;
+    SET_TEXT(n->health.why, "health not evaluated yet");
+    SET_TEXT(n->health.verdict_why, n->health.why);
+    n->health.probe = memory_calloc((size_t)g->rules.n_probes + 1, sizeof n->health.probe[0]);
+}
+
+void node_remap_probes(struct group *g, int node, const struct group_rules *rules)
+{
+    struct group_health *results = memory_calloc((size_t)rules->n_probes + 1, sizeof *results);
+
+    for (int to = 0; to < rules->n_probes; to++) {
+        for (int from = 0; from < g->rules.n_probes; from++) {
+            if (strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0) {
+                results[to] = g->node[node].health.probe[from];
+            }
+        }
+    }
+    memory_free(g->node[node].health.probe);
+    g->node[node].health.probe = results;
+}
+
+void node_mark_inactive_probes(struct group *g)
+{
+    for (int node = g->first_node; node < g->end_node; node++) {
+        for (int probe = 0; probe < g->rules.n_probes; probe++) {
+            g->node[node].health.probe[probe].resting = group_is_probe_inactive(g, node, probe);
+        }
+    }
+}
+
+static void copy_probe_results(
+    struct group *g, struct group_node *n, const struct group_member *member)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        struct group_health *h = &n->health.probe[i];
+        const struct group_member_probe *from = NULL;
+
+        for (int j = 0; j < member->n_probes; j++) {
+            if (strcmp(member->probe[j].name, g->rules.probe[i].name) == 0) {
+                from = &member->probe[j];
+            }
+        }
+        if (from == NULL) {
+            memset(h, 0, sizeof *h);
+            h->since_ms = g->now_ms;
+            continue;
+        }
+        if (h->status != from->status) {
+            h->since_ms = g->now_ms;
+        }
+        if (h->run != from->run || h->last != from->last) { /* A new probe result has arrived. */
+            h->seen_ms = from->run > 0 ? g->now_ms : 0;
+        }
+        h->status = from->status;
+        h->last = from->last;
+        h->resting = from->resting;
+        h->run = from->run;
+        h->latency_us = from->latency_us;
+        h->value = from->value;
+        SET_TEXT(h->detail, from->detail);
+    }
+}
+
+void node_copy_from_peer(struct group *g, int node, const struct group_member *member)
+{
+    struct group_node *n = &g->node[node];
+
+    copy_probe_results(g, n, member);
+    if (n->fsm.state != member->state) {
+        n->fsm.state = member->state;
+        n->fsm.since_ms = g->now_ms;
+    }
+    if (n->health.ok != member->healthy) {
+        n->health.ok = n->health.verdict = member->healthy;
+        n->health.since_ms = g->now_ms;
+    }
+    SET_TEXT(n->fsm.why, member->state_why);
+    SET_TEXT(n->health.why, member->health_why);
+    SET_TEXT(n->health.verdict_why, member->health_why);
+}
+
+/* Returns true if the owner, which is another node than `node`, gives no reason for a failover. */
+static bool is_owner_working(const struct group *g, int node)
+{
+    const struct group_node *owner = &g->node[g->owner];
+
+    return owner->fsm.state == FSM_ACTIVE && owner->health.ok != GROUP_NO &&
+           owner->status.listener[0] == '\0' && node_runs_all_resources(g, g->owner) &&
+           facts_is_reachable(g, g->owner) && !group_alert_requests_move(g, node, FSM_PROMOTE);
+}
+
+unsigned node_conditions(const struct group *g, int node, const struct group_intent *intent)
 {
     const struct group_node *n = &g->node[node];
+    bool has_other_owner = g->owner != GROUP_NOBODY && g->owner != node;
     unsigned facts = 0;
 
     facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
+    facts |= g->intent.kind == GROUP_MOVE_NONE || g->intent.target == node ? FSM_IDLE : 0;
+    facts |= !has_other_owner || !is_owner_working(g, node) ? FSM_OWNER_GONE : 0;
+    facts |= has_other_owner && n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
+    facts |=
+        has_other_owner && g->node[g->owner].status.running != GROUP_UNSURE ? FSM_REACHABLE : 0;
     facts |= group_node_is_clear(n) ? FSM_CLEAR : 0;
     facts |= node_runs_all_resources(g, node) ? FSM_VERIFIED : 0;
-    if (g->owner != GROUP_NOBODY && g->owner != node) {
-        facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
-        facts |= g->node[g->owner].running != GROUP_UNSURE ? FSM_REACHABLE : 0;
-    }
+    facts |= intent->by_operator || intent->kind == GROUP_MOVE_MANUAL ? FSM_FORCED : 0;
+    facts |= intent->kind == GROUP_MOVE_FAILBACK ? FSM_PLANNED_BACK : 0;
+    facts |= move_is_planned(intent->kind) ? FSM_PLANNED : 0;
     return facts;
 }
 
-/* Applies `event` to the node's state machine. Does nothing if no transition matches. */
+/* Applies `event` to the node's state machine. An event that has no row, and is not listed as
+ * ignored, breaks an invariant. A peer runs its own state machine. */
 void node_apply_transition(
-    struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
-    const char *why)
+    struct group *g, struct group_effects *fx, int node, enum fsm_event event, const char *why)
 {
     struct group_node *n = &g->node[node];
-    enum fsm_state from = n->state;
+    enum fsm_state from = n->fsm.state;
     const struct fsm_row *row = NULL;
     struct group_record *record;
+    struct baton_error error;
 
-    if (fsm_find_transition(from, event, node_conditions(g, node) | more_facts, &row, NULL) !=
-        BATON_OK) {
+    if (!group_manages(g, node) || fsm_is_ignored(from, event)) {
         return;
     }
-    n->state = row->to;
-    n->state_since_ms = g->now_ms;
-    SET_TEXT(n->state_why, why);
+    if (fsm_find_transition(from, event, node_conditions(g, node, &g->intent), &row, &error) !=
+        BATON_OK) {
+        SET_TEXT(g->illegal_event, error.text);
+        return;
+    }
+    n->fsm.state = row->to;
+    n->fsm.since_ms = g->now_ms;
+    SET_TEXT(n->fsm.why, why);
     record = effects_add_record(g, fx, GROUP_REC_TRANSITION, why);
     record->node = node;
     record->from = (int)from;
@@ -54,9 +156,21 @@ bool group_is_probe_inactive(const struct group *group, int node, int probe)
     return on != GROUP_ON_ALL && (group->owner == node) == (on == GROUP_ON_OTHERS);
 }
 
+uint32_t group_failed_probes(const struct group *group, int node)
+{
+    uint32_t failed = 0;
+
+    for (int i = 0; i < group->rules.n_probes; i++) {
+        const struct group_health *health = &group->node[node].health.probe[i];
+
+        failed |= (uint32_t)(health->status == GROUP_FAIL && !health->resting) << i;
+    }
+    return failed;
+}
+
 static void reset_probe(struct group *g, int node, int probe)
 {
-    struct group_health *health = &g->node[node].health[probe];
+    struct group_health *health = &g->node[node].health.probe[probe];
 
     memset(health, 0, sizeof *health);
     health->since_ms = g->now_ms;
@@ -65,10 +179,10 @@ static void reset_probe(struct group *g, int node, int probe)
 
 static void reset_role_probes(struct group *g, int node)
 {
-    if (node == GROUP_NOBODY || !g->node[node].managed) {
+    if (!group_manages(g, node)) {
         return;
     }
-    g->node[node].proven = g->node[node].abandoned = false;
+    failures_reset_role(g, node);
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].on != GROUP_ON_ALL) {
             reset_probe(g, node, i);
@@ -83,9 +197,10 @@ void node_handle_owner_change(struct group *g, struct group_effects *fx, int fro
     g->move.granted =
         g->move.granted || (g->intent.kind != GROUP_MOVE_NONE && g->owner == g->intent.target);
     alert_track_owner(g);
-    if (from != GROUP_NOBODY && g->node[from].managed) {
+    transition_set_guards(g, NULL);
+    if (from != GROUP_NOBODY) {
         node_apply_transition(
-            g, fx, from, group_node_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0, why);
+            g, fx, from, group_node_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, why);
         node_update_health(g, from);
     }
 }
@@ -95,20 +210,22 @@ void node_adopt(struct group *g, struct group_effects *fx, int node, const char 
     struct group_node *n = &g->node[node];
 
     node_update_health(g, node);
-    if (n->state == FSM_STANDBY) {
-        node_apply_transition(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why);
+    if (n->fsm.state == FSM_STANDBY) {
+        node_apply_transition(g, fx, node, FSM_FORGOTTEN, why);
     }
-    node_apply_transition(g, fx, node, FSM_ADOPTED, 0, why);
+    node_apply_transition(g, fx, node, FSM_ADOPTED, why);
     effects_add_notice(
         fx, GROUP_NOTICE_ADOPTED, node, "%s owns the group with epoch %lld: %s", n->name,
         (long long)g->epoch, why);
 }
 
+/* An external alarm stays open until its all-clear, and is not repeated like a probe. */
 static bool reset_failed_probe(struct group *g, int node, int probe)
 {
-    const struct group_health *health = &g->node[node].health[probe];
+    const struct group_health *health = &g->node[node].health.probe[probe];
 
-    if (health->status != GROUP_FAIL && health->last != GROUP_FAIL) {
+    if ((health->status != GROUP_FAIL && health->last != GROUP_FAIL) ||
+        g->rules.probe[probe].external) {
         return false;
     }
     reset_probe(g, node, probe);
@@ -132,15 +249,18 @@ void node_reset_probes(struct group *g, int node)
     }
 }
 
+void node_set_verdict(struct group *g, int node, enum group_answer verdict, const char *why)
+{
+    g->node[node].health.verdict = verdict;
+    SET_TEXT(g->node[node].health.verdict_why, why);
+    node_update_health(g, node);
+}
+
 /* Discards the node's probe results and health verdict, and requests a new status check. */
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why)
 {
-    struct group_node *n = &g->node[node];
-
     node_reset_probes(g, node);
-    n->verdict = GROUP_UNSURE;
-    SET_TEXT(n->verdict_why, why);
-    node_update_health(g, node);
+    node_set_verdict(g, node, GROUP_UNSURE, why);
     effects_add_status_check(fx, node);
 }
 
@@ -153,17 +273,15 @@ void node_clear_stale_failures(struct group *g, int node, bool all, int64_t heal
     bool any = false;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &n->health[i];
+        const struct group_health *health = &n->health.probe[i];
         bool tolerated = health->status == GROUP_FAIL && health->since_ms <= health_ms;
 
         if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
             any |= reset_failed_probe(g, node, i);
         }
     }
-    if (any && n->verdict == GROUP_NO) {
-        n->verdict = GROUP_UNSURE;
-        SET_TEXT(n->verdict_why, "just started");
-        node_update_health(g, node);
+    if (any && n->health.verdict == GROUP_NO) {
+        node_set_verdict(g, node, GROUP_UNSURE, "just started");
     }
 }
 
@@ -172,10 +290,10 @@ static void track_replies(
     struct group_node *n, const struct group_probe_rules *rules, enum group_outcome seen)
 {
     if (rules->heartbeat) {
-        n->answered = n->answered && n->missed;
-        n->missed = seen != GROUP_OK;
+        n->health.answered = n->health.answered && n->health.missed;
+        n->health.missed = seen != GROUP_OK;
     } else if (rules->answers && seen == GROUP_OK) {
-        n->answered = n->missed;
+        n->health.answered = n->health.missed;
     }
 }
 
@@ -187,45 +305,29 @@ static enum group_outcome effective_outcome(
 {
     bool is_missed = rules->heartbeat && seen == GROUP_FAIL;
 
-    return is_missed && (h->status == GROUP_UNKNOWN || n->answered) ? GROUP_UNKNOWN : seen;
+    return is_missed && (h->status == GROUP_UNKNOWN || n->health.answered) ? GROUP_UNKNOWN : seen;
 }
 
 void group_record_response(struct group *group, int node, int64_t at_ms)
 {
     struct group_node *n = &group->node[node];
 
-    if (at_ms > n->heard_ms && group->node[node].managed) {
-        n->heard_ms = at_ms;
+    if (at_ms > n->health.heard_ms) {
+        n->health.heard_ms = at_ms;
     }
-}
-
-/* Returns true if the probe fails on the active node and on another node, and passes on none. */
-static bool fails_everywhere(const struct group *g, int probe)
-{
-    int failed = 0;
-
-    for (int i = 0; i < g->n_nodes; i++) {
-        enum group_outcome status = g->node[i].health[probe].status;
-
-        if (status == GROUP_OK || (i == g->owner && status != GROUP_FAIL)) {
-            return false;
-        }
-        failed += status == GROUP_FAIL;
-    }
-    return failed > 1;
 }
 
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
-    struct group_health *h = &n->health[ev->u.observed.probe];
+    struct group_health *h = &n->health.probe[ev->u.observed.probe];
     enum group_outcome outcome;
     int needed;
 
     track_replies(n, rules, ev->u.observed.outcome);
     if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
-        n->heard_ms = g->now_ms;
+        n->health.heard_ms = g->now_ms;
     }
     outcome = effective_outcome(n, rules, h, ev->u.observed.outcome);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
@@ -238,9 +340,6 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
-    if (rules->needed && !g->rules.stateless && fails_everywhere(g, ev->u.observed.probe)) {
-        g->recovery_ms = g->now_ms + RECOVERY_MS;
-    }
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
     if (h->run >= needed && h->status != h->last) {
         h->status = h->last;
@@ -251,31 +350,10 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     }
 }
 
-/* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
-void node_count_failed_start(struct group *g, int node)
-{
-    struct group_node *n = &g->node[node];
-
-    n->start_fails++;
-    n->start_backoff_ms = g->now_ms + group_start_backoff_ms(n->start_fails);
-}
-
-/* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
-void node_exhaust_restarts(struct group *g, int node)
-{
-    for (int i = 0; i < g->rules.n_remediations; i++) {
-        if (g->rules.remediation[i].restarts) {
-            g->node[node].remediation_tries[i] = g->rules.remediation[i].attempts_max;
-            g->node[node].remediation_first_ms[i] = g->now_ms;
-        }
-    }
-    node_count_failed_start(g, node);
-}
-
 /* Returns true if the last status check shows all resources of the node as running. */
 bool node_runs_all_resources(const struct group *g, int node)
 {
-    return g->node[node].running == GROUP_YES && g->node[node].whole;
+    return g->node[node].status.running == GROUP_YES && g->node[node].status.whole;
 }
 
 /* Returns true if all resources run on the node, and none of the service's own probes fails. */
@@ -289,17 +367,18 @@ int64_t node_unreachable_since_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return n->running_seen_ms > 0 ? n->status_since_ms : g->born_ms;
+    return n->status.seen_ms > 0 ? n->status.since_ms : g->born_ms;
 }
 
 const char *node_unconfirmed_reason(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (n->running != GROUP_UNSURE && (n->listener[0] != '\0' || n->stop_fails > 0)) {
-        return n->listener[0] != '\0' ? n->listener : n->stop_error;
+    if (n->status.running != GROUP_UNSURE &&
+        (n->status.listener[0] != '\0' || n->failures.stops > 0)) {
+        return n->status.listener[0] != '\0' ? n->status.listener : n->failures.stop_error;
     }
-    return n->status_why[0] != '\0' ? n->status_why : "no answer yet";
+    return n->status.why[0] != '\0' ? n->status.why : "no answer yet";
 }
 
 /* Handles a response to a status check. The node responded at some time after `requested_ms`. A
@@ -308,23 +387,21 @@ void node_handle_response(struct group *g, int node, int64_t requested_ms)
 {
     struct group_node *n = &g->node[node];
 
-    if (n->running == GROUP_UNSURE) {
+    if (n->status.running == GROUP_UNSURE) {
         return;
     }
     group_record_response(g, node, requested_ms);
     if (facts_is_unresponsive(g, node)) {
         return;
     }
-    if (n->abandoned && node_runs_all_resources(g, node)) {
+    if (n->failures.abandoned && node_runs_all_resources(g, node)) {
         /* The probes failed only because the node was unreachable. */
         node_reset_failed_probes(g, node);
     }
-    n->abandoned = false;
+    failures_mark_abandoned(g, node, false);
     if (g->owner == node && node_is_serving(g, node) &&
-        g->now_ms - n->status_since_ms >= GROUP_KEEP_MS) {
-        n->proven = true;
-        n->given_up = false;
-        n->start_fails = n->start_timeouts = 0;
+        g->now_ms - n->status.since_ms >= GROUP_KEEP_MS) {
+        failures_mark_proven(g, node);
     }
 }
 
@@ -333,11 +410,11 @@ void node_handle_response(struct group *g, int node, int64_t requested_ms)
  * because a threshold can be very high. */
 bool node_has_failing_probe(const struct group *g, int node)
 {
-    if (g->now_ms - g->node[node].status_since_ms >= GROUP_LEAVE_MS) {
+    if (g->now_ms - g->node[node].status.since_ms >= GROUP_LEAVE_MS) {
         return false;
     }
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
 
         if (!health->resting && !g->rules.probe[i].seldom && health->last == GROUP_FAIL &&
             (health->status != GROUP_FAIL || health->since_ms == g->now_ms)) {
@@ -347,15 +424,21 @@ bool node_has_failing_probe(const struct group *g, int node)
     return false;
 }
 
-/* Returns true if a resource of the active node has been down for long enough to count. */
+/* Returns true if a resource of the active node has been down for long enough to count. A stop, a
+ * shutdown and a failed start count at once. */
 static bool is_service_down(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return g->phase == GROUP_RUNNING && n->running != GROUP_UNSURE && !n->whole &&
-           !intent_involves_node(g, node) &&
-           (n->failing_ms == 0 ||
-            (n->status_run >= g->rules.status_fall && !node_has_failing_probe(g, node)));
+    if (g->phase != GROUP_RUNNING || intent_involves_node(g, node)) {
+        return false;
+    }
+    if (group_node_is_clear(n) || n->status.shutting_down) {
+        return true;
+    }
+    return !n->status.whole && (n->status.running != GROUP_UNSURE || n->failures.starts > 0) &&
+           (n->status.failing_ms == 0 || g->now_ms < n->failures.start_backoff_ms ||
+            (n->status.run >= g->rules.status_fall && !node_has_failing_probe(g, node)));
 }
 
 /* Computes the node's health from the policy's verdict. The engine adds two rules: an owner that
@@ -363,46 +446,48 @@ static bool is_service_down(const struct group *g, int node)
 void node_update_health(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
-    enum group_answer healthy = n->verdict;
-    const char *barred = n->maintenance[0] != '\0' ? n->maintenance
-                         : n->stranger             ? fencing_token_missing_text
-                                                   : n->barred;
+    enum group_answer healthy = n->health.verdict;
+    const char *barred = n->maintenance.why[0] != '\0' ? n->maintenance.why
+                         : n->identity.stranger        ? fencing_token_missing_text
+                                                       : n->member.barred;
     char why[GROUP_TEXT_MAX];
 
-    if (!n->managed) {
+    if (!group_manages(g, node)) {
         return;
     }
-    SET_TEXT(why, n->verdict_why);
+    SET_TEXT(why, n->health.verdict_why);
     if (g->owner == node && healthy != GROUP_NO && is_service_down(g, node)) {
         healthy = GROUP_NO;
-        FORMAT_TEXT(why, "the node owns the group but does not serve: %s", n->status_why);
+        FORMAT_TEXT(
+            why, "the node owns the group but does not serve: %s",
+            n->status.shutting_down ? "it is shutting down" : n->status.why);
     } else if (g->owner != node && barred != NULL) {
         healthy = GROUP_NO;
         SET_TEXT(why, barred);
     }
-    if (healthy != n->healthy) {
-        n->healthy = healthy;
-        n->health_since_ms = g->now_ms;
+    if (healthy != n->health.ok) {
+        n->health.ok = healthy;
+        n->health.since_ms = g->now_ms;
     }
-    SET_TEXT(n->health_why, why);
+    SET_TEXT(n->health.why, why);
 }
 
 static void update_owner_state(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
-    if (n->state == FSM_UNKNOWN) {
+    if (n->fsm.state == FSM_UNKNOWN) {
         node_adopt(
             g, fx, node,
             node_runs_all_resources(g, node) ? "the node serves, and is the recorded owner"
                                              : "the journal names the node as the owner");
     }
-    if (n->state == FSM_ACTIVE && n->healthy == GROUP_NO) {
-        node_apply_transition(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
+    if (n->fsm.state == FSM_ACTIVE && n->health.ok == GROUP_NO) {
+        node_apply_transition(g, fx, node, FSM_UNHEALTHY, n->health.why);
     } else if (
-        n->state == FSM_DEGRADED && n->healthy == GROUP_YES && node_runs_all_resources(g, node) &&
-        !operation_is_on_node(g, node)) {
-        node_apply_transition(g, fx, node, FSM_RECOVERED, 0, n->health_why);
+        n->fsm.state == FSM_DEGRADED && n->health.ok == GROUP_YES &&
+        node_runs_all_resources(g, node) && !operation_is_on_node(g, node)) {
+        node_apply_transition(g, fx, node, FSM_RECOVERED, n->health.why);
     }
 }
 
@@ -410,17 +495,17 @@ static void update_standby_state(struct group *g, struct group_effects *fx, int 
 {
     struct group_node *n = &g->node[node];
 
-    if (n->state != FSM_STANDBY && n->healthy == GROUP_YES && n->running == GROUP_NO) {
-        node_apply_transition(g, fx, node, FSM_HEALTHY, 0, n->health_why);
-    } else if (n->state != FSM_DEGRADED && n->healthy == GROUP_NO) {
-        node_apply_transition(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
+    if (n->fsm.state != FSM_STANDBY && n->health.ok == GROUP_YES && n->status.running == GROUP_NO) {
+        node_apply_transition(g, fx, node, FSM_HEALTHY, n->health.why);
+    } else if (n->fsm.state != FSM_DEGRADED && n->health.ok == GROUP_NO) {
+        node_apply_transition(g, fx, node, FSM_UNHEALTHY, n->health.why);
     }
 }
 
 /* Updates the node's state from its health. During a move, the move sets the owner's state. */
 void node_update_state(struct group *g, struct group_effects *fx, int node)
 {
-    if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
+    if (!group_manages(g, node) || g->phase != GROUP_RUNNING) {
         return;
     }
     if (g->owner != node) {

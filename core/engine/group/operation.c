@@ -1,7 +1,7 @@
 /* Builds and runs an operation: the steps that execute one row of the decision table on one node.
  *
  *   stop     [ask] [prepare] (stop [kill])... status [sync]
- *   start    [arm] [grant] (stop [kill])... start...    stops go back to the first broken resource
+ *   start    [arm] [grant] (stop [kill])... [status of other nodes] start...
  *   repair   [arm] status, then as start; or the policy's action
  *   fence    power... (status of the next node, fence)...
  *   drill    ask, status of the next node, fence [status]
@@ -12,6 +12,8 @@
 #include "internal.h"
 
 #include <assert.h>
+
+#define STATUS_AGE_MAX_MS 2000 /* of a cached status on which a start may rely */
 
 bool operation_has_kind(const struct group *g, enum decision_operation operation)
 {
@@ -55,7 +57,7 @@ static void add_stop_steps(struct group *g, int first)
 
 static enum group_resource_state get_resource_state(const struct group *g, int resource)
 {
-    return g->node[g->operation.node].resource[resource].status.state;
+    return g->node[g->operation.node].status.resource[resource].status.state;
 }
 
 /* Returns true if the resource can be started while later resources in the list are running. */
@@ -83,18 +85,65 @@ static int find_broken_resource(const struct group *g)
     return none;
 }
 
-/* Adds the steps that start all missing resources. After a failed stop, no stops are added. */
-static void add_start_steps(struct group *g)
+/* Returns the first resource that a repair restarts. If no resource is at fault, the policy wants
+ * the whole service restarted, unless the cause has passed since the repair began. */
+static int find_restart_resource(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+    int first = find_broken_resource(g);
+    bool has_recovered = op->failed_probes != 0;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        has_recovered &=
+            !(op->failed_probes >> i & 1) || g->node[op->node].health.probe[i].last == GROUP_OK;
+    }
+    if (first == g->rules.n_resources && op->was_whole && g->node[op->node].status.whole &&
+        !has_recovered) {
+        for (first = 0; first < g->rules.n_resources && g->rules.resource[first].address; first++) {
+        }
+    }
+    return first;
+}
+
+bool operation_needs_status(const struct group *g, int node)
+{
+    const struct group_node_status *status = &g->node[node].status;
+
+    return node != g->operation.node && !operation_has_kind(g, DECISION_FENCE) &&
+           status->running == GROUP_NO && status->cached_ms != 0 &&
+           g->operation.began_ms - status->cached_ms > STATUS_AGE_MAX_MS;
+}
+
+/* Adds a start. The first one follows a status check of each other node that counts as stopped only
+ * by an old, cached status. */
+static void add_start_step(struct group *g, int resource)
 {
     struct group_operation *op = &g->operation;
-    bool runs = g->node[op->node].running == GROUP_YES;
-    int broken = runs && !facts_in_stop_backoff(g, op->node) ? find_broken_resource(g)
-                                                             : g->rules.n_resources;
+    bool is_first = op->count == 0 || op->list[op->count - 1].kind != GROUP_STEP_START;
+    bool follows_stop =
+        op->count > 0 && op->list[op->count - 1].kind == GROUP_STEP_KILL; /* which may take long */
+
+    for (int i = 0; is_first && i < g->n_nodes; i++) {
+        if (operation_needs_status(g, i) ||
+            (follows_stop && i != op->node && g->node[i].status.cached_ms != 0)) {
+            add_step(op, GROUP_STEP_STATUS, i, 0);
+        }
+    }
+    add_step(op, GROUP_STEP_START, op->node, resource);
+}
+
+/* Adds the steps that restart the resources from index `first` on, and start all missing ones.
+ * After a failed stop, no stops are added. */
+static void add_start_steps(struct group *g, int first)
+{
+    struct group_operation *op = &g->operation;
+    bool runs = g->node[op->node].status.running == GROUP_YES;
+    int broken = runs && !facts_in_stop_backoff(g, op->node) ? first : g->rules.n_resources;
 
     add_stop_steps(g, broken);
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (!runs || i >= broken || get_resource_state(g, i) != GROUP_RESOURCE_RUNNING) {
-            add_step(op, GROUP_STEP_START, op->node, i);
+            add_start_step(g, i);
         }
     }
 }
@@ -110,12 +159,12 @@ static void add_repair_steps(struct group *g)
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (get_resource_state(g, i) == GROUP_RESOURCE_STOPPED) {
             only_addresses = only_addresses && can_start_independently(g, i);
-            add_step(op, GROUP_STEP_START, op->node, i);
+            add_start_step(g, i);
         }
     }
     if (op->count == count || !only_addresses) {
         op->count = count;
-        add_start_steps(g);
+        add_start_steps(g, find_restart_resource(g));
     }
 }
 
@@ -128,7 +177,7 @@ static void add_full_stop_steps(struct group *g, bool serves)
         if (intent_is_planned(g) && serves) {
             add_step(op, GROUP_STEP_ASK, target, 0);
         }
-        if (!g->node[target].managed && (intent_is_planned(g) || serves)) {
+        if (!group_manages(g, target) && (intent_is_planned(g) || serves)) {
             add_step(op, GROUP_STEP_PREPARE, target, 0);
         }
     }
@@ -142,7 +191,7 @@ static void add_fence_steps(struct group *g, int next)
 {
     struct group_operation *op = &g->operation;
 
-    if (op->row->needs == DECISION_DRILL) {
+    if ((op->row->needs & DECISION_DRILL) != 0) {
         add_step(op, GROUP_STEP_ASK, next, 0);
         add_step(op, GROUP_STEP_STATUS, next, 0);
         add_step(op, GROUP_STEP_FENCE, op->node, g->rules.drill_fence - 1);
@@ -163,7 +212,7 @@ static void add_fence_steps(struct group *g, int next)
 
 static bool is_fence_drill(const struct group *g)
 {
-    return g->operation.row != NULL && g->operation.row->needs == DECISION_DRILL;
+    return g->operation.row != NULL && (g->operation.row->needs & DECISION_DRILL) != 0;
 }
 
 static void load_current_step(struct group_operation *op)
@@ -184,6 +233,8 @@ void operation_begin(
                                    .node = node,
                                    .epoch = g->epoch,
                                    .began_ms = g->now_ms,
+                                   .was_whole = g->node[node].status.whole,
+                                   .failed_probes = group_failed_probes(g, node),
                                    .kill_after_ms = g->kill_after_ms};
     if (g->rules.self_fence > 0 && !g->shadow &&
         (row->operation == DECISION_START ||
@@ -199,8 +250,8 @@ void operation_begin(
         if (node != g->owner) {
             add_step(op, GROUP_STEP_GRANT, node, 0);
         }
-        if (g->node[node].managed) {
-            add_start_steps(g);
+        if (group_manages(g, node)) {
+            add_start_steps(g, find_broken_resource(g));
         }
         break;
     case DECISION_REPAIR:
@@ -233,13 +284,13 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
         operation_has_kind(g, DECISION_REPAIR) || (done && op->step.kind == GROUP_STEP_START);
 
     if (!operation_is_preemptible(g) && !g->shadow) {
-        n->failing_ms = started && !n->whole ? g->now_ms : 0;
+        belief_set_failing(g, op->node, started && !n->status.whole);
     }
     op->row = NULL;
     if (g->intent.kind == GROUP_MOVE_NONE) {
         move_end(g, fx, done, why);
     }
-    if (n->managed && !group_node_is_clear(n)) {
+    if (!group_node_is_clear(n)) {
         effects_add_status_check(fx, op->node);
     }
     node_update_health(g, op->node);
@@ -268,11 +319,7 @@ void operation_abort(struct group *g, struct group_effects *fx, const char *why)
 
 static void end_failed_stop(struct group *g, struct group_effects *fx, const char *why)
 {
-    struct group_node *n = &g->node[g->operation.node];
-
-    n->stop_fails++;
-    n->stop_failed_ms = g->now_ms;
-    SET_TEXT(n->stop_error, why);
+    failures_count_stop(g, g->operation.node, why);
     end_operation(g, fx, false, why);
 }
 
@@ -281,13 +328,9 @@ static void end_failed_stop(struct group *g, struct group_effects *fx, const cha
 static void end_unanswered_stop(struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_operation *op = &g->operation;
-    struct group_node *n = &g->node[op->node];
-    bool again =
-        n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_AGAIN_MS;
 
-    n->stop_unanswered_ms = g->now_ms;
     belief_invalidate_status(g, op->node, op->step.detail);
-    if (again) {
+    if (failures_count_unanswered(g, op->node, op->began_ms)) {
         end_failed_stop(g, fx, why);
     } else {
         end_operation(g, fx, false, why);
@@ -318,15 +361,16 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
     } else if (op->error[0] != '\0') {
         end_failed_stop(g, fx, op->error);
     } else if (!operation_has_kind(g, DECISION_STOP)) {
-        if (n->managed && op->step.kind != GROUP_STEP_GRANT &&
-            op->step.kind != GROUP_STEP_RELEASE) {
+        if (op->step.kind != GROUP_STEP_GRANT && op->step.kind != GROUP_STEP_RELEASE) {
             node_clear_stale_failures(
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
         }
         end_operation(g, fx, true, last);
-    } else if (n->running == GROUP_YES) {
-        end_failed_stop(g, fx, n->status_why);
-    } else if (n->listener[0] != '\0' || n->stranger || fencing_token_is_unverified(g, op->node)) {
+    } else if (n->status.running == GROUP_YES) {
+        end_failed_stop(g, fx, n->status.why);
+    } else if (
+        n->status.listener[0] != '\0' || n->identity.stranger ||
+        fencing_token_is_unverified(g, op->node)) {
         end_operation(g, fx, false, node_unconfirmed_reason(g, op->node));
     } else {
         belief_apply(g, fx, op->node, EVIDENCE_STOPPED);
@@ -377,8 +421,7 @@ static void handle_start_result(
     if (outcome == GROUP_UNKNOWN) {
         belief_invalidate_status(g, step->node, step->detail);
     }
-    g->node[step->node].start_timeouts += slow && g->operation.start_ms == 0;
-    node_count_failed_start(g, step->node);
+    failures_count_start(g, step->node, slow && g->operation.start_ms == 0);
     fail_operation(g, fx, why);
 }
 
@@ -387,16 +430,19 @@ static void handle_status_result(struct group *g, struct group_effects *fx, cons
     struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
 
-    if (operation_has_kind(g, DECISION_FENCE) || op->error[0] != '\0') {
+    if (operation_has_kind(g, DECISION_FENCE) || op->step.node != op->node ||
+        op->error[0] != '\0') {
         return;
     }
     if (operation_has_kind(g, DECISION_STOP)) {
-        if (n->running == GROUP_UNSURE) {
+        if (n->status.running == GROUP_UNSURE) {
             end_unanswered_stop(g, fx, why);
-        } else if (n->running == GROUP_NO && n->has_share) {
+        } else if (n->status.running == GROUP_NO && n->status.has_share) {
             add_step(op, GROUP_STEP_SYNC, op->node, 0);
         }
-    } else if (n->running == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
+    } else if (
+        n->status.running == GROUP_UNSURE || n->status.listener[0] != '\0' ||
+        n->status.shutting_down) {
         end_operation(g, fx, false, why);
     } else {
         add_repair_steps(g);
@@ -425,10 +471,10 @@ static void judge_fence_test(struct group *g, struct group_effects *fx, const ch
     const struct group_node *n = &g->node[g->operation.node];
     char text[GROUP_TEXT_MAX];
 
-    if (n->running == GROUP_YES) {
+    if (n->status.running == GROUP_YES) {
         FORMAT_TEXT(text, "the fence has reported success, but %s still runs the service", n->name);
         fail_operation(g, fx, text);
-    } else if (n->running == GROUP_NO) {
+    } else if (n->status.running == GROUP_NO) {
         g->intent.fences = false;
         end_operation(g, fx, true, why);
     } else {
@@ -493,7 +539,7 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
     case GROUP_STEP_ARM:
         if (outcome != GROUP_OK) {
             belief_invalidate_status(g, op->node, op->step.detail);
-            node_count_failed_start(g, op->node);
+            failures_count_start(g, op->node, false);
             fail_operation(g, fx, why);
         }
         break;

@@ -2,8 +2,6 @@
 #include "base/memory.h"
 #include "internal.h"
 
-#include <string.h>
-
 enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error)
 {
     for (int i = 0; i < rules->n_resources; i++) {
@@ -19,31 +17,10 @@ enum baton_err group_check_exclusive(const struct group_rules *rules, struct bat
 /* Allocates the move's step list, with room for a stop with kills, a fence and a start. */
 void rules_allocate_steps(struct group *g)
 {
-    g->steps_max = 3 * (g->rules.n_resources + g->rules.n_fences) + 8;
+    g->steps_max = 3 * (g->rules.n_resources + g->rules.n_fences) + g->n_nodes + 8;
     memory_free(g->move.steps);
     g->move.steps = memory_calloc((size_t)g->steps_max, sizeof g->move.steps[0]);
     g->move.n_steps = 0;
-}
-void rules_mark_inactive_probes(struct group *g)
-{
-    for (int node = 0; node < g->n_nodes; node++) {
-        for (int probe = 0; g->node[node].managed && probe < g->rules.n_probes; probe++) {
-            g->node[node].health[probe].resting = group_is_probe_inactive(g, node, probe);
-        }
-    }
-}
-
-static void remap_probes(
-    const struct group *g, const struct group_rules *rules, const struct group_node *n,
-    struct group_health *health)
-{
-    for (int to = 0; to < rules->n_probes; to++) {
-        for (int from = 0; from < g->rules.n_probes; from++) {
-            if (strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0) {
-                health[to] = n->health[from];
-            }
-        }
-    }
 }
 
 enum baton_err group_check_reload(const struct group *group, struct baton_error *error)
@@ -65,19 +42,14 @@ enum baton_err group_set_rules(
         return BATON_REFUSED;
     }
     for (int i = 0; i < group->n_nodes; i++) {
-        struct group_node *n = &group->node[i];
-        struct group_health *health = memory_calloc((size_t)rules->n_probes + 1, sizeof *health);
-
-        remap_probes(group, rules, n, health);
-        memory_free(n->health);
-        n->health = health;
+        node_remap_probes(group, i, rules);
         belief_remap_resources(group, i, rules);
-        memset(n->remediation_tries, 0, sizeof n->remediation_tries);
+        failures_reset_repairs(group, i);
     }
     override_remap_probes(group, rules);
     group->rules = *rules;
     rules_allocate_steps(group);
-    rules_mark_inactive_probes(group);
-    group->rules_new = group->blocked == GROUP_BLOCKED_POLICY;
+    node_mark_inactive_probes(group);
+    transition_set_guards(group, NULL);
     return BATON_OK;
 }

@@ -10,21 +10,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define GROUP_NODES_MAX     SITE_NODES_MAX
-#define GROUP_RESOURCES_MAX 96 /* per group: 64 addresses and 32 other resources */
-#define GROUP_PROBES_MAX    32
-#define GROUP_ACTIONS_MAX   16 /* maximum number of fence levels, and of remediations */
-#define GROUP_NAME_MAX      64
-#define GROUP_TEXT_MAX      256
-#define GROUP_MOVES_MAX     32
-#define GROUP_EFFECTS_MAX   128
-#define GROUP_DAY_MS        (24 * 3600 * INT64_C(1000))
-#define GROUP_NOBODY        (-1)
-#define GROUP_UNKNOWN_OWNER (-2) /* peer mode: the owner is not in the local configuration */
-#define GROUP_NEVER_MS      INT64_MAX
-#define GROUP_ALERTS_MAX    1024                        /* maximum number of open alarms */
-#define GROUP_ALERT_MS      (24 * 3600 * INT64_C(1000)) /* an alarm expires unless repeated */
-#define GROUP_WANTED_MS     (15 * 60 * INT64_C(1000))   /* lifetime of an alarm's move request */
+#define GROUP_NODES_MAX       SITE_NODES_MAX
+#define GROUP_RESOURCES_MAX   96 /* per group: 64 addresses and 32 other resources */
+#define GROUP_PROBES_MAX      32
+#define GROUP_ACTIONS_MAX     16 /* maximum number of fence levels, and of remediations */
+#define GROUP_TRANSITIONS_MAX 8
+#define GROUP_NAME_MAX        64
+#define GROUP_TEXT_MAX        256
+#define GROUP_MOVES_MAX       32
+#define GROUP_EFFECTS_MAX     128
+#define GROUP_DAY_MS          (24 * 3600 * INT64_C(1000))
+#define GROUP_NOBODY          (-1)
+#define GROUP_UNKNOWN_OWNER   (-2) /* peer mode: the owner is not in the local configuration */
+#define GROUP_NEVER_MS        INT64_MAX
+#define GROUP_ALERTS_MAX      1024                        /* maximum number of open alarms */
+#define GROUP_ALERT_MS        (24 * 3600 * INT64_C(1000)) /* an alarm expires unless repeated */
+#define GROUP_WANTED_MS       (15 * 60 * INT64_C(1000))   /* lifetime of an alarm's move request */
 
 /* Upper limit of epochs, move IDs and sequence numbers. A larger stored value is corrupt, and the
  * limit leaves room to increment without overflow. */
@@ -70,6 +71,14 @@ struct group_remediation_rules {
     bool requirement; /* the remediation repairs a prerequisite, and starts no resource */
 };
 
+/* An automatic move of the policy. Its guard decides when the move happens. */
+struct group_transition {
+    enum fsm_state from, to; /* DEGRADED stands for any node that is not known to be healthy */
+    enum fsm_event on; /* the kind of move: FSM_PROMOTE (failover) or FSM_RECLAIM (failback) */
+    bool only_waits;   /* the guard is certain to become true while the service is down */
+    char name[2 * GROUP_NAME_MAX]; /* for the history: "Standby → FailingOver, shop.lua:12" */
+};
+
 /* One resource of the group. The list is started first to last, and stopped last to first. */
 struct group_resource_rules {
     char name[GROUP_NAME_MAX];
@@ -92,10 +101,11 @@ struct group_rules {
     struct group_action_rules fence[GROUP_ACTIONS_MAX];
     int n_remediations;
     struct group_remediation_rules remediation[GROUP_ACTIONS_MAX];
-    int self_fence;  /* 1-based fence level that waits for a node to fence itself; 0: none */
-    int drill_fence; /* first 1-based fence level that resets or powers off a node; 0: none */
-    bool stateless;  /* the group has only addresses and no shared storage, so nothing to recover */
-    bool ask;        /* failover="ask": a failover needs an operator's approval */
+    int n_transitions;
+    struct group_transition transition[GROUP_TRANSITIONS_MAX]; /* in order of preference */
+    int self_fence;    /* 1-based fence level that waits for a node to fence itself; 0: none */
+    int drill_fence;   /* first 1-based fence level that resets or powers off a node; 0: none */
+    bool ask;          /* failover="ask": a failover needs an operator's approval */
     int64_t settle_ms; /* time after start-up to collect results before starting anything */
     int64_t status_deadline_ms; /* timeout of one status check */
     int status_fall;            /* consecutive bad status checks before the owner is down */

@@ -28,7 +28,7 @@ static unsigned move_kind_bit(enum group_move_kind kind)
 void shadow_reset_reports(struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].would_moves = g->node[i].would_remediations = 0;
+        g->node[i].would.moves = g->node[i].would.remediations = 0;
     }
 }
 
@@ -44,13 +44,13 @@ void shadow_rearm_reports(struct group *g)
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
-        if (n->healthy != GROUP_UNSURE && n->healthy != n->would_healthy) {
-            n->would_healthy = n->healthy;
+        if (n->health.ok != GROUP_UNSURE && n->health.ok != n->would.healthy) {
+            n->would.healthy = n->health.ok;
             changed = true;
         }
-        if (n->running != GROUP_UNSURE && n->running != n->would_running) {
-            n->would_running = n->running;
-            n->would_moves &=
+        if (n->status.running != GROUP_UNSURE && n->status.running != n->would.running) {
+            n->would.running = n->status.running;
+            n->would.moves &=
                 ~(move_kind_bit(GROUP_MOVE_EVICT) | move_kind_bit(GROUP_MOVE_RESTORE));
         }
     }
@@ -69,12 +69,12 @@ bool shadow_is_reported(const struct group *g, enum group_move_kind kind, int no
     unsigned moves = 0;
 
     if (kind == GROUP_MOVE_REMEDIATION) {
-        return (n->would_remediations & (1u << (unsigned)action)) != 0;
+        return (n->would.remediations & (1u << (unsigned)action)) != 0;
     }
     for (int i = 0; i < g->n_nodes && group_move_changes_owner(kind); i++) {
-        moves |= g->node[i].would_moves;
+        moves |= g->node[i].would.moves;
     }
-    return ((n->would_moves | moves) & move_kind_bit(kind)) != 0;
+    return ((n->would.moves | moves) & move_kind_bit(kind)) != 0;
 }
 
 static void format_action(const struct group *g, const struct group_move *move, char *to)
@@ -120,9 +120,9 @@ void shadow_report_move(struct group *g, struct group_effects *fx, const char *e
     SET_TEXT(would->end, end);
     format_action(g, move, would->text);
     if (move->kind == GROUP_MOVE_REMEDIATION) {
-        g->node[move->target].would_remediations |= 1u << (unsigned)move->remediation;
+        g->node[move->target].would.remediations |= 1u << (unsigned)move->remediation;
     } else {
-        g->node[move->target].would_moves |= move_kind_bit(move->kind);
+        g->node[move->target].would.moves |= move_kind_bit(move->kind);
     }
     effects_add_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
@@ -132,20 +132,21 @@ void shadow_report_move(struct group *g, struct group_effects *fx, const char *e
 void shadow_infer_stopped(const struct group *g, struct situation *now)
 {
     int run = g->rules.status_fall > BOTH_RUN_MIN ? g->rules.status_fall : BOTH_RUN_MIN;
-    bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].running == GROUP_YES;
+    bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].status.running == GROUP_YES;
     bool any_runs = false;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        any_runs = any_runs || g->node[i].running == GROUP_YES;
+        any_runs = any_runs || g->node[i].status.running == GROUP_YES;
     }
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        if (n->running == GROUP_YES) {
+        if (n->status.running == GROUP_YES) {
             now->server[i].clear =
-                owner_runs && i != g->owner && (n->status_run < run || g->paused);
+                owner_runs && i != g->owner && (n->status.run < run || g->paused);
         } else if (
-            any_runs || (i != g->owner && (n->running == GROUP_NO || g->owner != GROUP_NOBODY))) {
+            any_runs ||
+            (i != g->owner && (n->status.running == GROUP_NO || g->owner != GROUP_NOBODY))) {
             now->server[i].clear = true;
         }
     }

@@ -47,8 +47,8 @@ struct group_status {
     char boot[GROUP_NAME_MAX]; /* boot ID, which changes with each reboot; "": unknown */
     /* The node is shutting down, and has stopped all resources and synced the shares by itself. */
     bool stopped_at_shutdown;
-    bool has_share;      /* the resources write to a share, which must be synced after a stop */
-    int64_t recovery_ms; /* time left in which stops are suspended after a common failure */
+    bool has_share; /* the resources write to a share, which must be synced after a stop */
+    int64_t age_ms; /* age of the oldest result that the node has cached; 0: none is cached */
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
     struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* rules.n_resources entries */
 };
@@ -63,23 +63,26 @@ struct group_resource {
     enum group_resource_state shown;      /* for display; unlike `status`, it may be PENDING */
 };
 
-struct group_node {
-    char name[GROUP_NAME_MAX];
-    int priority;
-    uint32_t endpoint, token_directory; /* hashes of the endpoint and fencing token directory */
+struct group_fsm {
     enum fsm_state state;
-    int64_t state_since_ms;
-    char state_why[GROUP_TEXT_MAX];
+    int64_t since_ms;
+    char why[GROUP_TEXT_MAX];
+};
+
+struct group_node_health {
     enum group_answer verdict; /* health according to the policy; UNSURE if a probe is unknown */
     char verdict_why[GROUP_TEXT_MAX];
-    enum group_answer healthy; /* like `verdict`, but an owner that does not serve is unhealthy */
-    int64_t health_since_ms;
-    char health_why[GROUP_TEXT_MAX];
-    bool managed;       /* this controller checks the node and runs operations on it */
-    bool alive;         /* the node is a peer whose batond currently publishes its state */
-    const char *barred; /* why the node can't become the owner; NULL: it can */
+    enum group_answer ok; /* like `verdict`, but an owner that does not serve is unhealthy */
+    int64_t since_ms;
+    char why[GROUP_TEXT_MAX];
+    struct group_health *probe; /* array of rules.n_probes entries */
+    int64_t heard_ms;           /* time of the node's last response of any kind; 0: never */
+    bool missed;                /* the last heartbeat probe failed */
+    bool answered;              /* another probe has succeeded since the missed heartbeat */
+};
 
-    /* Only belief.c writes the following fields, which track what runs on the node. */
+/* What runs on a node. */
+struct group_node_status {
     enum group_belief belief;
     /* If the node may run resources: hash of the last boot in which one may have run (0: any).
      * Otherwise: the number of resources that were proven stopped (0: all). */
@@ -92,48 +95,75 @@ struct group_node {
     bool has_share;            /* the node writes to a share that a stop must sync */
     bool shutting_down;        /* the node has stopped all resources for its shutdown */
     bool met; /* the node has answered a status check since start-up or the last pause */
-    char listener[GROUP_TEXT_MAX / 2];        /* foreign process on a resource's port; "": none */
-    int status_run;                           /* consecutive status checks with the same result */
-    int64_t running_seen_ms, status_since_ms; /* last and first check with this status */
-    char status_why[GROUP_TEXT_MAX / 2];
+    char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
+    int run;                           /* consecutive status checks with the same result */
+    int64_t seen_ms, since_ms;         /* last and first check with this status */
+    char why[GROUP_TEXT_MAX / 2];
     int64_t evidence_ms; /* status checks that were sent before this time are stale */
     /* The same for the proof of a shutdown, which the node repeats only for a second. The end of a
      * step that may start a resource advances this time; that of a successful stop does not. */
     int64_t shutdown_evidence_ms;
+    int64_t failing_ms; /* when a resource went down without Baton stopping it; 0: none did */
+    int64_t cached_ms;  /* time of the oldest cached result in the last status; 0: none */
+};
 
-    int64_t failing_ms;     /* when a resource went down without Baton stopping it; 0: none did */
+struct group_failures {
     bool abandoned;         /* the owner is unreachable, and a failover is wanted */
     bool instance_reported; /* an unexpected instance on this node has been reported */
-    int stop_fails;         /* number of consecutive failed stops */
+    int stops;              /* number of consecutive failed stops */
     int64_t stop_failed_ms, stop_unanswered_ms; /* last failed and last unanswered stop; 0: none */
     char stop_error[GROUP_TEXT_MAX];            /* error message of the last failed stop */
-    int start_fails, start_timeouts;            /* counts since the node last served for a minute */
+    int starts, start_timeouts;                 /* counts since the node last served for a minute */
     int64_t start_backoff_ms; /* end of the back-off after a failed start; operators override it */
     bool proven;              /* the node has served without failure for a minute */
     bool given_up; /* the policy failed over from this node, which has not served well since */
+    int repairs[GROUP_ACTIONS_MAX]; /* attempts of each remediation since its first_repair_ms */
+    int64_t first_repair_ms[GROUP_ACTIONS_MAX];
+};
 
-    bool has_token; /* the node has stored a fencing token */
+/* Which machine a node is. */
+struct group_identity {
+    uint32_t endpoint, token_directory; /* hashes of the endpoint and fencing token directory */
+    bool has_token;                     /* the node has stored a fencing token */
     bool stranger;  /* new address or lost fencing token: the node may be another machine */
     bool forgetful; /* storing the fencing token failed: last choice as a target */
+};
 
-    char maintenance[GROUP_TEXT_MAX]; /* who began the maintenance, and why; "": none */
-    char leaving[GROUP_TEXT_MAX];     /* reason for a maintenance that waits for a move */
-    struct group_maintenance_wall maintenance_wall;
+struct group_maintenance {
+    char why[GROUP_TEXT_MAX];     /* who began the maintenance, and why; "": none */
+    char leaving[GROUP_TEXT_MAX]; /* reason for a maintenance that waits for a move */
+    struct group_maintenance_wall wall;
+};
 
-    int64_t heard_ms;            /* time of the node's last response of any kind; 0: never */
-    bool missed;                 /* the last heartbeat probe failed */
-    bool answered;               /* another probe has succeeded since the missed heartbeat */
-    struct group_health *health; /* array of rules.n_probes entries */
-    int remediation_tries[GROUP_ACTIONS_MAX];
-    int64_t remediation_first_ms[GROUP_ACTIONS_MAX];
-    unsigned would_moves, would_remediations; /* shadow mode: bit sets of reported actions */
-    enum group_answer would_healthy,
-        would_running; /* shadow mode: the node's last known health and running state */
+struct group_membership {
+    bool alive;         /* the node is a peer whose batond currently publishes its state */
+    const char *barred; /* why the node can't become the owner; NULL: it can */
+};
+
+/* What shadow mode has reported about a node. */
+struct group_reports {
+    unsigned moves, remediations;       /* bit sets */
+    enum group_answer healthy, running; /* the node's last known health and running state */
+};
+
+/* Each part is written only by the file that its comment names. */
+struct group_node {
+    char name[GROUP_NAME_MAX];
+    int priority;
+    struct group_fsm fsm;                 /* node.c */
+    struct group_node_health health;      /* node.c */
+    struct group_node_status status;      /* belief.c */
+    struct group_failures failures;       /* failures.c */
+    struct group_identity identity;       /* fencing_token.c */
+    struct group_maintenance maintenance; /* maintenance.c */
+    struct group_membership member;       /* lease_events.c */
+    struct group_reports would;           /* shadow.c */
+    unsigned guards; /* transition.c: bit set of the transitions whose guards are true */
 };
 
 static inline bool group_node_is_clear(const struct group_node *node)
 {
-    return node->belief == GROUP_CLEAR;
+    return node->status.belief == GROUP_CLEAR;
 }
 
 enum group_move_kind {
@@ -184,7 +214,7 @@ struct group_step_state {
     char detail[GROUP_TEXT_MAX];
 };
 
-#define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + 4) /* maximum steps of one operation */
+#define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + GROUP_NODES_MAX + 4) /* of one operation */
 
 /* The steps that execute one row of the decision table. A group runs one operation at a time. */
 struct group_operation {
@@ -193,6 +223,8 @@ struct group_operation {
     int64_t epoch, began_ms; /* epoch and time at which the operation began */
     int64_t kill_after_ms;   /* time limit of an emergency stop; 0: not an emergency */
     int64_t start_ms;        /* timeout of each resource start in a repair; 0: none */
+    bool was_whole;          /* all resources were running when the operation began */
+    uint32_t failed_probes;  /* bit set of the probes that had failed by then */
     int count, cursor;
     struct {
         uint8_t kind, node, action;
@@ -229,11 +261,10 @@ struct group_move {
     struct group_step_state *steps; /* array of group.steps_max entries */
 };
 
-enum group_blocked { /* why the group can't move; a policy error blocks only a running service */
+enum group_blocked { /* why the group can't move */
     GROUP_BLOCKED_NONE = 0,
     GROUP_BLOCKED_SPLIT_BRAIN, /* several nodes serve, and no record names the owner */
     GROUP_BLOCKED_UNCONFIRMED, /* a node can't be confirmed stopped */
-    GROUP_BLOCKED_POLICY,      /* the policy has broken a rule or exceeded a limit */
     GROUP_BLOCKED_JOURNAL,     /* the journal can't be written */
     GROUP_BLOCKED_FROZEN,      /* an invariant was violated, which is a bug */
     /* epoch conflict: a second controller exists, or the journal or etcd is an old copy */
@@ -331,7 +362,9 @@ struct group {
     char name[GROUP_NAME_MAX];
     struct group_rules rules;
     int n_nodes;
-    struct group_node *node; /* n_nodes entries, sorted by priority, then configuration order */
+    struct group_node *node;  /* n_nodes entries, sorted by priority, then configuration order */
+    int first_node, end_node; /* the range of nodes that this daemon checks and operates on */
+    unsigned sightings;       /* as in the last event */
     enum group_phase phase;
     int64_t now_ms, born_ms;
     int64_t wall_ms;       /* wall time at `now_ms`; used only for maintenance */
@@ -345,7 +378,6 @@ struct group {
     enum group_blocked blocked;
     char blocked_why[GROUP_TEXT_MAX];
     int64_t blocked_since_ms;
-    bool rules_new;         /* a new policy was loaded; the next event ends GROUP_BLOCKED_POLICY */
     int blocked_node;       /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
     int64_t recovery_ms;    /* no stop before this time, after a prerequisite failed on all nodes */
     int fence_fails;        /* number of consecutive failed fence operations */
@@ -370,6 +402,8 @@ struct group {
     int moved_to;          /* the most recent owner */
     int64_t moved_ms;      /* when `moved_to` became the owner; INT64_MIN: unknown */
     int64_t checked_epoch; /* highest epoch that group_check_invariants has seen */
+    int64_t down_since_ms; /* when the service was found down; GROUP_NEVER_MS: it is not down */
+    char illegal_event[GROUP_TEXT_MAX / 2]; /* why the state machine refused an event; "": none */
     bool shadow;
     struct group_would *would; /* NULL except in shadow mode */
     const struct ownership *ownership;
@@ -380,6 +414,12 @@ struct group {
     int64_t nodes_epoch;       /* highest epoch that a node is known to store */
     bool token_asked[GROUP_NODES_MAX]; /* the node's fencing token was requested since start-up */
 };
+
+/* Returns true if this daemon checks the node and runs operations on it. Accepts GROUP_NOBODY. */
+static inline bool group_manages(const struct group *group, int node)
+{
+    return node >= group->first_node && node < group->end_node;
+}
 
 /* ---- Peer mode ---- */
 

@@ -28,16 +28,17 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
     int timeouts = 0;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        timeouts +=
-            i == node || !g->rules.resource[resource].address ? g->node[i].start_timeouts : 0;
+        timeouts += i == node || !g->rules.resource[resource].address
+                        ? g->node[i].failures.start_timeouts
+                        : 0;
     }
-    ms = ms > 0 ? ms : add_margin(g->node[node].resource[resource].status.start_timeout_ms);
+    ms = ms > 0 ? ms : add_margin(g->node[node].status.resource[resource].status.start_timeout_ms);
     return group_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
 
 static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
 {
-    int64_t ms = add_margin(g->node[node].resource[resource].status.stop_timeout_ms);
+    int64_t ms = add_margin(g->node[node].status.resource[resource].status.stop_timeout_ms);
 
     if (g->operation.kill_after_ms > 0) {
         return g->operation.kill_after_ms;
@@ -102,15 +103,15 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     int64_t no_status_ms = node_unreachable_since_ms(g, node) + NO_STATUS_MS;
-    int64_t silent_ms = n->heard_ms + GROUP_SILENT_MS;
+    int64_t silent_ms = n->health.heard_ms + GROUP_SILENT_MS;
 
-    if (n->belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
+    if (n->status.belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
-    if (facts_in_stop_backoff(g, node) || n->heard_ms == 0 || g->intent.fences) {
+    if (facts_in_stop_backoff(g, node) || n->health.heard_ms == 0 || g->intent.fences) {
         return 0;
     }
-    return n->running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
+    return n->status.running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
 }
 
 int64_t step_next_wakeup_ms(const struct group *g)
@@ -162,9 +163,9 @@ static bool must_wait_for_journal(const struct group *g, const struct group_step
     case GROUP_STEP_SYNC:
         return false;
     case GROUP_STEP_STOP:
-        return step->node == g->owner && g->node[step->node].whole;
+        return step->node == g->owner && g->node[step->node].status.whole;
     default:
-        return g->node[step->node].managed ||
+        return group_manages(g, step->node) ||
                (step->kind == GROUP_STEP_GRANT && g->recorded_seq < g->intent_seq);
     }
 }
@@ -250,10 +251,15 @@ static bool should_retry(const struct group *g, enum group_outcome outcome)
 {
     const struct group_step_state *step = &g->operation.step;
 
+    /* A node reports its cached result until a slow check, such as an OCF monitor, has ended. */
+    if (step->kind == GROUP_STEP_STATUS) {
+        return operation_needs_status(g, step->node) &&
+               step->attempt < DEFAULT_TIMEOUT_MS / RETRY_MS;
+    }
     return outcome != GROUP_OK &&
            step->attempt < group_step_max_attempts(g, step->kind, step->action) &&
            (step->kind != GROUP_STEP_START ||
-            (outcome == GROUP_FAIL && g->node[step->node].start_fails == 0 &&
+            (outcome == GROUP_FAIL && g->node[step->node].failures.starts == 0 &&
              !step_has_timed_out(g) && g->now_ms - step->began_ms < QUICK_FAILURE_MS));
 }
 
@@ -267,9 +273,10 @@ static void handle_outcome(
     if (outcome != GROUP_OK && step_has_timed_out(g) &&
         (step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_STOP ||
          step->kind == GROUP_STEP_KILL || step->kind == GROUP_STEP_SYNC)) {
-        outcome = g->node[step->node].running != GROUP_UNSURE || g->operation.kill_after_ms > 0
-                      ? GROUP_FAIL
-                      : GROUP_UNKNOWN;
+        outcome =
+            g->node[step->node].status.running != GROUP_UNSURE || g->operation.kill_after_ms > 0
+                ? GROUP_FAIL
+                : GROUP_UNKNOWN;
     }
     if (!g->ownership->end_step(g, fx, outcome, detail) && outcome == GROUP_OK) {
         outcome = GROUP_UNKNOWN;
@@ -346,6 +353,9 @@ bool step_advance(struct group *g, struct group_effects *fx)
     if (step->status == GROUP_STEP_RECORDING) {
         if (g->recorded_seq < step->record_seq && must_wait_for_journal(g, step)) {
             return false;
+        }
+        if (step_starts_resource(g) && (g->sightings & ~(1u << step->node)) != 0) {
+            return false; /* The result of that status check may forbid the start. */
         }
         run_step(g, fx);
         return step->status != GROUP_STEP_RUNNING;

@@ -44,6 +44,9 @@ enum fact {
     F_EPOCH,
     F_PAUSED,
     F_MOVES,
+    F_HOME,
+    F_DOWN_FOR,
+    F_ATTRIBUTES,
     F_OK,
     F_FAILED,
     F_UNKNOWN,
@@ -68,6 +71,7 @@ static const struct field node_fields[] = {
     {"name", F_NAME, READ_CONSTANT},
     {"address", F_ADDRESS, READ_CONSTANT},
     {"priority", F_PRIORITY, READ_CONSTANT},
+    {"attributes", F_ATTRIBUTES, READ_CONSTANT},
     {"transport", F_TRANSPORT, READ_CONSTANT},
     {"is_controller", F_IS_CONTROLLER, READ_CONSTANT},
     {"identity", F_IDENTITY, READ_CONSTANT},
@@ -106,6 +110,8 @@ static const struct field group_fields[] = {
     {"epoch", F_EPOCH, READ_EPOCH},
     {"paused", F_PAUSED, READ_PAUSED},
     {"moves", F_MOVES, READ_MOVES},
+    {"last_active", F_HOME, READ_HOME},
+    {"down_for", F_DOWN_FOR, READ_DOWN_AGE},
     {"peers", F_PEERS, READ_CONSTANT},
     {0},
 };
@@ -164,7 +170,7 @@ static void push_age_seconds(lua_State *L, const struct group *group, int64_t si
 static int push_has_status(lua_State *L, int node, int probe, enum group_outcome outcome)
 {
     struct policy *policy = host_get_policy(L);
-    const struct group_health *health = &policy->group->node[node].health[probe];
+    const struct group_health *health = &policy->group->node[node].health.probe[probe];
     uint32_t bit = (uint32_t)1 << probe;
 
     if (outcome == GROUP_UNKNOWN) {
@@ -180,7 +186,7 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
 {
     static const char *const outcomes[] = {"unknown", "ok", "failed"};
     const struct group *group = require_group(L);
-    const struct group_health *health = &group->node[node].health[probe];
+    const struct group_health *health = &group->node[node].health.probe[probe];
 
     host_get_policy(L)->touched |= (uint32_t)1 << probe;
     memo_record_read(host_get_policy(L), probe_fields[id].read, node, probe);
@@ -228,6 +234,21 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
     }
 }
 
+/* Pushes the values of the node's <attribute> elements, by name. [-0, +1] MAY_THROW */
+static void push_attributes(lua_State *L, const struct site *site, int node)
+{
+    lua_newtable(L);
+    for (int i = 0; i < site->n_attributes; i++) {
+        const struct site_element *element = &site->attribute[i];
+
+        if (strcmp(site_element_attribute(element, "node"), site->node[node].name) == 0) {
+            table_set_string(
+                L, site_element_attribute(element, "name"),
+                site_element_attribute(element, "value"));
+        }
+    }
+}
+
 /* Pushes a node's static field (name, address …) for Lua. Returns false for any other field. */
 static bool push_node_config(lua_State *L, int node, enum fact fact)
 {
@@ -243,6 +264,9 @@ static bool push_node_config(lua_State *L, int node, enum fact fact)
         return true;
     case F_PRIORITY:
         lua_pushinteger(L, site->priority);
+        return true;
+    case F_ATTRIBUTES:
+        push_attributes(L, policy->site, node);
         return true;
     case F_TRANSPORT:
         lua_pushstring(L, site->transport);
@@ -290,7 +314,7 @@ static void push_requested_move(lua_State *L, const struct group *group, int nod
 /* Pushes a read-only list of the names of the node's failed probes. [-0, +1] */
 static void push_failed_probes(lua_State *L, const struct policy *policy, int node)
 {
-    uint32_t failed = memo_failed_probes(policy->group, node);
+    uint32_t failed = group_failed_probes(policy->group, node);
     int n = 0;
 
     if (failed == 0) { /* common case: reuse the shared empty list */
@@ -322,31 +346,31 @@ int facts_push_node_field(lua_State *L, int index, int id)
     memo_record_read(host_get_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
     switch (field->fact) {
     case F_STATE:
-        lua_pushstring(L, fsm_state_name(node->state));
+        lua_pushstring(L, fsm_state_name(node->fsm.state));
         return 1;
     case F_STATE_WHY:
-        lua_pushstring(L, node->state_why);
+        lua_pushstring(L, node->fsm.why);
         return 1;
     case F_STATE_FOR:
-        push_age_seconds(L, group, node->state_since_ms);
+        push_age_seconds(L, group, node->fsm.since_ms);
         return 1;
     case F_HEALTHY:
-        push_answer(L, node->healthy);
+        push_answer(L, node->health.ok);
         return 1;
     case F_HEALTH_WHY:
-        lua_pushstring(L, node->health_why);
+        lua_pushstring(L, node->health.why);
         return 1;
     case F_HEALTH_FOR:
-        push_age_seconds(L, group, node->health_since_ms);
+        push_age_seconds(L, group, node->health.since_ms);
         return 1;
     case F_OWNS_GROUP:
         lua_pushboolean(L, group->owner == index);
         return 1;
     case F_RUNNING:
-        push_answer(L, node->running);
+        push_answer(L, node->status.running);
         return 1;
     case F_STATUS_WHY:
-        lua_pushstring(L, node->status_why);
+        lua_pushstring(L, node->status.why);
         return 1;
     case F_CLEAR:
         lua_pushboolean(L, group_node_is_clear(node));
@@ -389,8 +413,7 @@ void facts_push_pairs(lua_State *L, const struct world_pair *pair, int count)
     }
 }
 
-/* Pushes a list with one table for each XML element of the configuration. [-0, +1] MAY_THROW */
-static void push_elements(lua_State *L, const struct site_element *element, int count)
+void facts_push_elements(lua_State *L, const struct site_element *element, int count)
 {
     lua_createtable(L, count, 0);
     for (int i = 0; i < count; i++) {
@@ -425,13 +448,13 @@ static bool push_group_config(lua_State *L, enum fact fact)
         push_addresses(L, site);
         return true;
     case F_GROUP_RESOURCES:
-        push_elements(L, site->resource, site->n_resources);
+        facts_push_elements(L, site->resource, site->n_resources);
         return true;
     case F_GROUP_REQUIRES:
-        push_elements(L, site->requirement, site->n_requirements);
+        facts_push_elements(L, site->requirement, site->n_requirements);
         return true;
     case F_GROUP_FENCES:
-        push_elements(L, site->fence, site->n_fences);
+        facts_push_elements(L, site->fence, site->n_fences);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);
@@ -464,6 +487,15 @@ static bool push_group_config(lua_State *L, enum fact fact)
     }
 }
 
+static void push_node(lua_State *L, int node)
+{
+    if (node == GROUP_NOBODY) {
+        lua_pushnil(L);
+    } else {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->node_ref[node]);
+    }
+}
+
 int facts_push_group_field(lua_State *L, int id)
 {
     struct policy *policy = host_get_policy(L);
@@ -476,10 +508,16 @@ int facts_push_group_field(lua_State *L, int id)
     memo_record_read(policy, group_fields[id].read, 0, 0);
     switch (group_fields[id].fact) {
     case F_GROUP_OWNER:
-        if (group->owner == GROUP_NOBODY) {
+        push_node(L, group->owner);
+        return 1;
+    case F_HOME:
+        push_node(L, group->home);
+        return 1;
+    case F_DOWN_FOR:
+        if (group->down_since_ms == GROUP_NEVER_MS) {
             lua_pushnil(L);
         } else {
-            lua_rawgeti(L, LUA_REGISTRYINDEX, policy->node_ref[group->owner]);
+            push_age_seconds(L, group, group->down_since_ms);
         }
         return 1;
     case F_EPOCH:

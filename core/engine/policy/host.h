@@ -7,6 +7,7 @@
  *   sandbox/string_match.c  find, match, gmatch, gsub; sandbox/pattern.c compiles their patterns,
  *                           and sandbox/pattern_search.c matches them
  *   run.c                   enters Lua, and formats Lua errors
+ *   errors.c                tracks and logs the errors of each function
  *   task_slots.c            allocates and frees tasks
  *   task.c                  schedules tasks; wait.c implements wait, parallel and deadline
  *   request.c               converts Lua tables to world requests, and results to Lua tables
@@ -33,14 +34,16 @@
 
 #define MAY_THROW
 
-#define HOST_FILES_MAX   64                /* maximum number of Lua files in one policy */
+#define HOST_FILES_MAX   128               /* maximum number of Lua files in one policy */
 #define HOST_FILE_MAX    256               /* maximum length of a Lua file's name */
 #define HOST_ORIGINS_MAX 8192              /* most Lua tables whose source line is recorded */
-#define HOST_STRING_MAX  ((size_t)1 << 20) /* maximum size of one Lua string in bytes */
+#define HOST_STRING_MAX  ((size_t)4 << 20) /* maximum size of one Lua string in bytes */
 #define HOST_READS_MAX   64   /* a policy function that reads more fields is not cached */
 #define HOST_SAMPLED     31   /* CPU time is measured for one in this many coroutine resumes */
 #define HOST_TASK_COST   200  /* instructions charged for starting or resuming a coroutine */
 #define HOST_LINE_COST   5000 /* instructions charged to a script for logging one line */
+
+#define HOST_ASSUMED     "assumed to pass: the scenario does not say what its command or URL answers"
 
 struct host_location { /* a position in the policy's source files or in the configuration */
     const char *file;  /* for a source file, a pointer from policy->file */
@@ -73,26 +76,36 @@ struct host_fetches { /* the probes that one policy function accessed as `node.N
     int line; /* policy line of the probe access that lint replaced; 0: in another file */
 };
 
-struct host_text { /* a long Lua string that is currently allocated */
-    const void *block;
-    size_t size;
+/* The parts of a policy whose memory and errors are kept apart. From HOST_GUARDS on, the index of
+ * the guard, remediation, fence or probe is added. */
+enum host_account {
+    HOST_LOADING = 0,
+    HOST_SETUP,   /* checks and set-up steps, whose callers show the errors */
+    HOST_RUNTIME, /* the runtime's own verdicts */
+    HOST_STATUS,
+    HOST_START,
+    HOST_STOP,
+    HOST_HEALTH,
+    HOST_GUARDS,
+    HOST_FENCES = HOST_GUARDS + GROUP_TRANSITIONS_MAX,
+    HOST_WHENS = HOST_FENCES + GROUP_ACTIONS_MAX,
+    HOST_REPAIRS = HOST_WHENS + GROUP_ACTIONS_MAX,
+    HOST_PROBES = HOST_REPAIRS + GROUP_ACTIONS_MAX,
+    HOST_ACCOUNTS = HOST_PROBES + GROUP_PROBES_MAX,
 };
 
 struct host_limits {
     size_t memory, memory_max;
-    struct host_text *text;
-    int n_texts, size_texts;
-    size_t longest;          /* size of the longest tracked Lua string; 0: none */
-    size_t churn, churn_max; /* bytes allocated in this call into Lua, freed ones included */
-    int64_t left;            /* instructions left in the budget of this call into Lua */
-    int step;                /* instructions between two calls of the count hook */
+    size_t held[HOST_ACCOUNTS]; /* bytes that each account has allocated, and that are not freed */
+    int account;                /* the account of the running function */
+    size_t churn;               /* bytes allocated in this call into Lua, freed ones included */
+    int64_t left;               /* instructions left in the budget of this call into Lua */
+    int64_t granted;            /* the whole budget of this call */
+    int step;                   /* instructions between two calls of the count hook */
     int instructions_max;
     int64_t entries, instructions;
-    int64_t began_ms;               /* when this call into Lua began, in monotonic ms */
-    bool slow;                      /* this Lua call runs long, so its CPU time is measured */
-    int64_t seen_ms, seen_ns;       /* clock and CPU time at the last measurement */
-    int64_t slow_ns;                /* CPU time used since this Lua call became slow */
-    int64_t own_ns;                 /* the part of `slow_ns` that was not spent in modules */
+    int64_t began_ms; /* when this call into Lua began, in monotonic ms */
+    int64_t slow_ns;  /* CPU time at which this call was first seen to run long; 0: it was not */
     int64_t resumes, ran_ns;        /* number of coroutine resumes, and their CPU time */
     bool too_many_keys;             /* the last allocation failed for a table with too many keys */
     bool broken;                    /* this Lua call exceeded a limit; pcall can't catch that */
@@ -107,8 +120,12 @@ struct policy_task {
     lua_State *co; /* the task's coroutine, kept alive by this userdata; NULL: not created yet */
     /* All following fields are zero while this task struct is unused. */
     bool used, ready, started, ended, failed, timed_out, shadowed;
-    bool pure;       /* the policy declares that the task changes no Lua state */
-    bool deliberate; /* the task failed by error() or assert(), not by a script bug */
+    int account;       /* enum host_account; that of the parent, unless the task is isolated */
+    bool isolated;     /* an error ends only this task and its children; true for a root task */
+    bool invented;     /* the task has got a result that the simulator made up */
+    size_t answer_len; /* length of the task's longest answer, which raises its budget */
+    bool pure;         /* the policy declares that the task changes no Lua state */
+    bool deliberate;   /* the task failed by error() or assert(), not by a script bug */
     struct policy *policy;
     struct policy_task *parent; /* NULL for a root task */
     struct policy_task *children;
@@ -139,6 +156,8 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_EPOCH,
     READ_PAUSED,
     READ_MOVES,
+    READ_HOME,
+    READ_DOWN_AGE,
     READ_STATE,
     READ_STATE_WHY,
     READ_STATE_AGE,
@@ -180,12 +199,14 @@ struct host_memo { /* cached result of one health, guard or `when` function on o
     int count, size;
     struct host_read *read;
     struct policy_verdict verdict;
+    bool failed; /* the function raised an error, and `verdict` is the substitute */
 };
 
 enum host_verdict {
     HOST_HEALTH_VERDICT = 0,
     HOST_GUARD_VERDICT,
     HOST_WHEN_VERDICT,
+    HOST_MOVE_VERDICT, /* the runtime's objections to the move of a transition */
 };
 
 /* Lua functions that prelude.lua exports to the C code, besides those that run tasks (enum
@@ -195,6 +216,8 @@ enum host_function {
     HOST_KIND,                     /* returns the definition of a probe's type, or nil */
     HOST_GENERIC,                  /* returns the list of built-in preflight checks */
     HOST_STOP_LIST,                /* returns the guardian's stop commands for a node */
+    HOST_LOAD,                     /* runs the policy file, and returns the completed table */
+    HOST_DEFAULT_HEALTH,           /* the default policy's health function */
     HOST_FUNCTIONS,
 };
 
@@ -231,6 +254,7 @@ struct policy {
     int table_line;  /* line of the policy file that begins `policy { … }` */
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
+    int64_t sighted_ms[GROUP_NODES_MAX], recovery_ms; /* end times; see policy_add_evidence */
 
     /* The following fields are used only during loading. */
     const struct policy_source *source;
@@ -252,7 +276,9 @@ struct policy {
     int health_ref;   /* LUA_NOREF: the policy has no health function */
     int declared_ref; /* registry reference to the actions' effect names, or LUA_NOREF */
     int probe_ref[GROUP_PROBES_MAX];
-    int guard_ref[POLICY_TRANSITIONS_MAX];
+    int guard_ref[GROUP_TRANSITIONS_MAX], helps_ref[GROUP_TRANSITIONS_MAX];
+    int fallback_ref[GROUP_TRANSITIONS_MAX]; /* the guard that counts after an error, or LUA_NOREF
+                                              */
     int fence_ref[GROUP_ACTIONS_MAX];
     struct host_location probe_place[GROUP_PROBES_MAX], remediation_place[GROUP_ACTIONS_MAX];
     int remediation_when_ref[GROUP_ACTIONS_MAX], remediation_run_ref[GROUP_ACTIONS_MAX];
@@ -267,10 +293,8 @@ struct policy {
 
     int64_t last_reply_ms[GROUP_NODES_MAX];
 
-    bool in_round;            /* consecutive policy evaluations share one CPU budget */
-    uint64_t resume_timer;    /* timer that resumes the paused Lua tasks; 0: none */
-    int64_t backoff_until_ms; /* after an exceeded limit, policy functions fail until then */
-    char backoff_why[BATON_ERROR_TEXT_MAX];
+    struct host_error *error[HOST_ACCOUNTS]; /* NULL: the account has never had an error */
+    uint64_t resume_timer;                   /* timer that resumes the paused Lua tasks; 0: none */
     struct host_read_log read_log;
     struct host_memo *memo;   /* cached result of each health, guard and `when` function per node */
     uint64_t memo_generation; /* incrementing this invalidates all cached policy results */
@@ -302,10 +326,10 @@ static inline struct policy *host_get_policy(lua_State *L)
 void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
 /* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
 void limits_install_hook(lua_State *L);
-/* Shortens the count hook's interval if the Lua call is slow or long strings exist. */
-void limits_adjust_hook(lua_State *L);
-/* Restores the full instruction and CPU budget for a new call into Lua. */
+/* Restores the full instruction budget for a new call into Lua. */
 void limits_reset_budget(struct policy *policy);
+/* Raises the budget of this call, so that it suffices to parse an answer of `len` bytes. */
+void limits_allow_answer(struct policy *policy, size_t len);
 /* Deducts `n` instructions from the script's CPU budget, for work done in C. [-0, +0] MAY_THROW */
 void limits_charge(lua_State *L, lua_Integer n);
 #define LIMITS_BYTES 16 /* bytes processed in C that count as one Lua instruction */
@@ -313,9 +337,6 @@ void limits_charge(lua_State *L, lua_Integer n);
 void limits_charge_strings(lua_State *L);
 /* Throws again after a protected call if a limit was exceeded. [-0, +0] MAY_THROW */
 void limits_rethrow(lua_State *L, int status);
-/* Returns when a policy that exceeded a limit in this Lua call may run again, or else the current
- * time. The pause grows with the time used, so the policy gets little of the daemon's time. */
-int64_t limits_backoff_until_ms(const struct policy *policy);
 /* Formats the reason why the last allocation was refused. */
 void limits_format_memory_error(const struct host_limits *limits, char *text, size_t size);
 /* Returns where the table at `index` was created; if that is unknown, line 0 of the policy file. */
@@ -359,6 +380,21 @@ int host_function_line(const struct policy *policy, int ref);
 /* Raises an error like luaL_error, at the innermost script outside prelude.lua. MAY_THROW */
 int host_raise_error(lua_State *L, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Returns true if the function at `index` is in the policy file, and has no `return`. [-0, +0] */
+bool host_lacks_return(lua_State *L, int index);
+
+/* ---- errors.c ----------------------------------------------------------------------- */
+
+/* Records how a call of the account's function for `node` has ended; `failure` is NULL for success.
+ */
+void errors_record(struct policy *policy, int account, int node, const struct baton_error *failure);
+/* Returns the last error of an account that has had one. */
+const struct baton_error *errors_last(const struct policy *policy, int account);
+/* Returns until when a function that has exceeded a limit is not called for `node`; 0: it has not.
+ */
+int64_t errors_retry_ms(const struct policy *policy, int account, int node);
+void errors_fini(struct policy *policy);
+
 /* ---- sandbox.c, string_library.c, table_library.c --------------------------------------- */
 
 /* Creates the restricted global environment. [-0, +0] MAY_THROW */
@@ -392,14 +428,15 @@ void module_hash_source(struct policy *policy, const char *text, size_t len);
 /* Allocates the name buffer for one more source file. */
 void module_allocate_name(struct policy *policy);
 
-/* Compiles `text`, the source of file `slot`, and pushes the function or the error. Bytecode is
- * accepted only from this function's own cache. Returns the status of lua_load. [-0, +1] */
-int module_compile(lua_State *L, int slot, const char *text, size_t len);
-
 /* Reads and compiles the module `name`. [-0, +1] MAY_THROW */
 void module_load(lua_State *L, const char *name, int slot);
 
-/* Implements require(name) for scripts. */
+/* Implements core.load(name, env): compiles a file outside the library with its own globals.
+ * Returns the function and the file's text, or nothing if there is no such file. Without a name,
+ * the file is the policy's. MAY_THROW */
+int module_load_file(lua_State *L);
+
+/* Implements require(name) for the library. */
 int module_require(lua_State *L);
 /* Implements Lua's script_file(name): returns the text of a bundled shell script. MAY_THROW */
 int module_script_file(lua_State *L);
@@ -421,8 +458,6 @@ void task_free(struct policy_task *task);
 /* ---- task.c, wait.c --------------------------------------------------------------------- */
 
 struct policy_task *task_find_root(struct policy_task *task);
-/* Pauses all of the policy's Lua code if its last call exceeded a limit. `why` is the error. */
-void task_throttle_all(struct policy *policy, const char *why);
 /* Creates a child task of `parent` that will call the function below the top `nargs` values.
  * [-(nargs + 1), +0] MAY_THROW */
 struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, int nargs);
@@ -430,7 +465,8 @@ void task_set_timeout(struct policy_task *task, int64_t span_ms);
 /* Starts an asynchronous I/O request; the task's coroutine is resumed with the result. */
 void task_start_request(struct policy_task *task, struct world_request *request);
 
-/* Adds the Lua functions wait, parallel, deadline and note to the top table. [-0, +0] MAY_THROW */
+/* Adds the Lua functions wait, parallel, deadline, isolate and note to the top table. [-0, +0]
+ * MAY_THROW */
 void wait_register_functions(lua_State *L);
 /* Returns true if `function` is rethrowing a child task's error from error() or assert(). */
 bool wait_is_rethrowing(lua_State *L, lua_CFunction function);
@@ -597,13 +633,10 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
 /* Copies a policy function's cached result to `*verdict` and returns true, if still valid. */
 bool memo_get_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict);
-/* Starts recording which fields a policy function reads. memo_store_verdict ends the recording; its
- * `verdict` is NULL if the evaluation failed. */
+/* Starts recording which fields a policy function reads. memo_store_verdict ends the recording. */
 void memo_begin_recording(struct policy *policy);
 void memo_store_verdict(
     struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
-/* Returns a bit mask of the probes that have failed on `node`. */
-uint32_t memo_failed_probes(const struct group *group, int node);
 /* Records that the running policy function read a field, so its cached result depends on that. */
 void memo_record_read(struct policy *policy, enum host_read_kind what, int node, int probe);
 /* Prevents the result of the running policy function from being cached. */
@@ -623,6 +656,8 @@ void facts_push_field_ids(lua_State *L, enum facts_of what);
 int facts_push_probe_field(lua_State *L, int node, int probe, int id);
 int facts_push_node_field(lua_State *L, int node, int id);
 int facts_push_group_field(lua_State *L, int id);
+/* Pushes a list with one table for each XML element of the configuration. [-0, +1] MAY_THROW */
+void facts_push_elements(lua_State *L, const struct site_element *element, int count);
 /* Pushes name-value pairs as a table. [-0, +1] MAY_THROW */
 void facts_push_pairs(lua_State *L, const struct world_pair *pair, int count);
 /* Raises an error for an unknown field name, listing the valid names. MAY_THROW, never returns */

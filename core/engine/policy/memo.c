@@ -28,7 +28,7 @@ static uint64_t hash_move_times(const struct group *group)
 
 static uint64_t probe_field_value(const struct group *group, const struct host_read *read)
 {
-    const struct group_health *health = &group->node[read->node].health[read->probe];
+    const struct group_health *health = &group->node[read->node].health.probe[read->probe];
 
     switch ((enum host_read_kind)read->what) {
     case READ_STATUS:
@@ -53,18 +53,6 @@ static uint64_t probe_field_value(const struct group *group, const struct host_r
     }
 }
 
-uint32_t memo_failed_probes(const struct group *group, int node)
-{
-    uint32_t failed = 0;
-
-    for (int i = 0; i < group->rules.n_probes; i++) {
-        const struct group_health *health = &group->node[node].health[i];
-
-        failed |= (uint32_t)(health->status == GROUP_FAIL && !health->resting) << i;
-    }
-    return failed;
-}
-
 static uint64_t field_value(const struct group *group, const struct host_read *read)
 {
     const struct group_node *node = &group->node[read->node];
@@ -78,22 +66,26 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
         return group->paused;
     case READ_MOVES:
         return hash_move_times(group);
+    case READ_HOME:
+        return (uint64_t)group->home;
+    case READ_DOWN_AGE:
+        return (uint64_t)group->down_since_ms;
     case READ_STATE:
-        return node->state;
+        return node->fsm.state;
     case READ_STATE_WHY:
-        return text_hash(TEXT_HASH, node->state_why);
+        return text_hash(TEXT_HASH, node->fsm.why);
     case READ_STATE_AGE:
-        return (uint64_t)node->state_since_ms;
+        return (uint64_t)node->fsm.since_ms;
     case READ_HEALTHY:
-        return node->healthy;
+        return node->health.ok;
     case READ_HEALTH_WHY:
-        return text_hash(TEXT_HASH, node->health_why);
+        return text_hash(TEXT_HASH, node->health.why);
     case READ_HEALTH_AGE:
-        return (uint64_t)node->health_since_ms;
+        return (uint64_t)node->health.since_ms;
     case READ_RUNNING:
-        return node->running;
+        return node->status.running;
     case READ_STATUS_WHY:
-        return text_hash(TEXT_HASH, node->status_why);
+        return text_hash(TEXT_HASH, node->status.why);
     case READ_CLEAR:
         return group_node_is_clear(node);
     case READ_REQUESTED_MOVE: /* hashes the reason for the move, which changes with every alarm */
@@ -102,7 +94,7 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
     case READ_FAILED:
-        return memo_failed_probes(group, read->node);
+        return group_failed_probes(group, read->node);
     default:
         return probe_field_value(group, read);
     }
@@ -113,7 +105,8 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
 static bool is_time_dependent(const struct policy *policy, enum host_read_kind what)
 {
     return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
-           what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0);
+           what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0) ||
+           (what == READ_DOWN_AGE && policy->group->down_since_ms != GROUP_NEVER_MS);
 }
 
 void memo_record_read(struct policy *policy, enum host_read_kind what, int node, int probe)
@@ -149,7 +142,7 @@ void memo_mark_uncacheable(struct policy *policy)
 
 void memo_init(struct policy *policy)
 {
-    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = 1 + 2 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
 
     policy->memo =
         memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
@@ -157,7 +150,7 @@ void memo_init(struct policy *policy)
 
 void memo_fini(struct policy *policy)
 {
-    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = 1 + 2 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
 
     for (int i = 0; policy->memo != NULL && i < verdicts * policy->site->n_nodes; i++) {
         memory_free(policy->memo[i].read);
@@ -175,8 +168,11 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
     case HOST_GUARD_VERDICT:
         row = 1 + index;
         break;
+    case HOST_MOVE_VERDICT:
+        row = 1 + policy->table.rules.n_transitions + index;
+        break;
     case HOST_WHEN_VERDICT:
-        row = 1 + policy->table.n_transitions + index;
+        row = 1 + 2 * policy->table.rules.n_transitions + index;
         break;
     }
     return &policy->memo[row * policy->site->n_nodes + node];
@@ -228,7 +224,7 @@ void memo_store_verdict(
 
     read_log->open = false;
     memo->valid = false;
-    if (verdict == NULL || !read_log->cacheable) {
+    if (!read_log->cacheable) {
         return;
     }
     if (read_log->count > memo->size) {

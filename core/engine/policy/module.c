@@ -54,7 +54,9 @@ static int append_bytecode(lua_State *L, const void *code, size_t len, void *arg
     return 0;
 }
 
-int module_compile(lua_State *L, int slot, const char *text, size_t len)
+/* Compiles `text`, the source of file `slot`, and pushes the function or the error. Bytecode is
+ * accepted only from this function's own cache. Returns the status of lua_load. [-0, +1] */
+static int compile_cached(lua_State *L, int slot, const char *text, size_t len)
 {
     struct policy *policy = host_get_policy(L);
     struct policy_chunk **cache = policy->source->chunks, *chunk, made = {0};
@@ -79,27 +81,101 @@ int module_compile(lua_State *L, int slot, const char *text, size_t len)
     return status;
 }
 
-void module_load(lua_State *L, const char *name, int slot)
+static int push_text(lua_State *L)
+{
+    lua_pushlstring(L, lua_touserdata(L, 1), (size_t)lua_tointeger(L, 2));
+    return 1;
+}
+
+/* Pushes `len` bytes at `text` and frees `buffer`, also if memory runs out. [-0, +1] MAY_THROW */
+static void push_buffer(lua_State *L, char *buffer, const char *text, size_t len)
+{
+    int status;
+
+    lua_pushcfunction(L, push_text);
+    lua_pushlightuserdata(L, (void *)text);
+    lua_pushinteger(L, (lua_Integer)len);
+    status = lua_pcall(L, 2, 1, 0);
+    free(buffer);
+    if (status != LUA_OK) {
+        limits_rethrow(L, status);
+        lua_error(L);
+    }
+}
+
+/* Pushes the text of the file `name`. Returns false, and pushes nothing, if it is `optional` and
+ * does not exist. MAY_THROW */
+static bool read_source(lua_State *L, const char *name, int slot, bool optional)
 {
     struct policy *policy = host_get_policy(L);
     const struct policy_source *source = policy->source;
     struct baton_error error = {0};
     char *text = NULL;
     size_t len = 0;
-    int status;
+    enum baton_err err = source->read(
+        source->read_arg, name, &text, &len, policy->file[slot], HOST_FILE_MAX, &error);
 
-    if (source->read(
-            source->read_arg, name, &text, &len, policy->file[slot], HOST_FILE_MAX, &error) !=
-        BATON_OK) {
+    if (err == BATON_NOT_FOUND && optional) {
+        return false;
+    }
+    if (err != BATON_OK) {
         host_raise_error(L, "module \"%s\": %s", name, error.text);
     }
     module_hash_source(policy, text, len);
-    status = module_compile(L, slot, text, len);
-    free(text);
+    push_buffer(L, text, text, len);
+    return true;
+}
+
+/* Compiles the text on top of the stack, and inserts the function below it. [-0, +1] MAY_THROW */
+static void compile_source(lua_State *L, int slot)
+{
+    int status = compile_cached(L, slot, lua_tostring(L, -1), lua_rawlen(L, -1));
+
     if (status != LUA_OK) {
         limits_rethrow(L, status);
         lua_error(L);
     }
+    lua_insert(L, -2);
+}
+
+void module_load(lua_State *L, const char *name, int slot)
+{
+    read_source(L, name, slot, false);
+    compile_source(L, slot);
+    lua_pop(L, 1);
+}
+
+/* Returns the slot for one more source file. MAY_THROW */
+static int add_file(lua_State *L, const char *name)
+{
+    struct policy *policy = host_get_policy(L);
+
+    if (policy->source == NULL) {
+        host_raise_error(L, "require \"%s\": allowed only while the policy is being loaded", name);
+    }
+    if (policy->n_files == HOST_FILES_MAX) {
+        host_raise_error(L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
+    }
+    module_allocate_name(policy);
+    return policy->n_files - 1;
+}
+
+int module_load_file(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    const char *name = luaL_optstring(L, 1, NULL);
+    int slot = name != NULL ? add_file(L, name) : 1;
+
+    if (name == NULL) {
+        lua_pushlstring(L, policy->text, policy->len);
+    } else if (!read_source(L, name, slot, true)) {
+        memory_free(policy->file[--policy->n_files]);
+        return 0;
+    }
+    compile_source(L, slot);
+    lua_pushvalue(L, 2);
+    lua_setupvalue(L, -3, 1); /* _ENV */
+    return 2;
 }
 
 /* Accepts names like "dovecot/status.sh". Only the suffix has a dot, which rules out "..". */
@@ -111,12 +187,6 @@ static bool is_valid_script_name(const char *name)
            strcmp(suffix, ".pl") == 0 || strcmp(suffix, ".awk") == 0;
 }
 
-static int push_script_text(lua_State *L)
-{
-    lua_pushlstring(L, lua_touserdata(L, 1), (size_t)lua_tointeger(L, 2));
-    return 1;
-}
-
 int module_script_file(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
@@ -125,7 +195,6 @@ int module_script_file(lua_State *L)
     struct baton_error error = {0};
     char file[HOST_FILE_MAX], *text = NULL;
     size_t len = 0;
-    int status;
 
     if (!is_valid_script_name(name)) {
         return host_raise_error(
@@ -145,16 +214,7 @@ int module_script_file(lua_State *L)
     while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
         begin = line_end + 1;
     }
-    /* Push in a protected call, so that `text` is freed even if the policy is out of memory. */
-    lua_pushcfunction(L, push_script_text);
-    lua_pushlightuserdata(L, (void *)begin);
-    lua_pushinteger(L, end - begin);
-    status = lua_pcall(L, 2, 1, 0);
-    free(text);
-    if (status != LUA_OK) {
-        limits_rethrow(L, status);
-        lua_error(L);
-    }
+    push_buffer(L, text, begin, (size_t)(end - begin));
     return 1;
 }
 
@@ -178,18 +238,9 @@ int module_require(lua_State *L)
     default:
         return 1;
     }
-    if (policy->source == NULL) {
-        return host_raise_error(
-            L, "require \"%s\": allowed only while the policy is being loaded", name);
-    }
-    if (policy->n_files == HOST_FILES_MAX) {
-        return host_raise_error(
-            L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
-    }
+    module_load(L, name, add_file(L, name));
     lua_pushlightuserdata(L, policy);
     lua_setfield(L, 2, name);
-    module_allocate_name(policy);
-    module_load(L, name, policy->n_files - 1);
     lua_pushvalue(L, 1);
     lua_call(L, 1, 1);
     if (lua_isnil(L, -1)) {

@@ -92,6 +92,9 @@ static void push_site(lua_State *L)
         lua_setfield(L, -2, "floating_host");
     }
     table_set_string(L, "share", site->share);
+    table_set_string(L, "policy_file", host_get_policy(L)->file[1]);
+    facts_push_elements(L, site->attribute, site->n_attributes);
+    lua_setfield(L, -2, "attributes");
     facts_push_pairs(L, site->param, site->n_params);
     lua_setfield(L, -2, "params");
 }
@@ -109,6 +112,26 @@ static int core_changed(lua_State *L)
     return 0;
 }
 
+/* Implements core.where(value): "file:line" of a function, or during loading also of a table. */
+static int core_where(lua_State *L)
+{
+    struct host_location place = limits_table_location(L, 1);
+    lua_Debug ar;
+
+    lua_settop(L, 1);
+    if (lua_isfunction(L, 1) && lua_getinfo(L, ">S", &ar)) {
+        place = (struct host_location){ar.source + 1, ar.linedefined};
+    }
+    lua_pushfstring(L, "%s:%d", place.file, place.line > 0 ? place.line : 1);
+    return 1;
+}
+
+static int core_lacks_return(lua_State *L)
+{
+    lua_pushboolean(L, lua_isfunction(L, 1) && host_lacks_return(L, 1));
+    return 1;
+}
+
 static void register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -119,6 +142,9 @@ static void register_functions(lua_State *L)
         {"random", core_random},
         {"log", core_log},
         {"secret_exists", core_secret_exists},
+        {"load", module_load_file},
+        {"where", core_where},
+        {"lacks_return", core_lacks_return},
         {"memo", setup_memo},
         {"to_base64", string_library_to_base64},
         {"from_base64", string_library_from_base64},
@@ -161,6 +187,8 @@ static void run_prelude(lua_State *L)
         [HOST_KIND] = "kind",
         [HOST_GENERIC] = "generic",
         [HOST_STOP_LIST] = "stop_list",
+        [HOST_LOAD] = "load",
+        [HOST_DEFAULT_HEALTH] = "default_health",
     };
     struct policy *policy = host_get_policy(L);
 
@@ -187,7 +215,6 @@ static void run_prelude(lua_State *L)
 static int load_policy_file(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
-    int status;
 
     lua_newtable(L);
     policy->modules_ref = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -210,11 +237,7 @@ static int load_policy_file(lua_State *L)
     lua_setmetatable(L, -2);
     lua_pop(L, 1);
 
-    status = module_compile(L, 1, policy->source->text, policy->source->len);
-    if (status != LUA_OK) {
-        limits_rethrow(L, status);
-        return lua_error(L);
-    }
+    lua_rawgeti(L, LUA_REGISTRYINDEX, policy->function_ref[HOST_LOAD]);
     lua_call(L, 0, 1);
     table_read_policy(L);
     return 0;
@@ -245,7 +268,6 @@ static void set_limits(struct policy *policy, const struct policy_limits *limits
     policy->limits.memory_max = memory_max > 0 ? memory_max : POLICY_MEMORY_DEFAULT;
     policy->limits.instructions_max =
         instructions_max > 0 ? instructions_max : POLICY_INSTRUCTIONS_DEFAULT;
-    policy->limits.churn_max = policy->limits.memory_max * 16;
 }
 
 /* Handles a Lua panic, which is a bug: all script errors are caught earlier. */
@@ -351,7 +373,7 @@ void policy_free(struct policy *policy)
     if (policy->L != NULL) {
         lua_close(policy->L);
     }
-    memory_free(policy->limits.text);
+    errors_fini(policy);
     memo_fini(policy);
     for (int i = 0; i < policy->n_files; i++) {
         memory_free(policy->file[i]);

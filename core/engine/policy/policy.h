@@ -15,9 +15,12 @@
  *
  * Policies are deterministic: `pairs` is sorted, strings contain no addresses, there are no
  * finalizers, and time and random numbers come from the world. io, os, debug, load, coroutine and
- * collectgarbage are absent. The allocator caps memory, and deadlines limit waiting. Each entry
- * into Lua has a budget of instructions and, if the world can measure it, of CPU time. pcall can't
- * catch the error for an exhausted budget. */
+ * collectgarbage are absent. Each entry into Lua has a budget of instructions, each function an
+ * account of the memory that it holds, and deadlines limit waiting. pcall can't catch the error for
+ * an exceeded limit.
+ *
+ * An error affects only the function in which it happens. The host logs it once, supplies a
+ * substitute answer, and keeps calling the function (errors.c). */
 #ifndef BATON_ENGINE_POLICY_POLICY_H
 #define BATON_ENGINE_POLICY_POLICY_H
 
@@ -33,21 +36,25 @@ struct lua_State;
 struct policy;
 struct policy_task;
 
-#define POLICY_MEMORY_DEFAULT       ((size_t)4 << 20) /* memory limit of one policy, in bytes */
-#define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* instruction limit per call into Lua */
-#define POLICY_TRANSITIONS_MAX      8
+#define POLICY_MEMORY_DEFAULT       ((size_t)32 << 20) /* memory limit of one policy, in bytes */
+#define POLICY_INSTRUCTIONS_DEFAULT 1000000            /* instruction limit per call into Lua */
 #define POLICY_TASKS_MAX            256 /* concurrent Lua coroutines, child tasks included */
 #define POLICY_CHECKS_MAX           64
 #define POLICY_STEPS_MAX            48 /* most steps of `baton init` or `baton migrate` */
 
-#define POLICY_SCRIPTS              "scripts/"
+/* Prefixes of the names for policy_source.read. */
+#define POLICY_SCRIPTS     "scripts/"  /* a script of the library */
+#define POLICY_SHIPPED     "policies/" /* a shipped policy's file */
+#define POLICY_PATH        "file:"     /* the path of an administrator's module */
+
+#define POLICY_ERROR_EVENT "policy-error" /* event name of the log lines about errors */
 
 struct policy_source {
     const char *file; /* file name for messages */
     const char *text;
     size_t len;
-    /* Reads the module `name` (already validated as [a-z][a-z0-9_]*), or the library's script
-     * `name` if the name begins with POLICY_SCRIPTS. The host frees `*text` with free(). `file`
+    /* Reads the module `name` (already validated as [a-z][a-z0-9_]*), or the file that a name with
+     * one of the above prefixes stands for. The host frees `*text` with free(). `file`
      * receives the file name for messages. Returns BATON_NOT_FOUND if no such file exists. */
     enum baton_err (*read)(
         void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
@@ -76,6 +83,7 @@ struct policy_limits {
 struct policy_probe {
     int64_t every_ms, timeout_ms;
     bool scripted;        /* the probe runs a Lua function; otherwise `request` is sent as it is */
+    bool warn_only;       /* a failure does not make the node unhealthy */
     bool floating;        /* the target is the floating address, not the node's own */
     bool tripwire;        /* between probes, also watch the active service for a sudden exit */
     const char *pid_file; /* pid file of the watched service; NULL: watch a connection instead */
@@ -85,9 +93,9 @@ struct policy_probe {
 };
 
 struct policy_transition {
-    enum fsm_state from, to;
-    enum fsm_event on; /* the kind of move: FSM_PROMOTE (failover) or FSM_RECLAIM (failback) */
+    const char *file;
     int line;
+    const char *condition; /* the guard as text: "active_unhealthy_for(6)" */
 };
 
 struct policy_resource {
@@ -102,9 +110,8 @@ struct policy_table {
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */
     struct group_rules rules; /* rules.probe[i] describes probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
-    int64_t status_every_ms; /* interval between status checks */
-    int n_transitions;
-    struct policy_transition transition[POLICY_TRANSITIONS_MAX];
+    int64_t status_every_ms;                                    /* interval between status checks */
+    struct policy_transition transition[GROUP_TRANSITIONS_MAX]; /* same order as in `rules` */
 };
 
 /* Runs the policy file and reads its table. On BATON_OK the caller owns `*out`. On BATON_INVALID or
@@ -153,14 +160,12 @@ struct policy_verdict {
     char why[GROUP_TEXT_MAX]; /* reason for the answer; never empty */
 };
 
-/* Begins or ends a batch in which all policy evaluations share one CPU budget. Many in a row can
- * then block the caller no longer than a single one. */
-void policy_share_budget(struct policy *policy, bool begins);
+/* The following functions always set `verdict`. If they return an error, it is the default policy's
+ * answer for health and for a guard to FailingOver, and otherwise "no". */
 
 /* Evaluates whether `node` is healthy. A "no" becomes GROUP_UNSURE if the policy read an unknown
  * probe and no failed one. If the policy gives no reason, the reason describes the probes that it
- * read ("smtp failed 3/3: connection refused"). An error is a bug in the policy, and the caller
- * should block the group. */
+ * read ("smtp failed 3/3: connection refused"). */
 enum baton_err policy_evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error);
 
@@ -168,6 +173,11 @@ enum baton_err policy_evaluate_health(
 enum baton_err policy_evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
+
+/* Evaluates whether the runtime has fresh evidence that the move of transition `index` would help.
+ */
+void policy_evaluate_move(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict);
 
 /* Evaluates whether remediation `index` should be tried on `node`. */
 enum baton_err policy_evaluate_remediation(
@@ -257,11 +267,12 @@ enum policy_entry {
 
 struct policy_result {
     enum group_outcome outcome; /* GROUP_UNKNOWN: the task could not determine the result */
-    /* the script has a bug or exceeded a limit, so the group must be blocked; `detail` has file,
+    /* the script has a bug or exceeded a limit; `detail` has file,
      * line and traceback */
     bool broken;
     /* the task ended, with GROUP_UNKNOWN, at a request that shadow mode suppressed; `detail` names
      * the request */
+    bool raised; /* the task has ended with an error of any kind */
     bool shadowed;
     int64_t latency_us;
     double value;
@@ -279,6 +290,9 @@ typedef void policy_done_fn(void *arg, const struct policy_result *result);
 struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error);
+
+/* Fills in `sightings` and `recovery_ms` of an event, as the runtime has reported them. */
+void policy_add_evidence(const struct policy *policy, struct group_event *event);
 
 /* Cancels a task and its requests, without calling its `done` callback. */
 void policy_cancel_task(struct policy_task *task);
@@ -312,6 +326,9 @@ int64_t policy_max_move_ms(const struct policy_table *table);
 /* Returns the name of the change, such as "address.add", that the policy's action number `index`
  * declares; NULL after the last action. Needs policy_source.declares. The string is borrowed. */
 const char *policy_effect_name(const struct policy *policy, int index);
+
+/* Returns the error, with file and line, of a function that failed at its last call; or NULL. */
+const char *policy_current_error(const struct policy *policy);
 
 /* Resource usage of a policy, for `baton status` and metrics. */
 struct policy_usage {

@@ -158,6 +158,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     rules->fall = table_get_int(L, index, "fall", 3, 1, 1000);
     rules->rise = table_get_int(L, index, "rise", 2, 1, 1000);
     rules->on = (enum group_probe_on)table_get_choice(L, index, "on", on, GROUP_ON_ALL);
+    into->warn_only = table_get_bool(L, index, "warn_only", false);
     rules->heartbeat = probes_type_has_flag(L, index, "heartbeat");
     into->every_ms = table_get_duration_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
     into->timeout_ms = table_get_duration_ms(

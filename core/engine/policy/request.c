@@ -4,6 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#define ANSWER_MAX (1 << 20) /* most bytes of a command's output or an HTTP body */
+
+static bool is_probe(lua_State *L)
+{
+    return host_get_policy(L)->limits.account >= HOST_PROBES;
+}
+
 static const char *get_bytes_field(lua_State *L, int index, const char *key, size_t *len)
 {
     int type = lua_getfield(L, index, key);
@@ -221,7 +228,8 @@ static void read_http_request(lua_State *L, int index, struct world_request *req
     request->u.http.body_secret = get_string_field(L, index, "body_secret", NULL);
     request->u.http.effect = get_string_field(L, index, "effect", NULL);
     request->u.http.query = get_string_field(L, index, "query", NULL);
-    request->u.http.body_max = (size_t)get_integer_field(L, index, "body_max", 65536, 0, 1 << 20);
+    request->u.http.body_max =
+        (size_t)get_integer_field(L, index, "body_max", ANSWER_MAX, 0, ANSWER_MAX);
     read_pairs(L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
 }
 
@@ -336,8 +344,8 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     read_environment(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
     read_environment(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
     request->u.exec.input = get_bytes_field(L, index, "input", &request->u.exec.input_len);
-    request->u.exec.output_max =
-        (size_t)get_integer_field(L, index, "output_max", 65536, 0, 1 << 20);
+    request->u.exec.output_max = (size_t)get_integer_field(
+        L, index, "output_max", is_probe(L) ? ANSWER_MAX : 65536, 0, ANSWER_MAX);
     request->u.exec.effect = get_string_field(L, index, "effect", NULL);
     request->u.exec.query = get_string_field(L, index, "query", NULL);
     request->u.exec.fresh = get_boolean_field(L, index, "fresh", false);

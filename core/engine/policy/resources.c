@@ -98,7 +98,7 @@ bool resources_parse_status(lua_State *L, int index, struct group_status *status
     read_string_item(L, index, 1, status->boot, sizeof status->boot);
     status->stopped_at_shutdown = read_boolean_item(L, index, 2);
     status->has_share = read_boolean_item(L, index, 4);
-    status->recovery_ms = (int64_t)(read_number_item(L, index, 5, 1e7) * 1000);
+    status->age_ms = (int64_t)(read_number_item(L, index, 5, 1e7) * 1000);
     read_string_item(L, index, 3, status->listener, sizeof status->listener);
     for (int i = 0; i < host_get_policy(L)->table.rules.n_resources; i++) {
         struct group_resource_status *one = &status->resource[i];

@@ -16,6 +16,15 @@ static const char *source_file_name(const lua_Debug *ar)
     return ar->source[0] == '@' ? ar->source + 1 : ar->short_src;
 }
 
+/* Returns true for the runtime's files that only pass calls on, and that no error should name. */
+static bool is_glue(const struct policy *policy, const lua_Debug *ar)
+{
+    const char *name = strrchr(source_file_name(ar), '/');
+
+    return strcmp(source_file_name(ar), policy->file[0]) == 0 ||
+           (name != NULL && strcmp(name, "/policy_loader.lua") == 0);
+}
+
 void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)
 {
     const struct policy *policy = host_get_policy(L);
@@ -23,8 +32,7 @@ void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)
 
     for (int level = 0; lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
-        if (ar.currentline > 0 &&
-            !(outside && strcmp(source_file_name(&ar), policy->file[0]) == 0)) {
+        if (ar.currentline > 0 && !(outside && is_glue(policy, &ar))) {
             snprintf(buffer, size, "%s:%d", source_file_name(&ar), ar.currentline);
             return;
         }
@@ -60,6 +68,23 @@ int host_function_line(const struct policy *policy, int ref)
     lua_getinfo(policy->L, ">S", &ar);
     return strcmp(source_file_name(&ar), policy->file[1]) == 0 ? ar.linedefined
                                                                : policy->table_line;
+}
+
+bool host_lacks_return(lua_State *L, int index)
+{
+    const struct policy *policy = host_get_policy(L);
+    lua_Debug ar;
+    int line = 1;
+
+    lua_pushvalue(L, index);
+    lua_getinfo(L, ">S", &ar);
+    for (const char *at = policy->text; *at != '\0' && line <= ar.lastlinedefined; at++) {
+        if (line >= ar.linedefined && strncmp(at, "return", strlen("return")) == 0) {
+            return false;
+        }
+        line += *at == '\n';
+    }
+    return strcmp(source_file_name(&ar), policy->file[1]) == 0;
 }
 
 int host_raise_error(lua_State *L, const char *format, ...)
@@ -108,7 +133,7 @@ static void append_traceback(lua_State *co, struct text_buffer *sentence)
 
     for (level = 0; level < TRACEBACK_COUNT && lua_getstack(co, level, &ar); level++) {
         lua_getinfo(co, "nSl", &ar);
-        if (ar.currentline <= 0) {
+        if (ar.currentline <= 0 || is_glue(host_get_policy(co), &ar)) {
             continue;
         }
         if (shown == TRACEBACK_LEVELS) {
@@ -205,7 +230,8 @@ static void describe_failure(
         return; /* An invalid setting is not the policy's fault, so omit the traceback. */
     } else {
         failure->deliberate = sandbox_is_deliberate(co, 0);
-        if (failure->deliberate && policy->current != NULL && lua_type(co, -1) == LUA_TSTRING) {
+        if (failure->deliberate && policy->current != NULL &&
+            policy->current->account < HOST_REPAIRS && lua_type(co, -1) == LUA_TSTRING) {
             /* The task failed with the policy's own message, which needs no traceback. */
             append_error(policy, co, NULL, &sentence);
             return;
@@ -230,7 +256,6 @@ enum run_end host_resume(
 
     assert(policy->running == NULL);
     policy->running = co;
-    limits_adjust_hook(co);
     status = lua_resume(co, policy->L, nargs, nresults);
     policy->running = NULL;
     if (weight > 0) {

@@ -1,12 +1,13 @@
 /* Reports an invalid or misspelt <set> at its line of the configuration, not in the policy. */
-#include "engine/policy/lint/lint_internal.h"
+#include "engine/policy/host.h"
 
 #include "base/names.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Indexes into the error table that lua/policy/settings.lua throws for an invalid setting. */
+/* Indexes into the error table that lua/loader/setting_values.lua throws for an invalid setting.
+ */
 enum {
     REFUSAL_NAME = 1,
     REFUSAL_TEXT,
@@ -88,48 +89,4 @@ bool setting_format_error(lua_State *co, struct text_buffer *sentence)
         text_append(sentence, "%s", otherwise);
     }
     return true;
-}
-
-/* Returns true if `source` never reads parameter `index` as `param.NAME`, but reads an unset
- * parameter with a similar name, which is copied to `meant`. */
-static bool is_misspelt(
-    const struct site *site, int index, const char *source, char meant[NAMES_COMPARED_MAX])
-{
-    static const char prefix[] = "param.";
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-    const char *name = site->param[index].name, *at = source;
-    int least = NAMES_TYPO_DISTANCE + 1;
-
-    while (least > 0 && (at = strstr(at, prefix)) != NULL) {
-        char read[NAMES_COMPARED_MAX];
-        int off;
-
-        at += strlen(prefix);
-        snprintf(read, sizeof read, "%.*s", (int)strspn(at, letters), at);
-        off = names_edit_distance(name, read);
-        if (off == 0 ||
-            (off < least && names_find(NAMES_OF(site->param, site->n_params), read) < 0)) {
-            least = off;
-            memcpy(meant, read, strlen(read) + 1);
-        }
-    }
-    return least > 0 && least <= NAMES_TYPO_DISTANCE;
-}
-
-void setting_check_spelling(struct lint *lint, const char *source)
-{
-    const struct site *site = lint->policy->site;
-    char meant[NAMES_COMPARED_MAX];
-
-    for (int i = 0; i < site->n_params; i++) {
-        const struct site_origin *origin = setting_origin(site, i);
-
-        if (is_misspelt(site, i, source, meant)) {
-            lint_warn(
-                lint,
-                origin != NULL ? (struct host_location){origin->file, origin->line} : LINT_AT_TABLE,
-                "set name=\"%s\": the policy never reads it; did you mean \"%s\"?",
-                site->param[i].name, meant);
-        }
-    }
 }

@@ -167,6 +167,8 @@ static void read_remediation(lua_State *L, int index, int i)
         lua_createtable(L, 0, 1);
         lua_insert(L, -2);
         lua_setfield(L, -2, "run");
+        lua_getfield(L, index, "deadline");
+        lua_setfield(L, -2, "deadline");
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->action_meta_ref);
         lua_setmetatable(L, -2);
         limits_copy_location(L, index, lua_gettop(L));
@@ -206,9 +208,12 @@ static const char *read_state_name(lua_State *L, int index, const char *key)
 
 static void read_transition(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"from", "to", "when", NULL};
+    static const char *const keys[] = {"from",     "to",        "when",       "helps",
+                                       "fallback", "condition", "only_waits", NULL};
     struct policy *policy = host_get_policy(L);
-    struct policy_transition *transition = &policy->table.transition[i];
+    struct group_transition *transition = &policy->table.rules.transition[i];
+    struct host_location place = limits_table_location(L, index);
+    const char *slash = strrchr(place.file, '/');
     const char *from, *to;
     struct baton_error error;
 
@@ -220,8 +225,19 @@ static void read_transition(lua_State *L, int index, int i)
         fsm_find_event(transition->from, transition->to, &transition->on, &error) != BATON_OK) {
         table_raise_error(L, index, "transition %s to %s: %s", from, to, error.text);
     }
-    transition->line = limits_table_location(L, index).line;
+    snprintf(
+        transition->name, sizeof transition->name, "%s → %s, %.64s:%d", from, to,
+        slash != NULL ? slash + 1 : place.file, place.line);
+    lua_getfield(L, index, "condition");
+    policy->table.transition[i] =
+        (struct policy_transition){place.file, place.line, table_anchor_string(L, -1)};
+    transition->only_waits = table_get_bool(L, index, "only_waits", false);
+    lua_pop(L, 1);
     policy->guard_ref[i] = store_function(L, index, "when", "a transition");
+    policy->helps_ref[i] = store_function(L, index, "helps", "a transition");
+    policy->fallback_ref[i] = transition->on == FSM_PROMOTE
+                                  ? store_function(L, index, "fallback", "a transition")
+                                  : LUA_NOREF;
 }
 
 static int read_list(
@@ -262,7 +278,6 @@ static void read_settings(lua_State *L, int index)
 
     rules->self_fence = table_get_int(L, index, "self_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->drill_fence = table_get_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
-    rules->stateless = table_get_bool(L, index, "stateless", false);
     rules->settle_ms = table_get_duration_ms(L, index, "settle", 10, 0);
     host_get_policy(L)->table.status_every_ms =
         table_get_duration_ms(L, index, "status_every", 2, 0.02);
@@ -283,7 +298,7 @@ static int require_probe(lua_State *L, int index, const char *name)
     return i;
 }
 
-/* Flags the probes that defaults.lua lists in `own` (probes of the service itself) and in
+/* Flags the probes that assembly.lua lists in `own` (probes of the service itself) and in
  * `needed` (probes of shared prerequisites). */
 static void flag_probe_roles(lua_State *L, int index)
 {
@@ -346,15 +361,7 @@ void table_read_policy(lua_State *L)
     int line = limits_table_location(L, index).line;
 
     luaL_checkstack(L, 32, NULL);
-    if (lua_type(L, index) != LUA_TTABLE) {
-        table_raise_error(
-            L, index, "the file must return policy { … }, not a %s", luaL_typename(L, index));
-    }
     policy->table_line = line > 0 ? line : 1;
-    table_check_no_metatable(L, index, "policy");
-    if (!table_get_bool(L, index, "completed", false)) { /* set by policy() in prelude.lua */
-        table_raise_error(L, index, "the file must return policy { … }, not a plain table");
-    }
     read_settings(L, index);
     read_alerts(L, index);
     probes_read(L, index);
@@ -368,8 +375,8 @@ void table_read_policy(lua_State *L)
     lua_pop(L, 1);
     policy->table.rules.n_remediations =
         read_list(L, index, "remediation", GROUP_ACTIONS_MAX, read_remediation);
-    policy->table.n_transitions =
-        read_list(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
+    policy->table.rules.n_transitions =
+        read_list(L, index, "transitions", GROUP_TRANSITIONS_MAX, read_transition);
     n_odd_times = policy->n_odd_times;
     setup_read(L, index);
     /* Discard warnings about long durations: a setup step that copies data may take long. */

@@ -23,7 +23,7 @@ static void mark_task_ended(struct policy_task *task)
         return;
     }
     parent->waits_for--;
-    if (task->failed) {
+    if (task->failed && !task->isolated) {
         struct policy_task *other;
 
         /* The first child task that fails cancels its siblings. */
@@ -40,6 +40,42 @@ static void mark_task_ended(struct policy_task *task)
     }
 }
 
+static struct policy_task *find_isolated(struct policy_task *task)
+{
+    while (!task->isolated) {
+        task = task->parent;
+    }
+    return task;
+}
+
+/* Records the end of an isolated task. error() is an ordinary way for a start, stop or fence to
+ * fail, and an answer that the simulator has invented proves no error. */
+static void record_end(struct policy_task *task, enum baton_err code)
+{
+    bool is_error =
+        task->failed && !task->invented && (!task->deliberate || task->account >= HOST_REPAIRS);
+    struct baton_error error;
+
+    if (is_error) {
+        baton_fail(&error, code, "%s", task->text);
+        text_replace_controls(error.text, "\n");
+    }
+    errors_record(task->policy, task->account, task->node, is_error ? &error : NULL);
+}
+
+/* Ends a probe at once if it has recently exceeded a limit, because probes may run very often. */
+static bool skip_paused_probe(struct policy_task *task)
+{
+    if (task->started || !task->isolated || task->account < HOST_PROBES ||
+        errors_retry_ms(task->policy, task->account, task->node) == 0) {
+        return false;
+    }
+    task->started = task->failed = true;
+    text_copy(task->text, sizeof task->text, errors_last(task->policy, task->account)->text);
+    mark_task_ended(task);
+    return true;
+}
+
 static void resume_task(struct policy_task *task)
 {
     struct policy *policy = task->policy;
@@ -48,6 +84,11 @@ static void resume_task(struct policy_task *task)
     int nargs = task->started ? 0 : task->nargs;
     enum run_end end;
 
+    if (skip_paused_probe(task)) {
+        return;
+    }
+    policy->limits.account = task->account;
+    limits_allow_answer(policy, find_isolated(task)->answer_len);
     task->started = true;
     task->deliberate = false;
     policy->memo_generation += !task->pure;
@@ -64,12 +105,16 @@ static void resume_task(struct policy_task *task)
         return;
     }
     if (end == RUN_FAILED) {
+        if (policy->limits.broken) { /* No parent may catch this error, or pay for it. */
+            task = find_isolated(task);
+            limits_reset_budget(policy);
+        }
         task->failed = true;
         task->deliberate = failure.deliberate;
         snprintf(task->text, sizeof task->text, "%s", failure.text);
-        if (policy->limits.broken) { /* the root task fails too, and needs the traceback */
-            snprintf(policy->limits.why, sizeof policy->limits.why, "%s", failure.text);
-        }
+    }
+    if (task->isolated) {
+        record_end(task, failure.code);
     }
     mark_task_ended(task);
 }
@@ -94,25 +139,13 @@ static struct policy_task *find_ready_task(const struct policy_task *root)
 
 static void on_resume_timer(void *arg, uint64_t request, const struct world_result *result);
 
-/* Pauses all ready tasks until `until_ms`, unless they are paused already. */
-static void defer_tasks(struct policy *policy, int64_t until_ms)
+/* Pauses all ready tasks until the event loop has run, unless they are paused already. */
+static void defer_tasks(struct policy *policy)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .group = policy->site->group};
 
     if (policy->resume_timer == 0) {
-        request.timeout_ms = until_ms - world_now_ms(policy->world);
         policy->resume_timer = world_start(policy->world, &request, on_resume_timer, policy);
-    }
-}
-
-void task_throttle_all(struct policy *policy, const char *why)
-{
-    int64_t until_ms = limits_backoff_until_ms(policy);
-
-    if (until_ms > world_now_ms(policy->world)) {
-        policy->backoff_until_ms = until_ms;
-        snprintf(policy->backoff_why, sizeof policy->backoff_why, "%s", why);
-        defer_tasks(policy, until_ms);
     }
 }
 
@@ -132,18 +165,9 @@ static struct policy_task *run_ready_tasks(struct policy_task *task)
         resume_task(next);
         /* Each child task may start a program, so yield to the event loop after a time slice. */
         if (policy->ready != NULL && world_now_ms(policy->world) - began_ms >= TIME_SLICE_MS) {
-            defer_tasks(policy, began_ms);
+            defer_tasks(policy);
         }
-        next = policy->resume_timer == 0 && !policy->limits.broken ? find_ready_task(root) : NULL;
-    }
-    if (policy->limits.broken) {
-        task_throttle_all(policy, policy->limits.why);
-    }
-    if (policy->limits.broken && !root->ended) {
-        root->failed = true;
-        root->deliberate = false;
-        snprintf(root->text, sizeof root->text, "%s", policy->limits.why);
-        mark_task_ended(root);
+        next = policy->resume_timer == 0 ? find_ready_task(root) : NULL;
     }
     return root;
 }
@@ -228,7 +252,8 @@ static void read_results(
 static void finish_task(struct policy_task *root)
 {
     struct policy *policy = root->policy;
-    struct policy_result result = {.outcome = GROUP_UNKNOWN};
+    struct policy_result result = {
+        .outcome = GROUP_UNKNOWN, .raised = root->failed && !root->timed_out};
     policy_done_fn *done = root->done;
     void *arg = root->arg;
     struct group_status status;
@@ -236,9 +261,15 @@ static void finish_task(struct policy_task *root)
 
     if (root->shadowed) {
         result.shadowed = true;
+    } else if (root->invented && root->entry == POLICY_PROBE) {
+        result.outcome = GROUP_OK;
+        text_copy(root->text, sizeof root->text, HOST_ASSUMED);
     } else if (root->failed || root->timed_out) {
         result.outcome = changes_servers(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
         result.broken = root->failed && !root->deliberate;
+        if (root->account >= HOST_REPAIRS) {
+            root->text[strcspn(root->text, "\n")] = '\0'; /* The log has the traceback. */
+        }
     } else {
         read_results(root, &result, &status);
     }
@@ -263,15 +294,10 @@ static void on_resume_timer(void *arg, uint64_t request, const struct world_resu
     if (next == NULL) {
         return;
     }
-    /* A guard or health function may have exceeded a CPU limit while the tasks were paused. */
-    if (world_now_ms(policy->world) < policy->backoff_until_ms) {
-        defer_tasks(policy, policy->backoff_until_ms);
-        return;
-    }
     limits_reset_budget(policy);
     root = run_ready_tasks(next);
     if (policy->ready != NULL) {
-        defer_tasks(policy, world_now_ms(policy->world));
+        defer_tasks(policy);
     }
     if (root->ended) {
         finish_task(root);
@@ -338,6 +364,9 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     if (task->runs_on_node && result->outcome != WORLD_UNKNOWN) {
         task->policy->last_reply_ms[task_find_root(task)->node] = world_now_ms(task->policy->world);
     }
+    root = find_isolated(task);
+    root->invented = root->invented || result->invented;
+    root->answer_len = result->out_len > root->answer_len ? result->out_len : root->answer_len;
     task->result = result;
     limits_reset_budget(task->policy);
     task_enqueue(task);
@@ -371,6 +400,7 @@ struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, 
     task->parent = parent;
     task->node = parent->node;
     task->pure = parent->pure;
+    task->account = parent->account;
     task->began_ms = world_now_ms(policy->world);
     DL_APPEND(parent->children, task);
     parent->waits_for++;
@@ -462,6 +492,26 @@ static int entry_ref(const struct policy *policy, enum policy_entry entry, int i
     }
 }
 
+static int entry_account(enum policy_entry entry, int index)
+{
+    switch (entry) {
+    case POLICY_PROBE:
+        return HOST_PROBES + index;
+    case POLICY_REMEDIATION:
+        return HOST_REPAIRS + index;
+    case POLICY_FENCE:
+    case POLICY_FENCE_STATUS:
+        return HOST_FENCES + index;
+    case POLICY_STATUS:
+        return HOST_STATUS;
+    case POLICY_RESOURCE_START:
+    case POLICY_ARM:
+        return HOST_START;
+    default:
+        return entry < POLICY_CHECK ? HOST_STOP : HOST_SETUP;
+    }
+}
+
 struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error)
@@ -481,11 +531,14 @@ struct policy_task *policy_start_task(
         return NULL;
     }
     limits_reset_budget(policy);
+    policy->limits.account = HOST_RUNTIME;
     if (host_call_protected(policy, create_root_task, &start, error) != BATON_OK) {
         return NULL;
     }
     task = start.task;
     task->entry = entry;
+    task->account = entry_account(entry, index);
+    task->isolated = true;
     task->pure =
         entry == POLICY_STATUS || (entry == POLICY_PROBE && (policy->pure_probes >> index & 1));
     task->node = node;

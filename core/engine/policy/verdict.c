@@ -49,7 +49,7 @@ static void describe_probe(
 /* Makes the cached policy result depend on the probe fields that its explanation quotes. */
 static void record_probe_reads(struct policy *policy, int node, int probe)
 {
-    const struct group_health *health = &policy->group->node[node].health[probe];
+    const struct group_health *health = &policy->group->node[node].health.probe[probe];
 
     memo_record_read(policy, READ_STATUS, node, probe);
     if (!health->resting && health->status != GROUP_OK) {
@@ -70,7 +70,7 @@ static void tally_probes(struct policy *policy, int judged, struct tally *tally)
     *tally = (struct tally){0};
     for (int n = 0; n < group->n_nodes; n++) {
         for (int p = 0; policy->read[n] != 0 && p < n_probes; p++) {
-            const struct group_health *health = &group->node[n].health[p];
+            const struct group_health *health = &group->node[n].health.probe[p];
             bool read_unknown = policy->read_unknown[n] >> p & 1;
             size_t skip = 0;
 
@@ -122,15 +122,6 @@ void verdict_release_coroutine(struct policy *policy)
     lua_pop(policy->L, 1);
 }
 
-void policy_share_budget(struct policy *policy, bool begins)
-{
-    policy->in_round = begins;
-    if (begins) {
-        limits_reset_budget(policy);
-        policy->limits.entries--; /* undo the reset's increment: Lua has not been entered yet */
-    }
-}
-
 /* Calls a policy function with (node, group); leaves three results on its coroutine's stack. */
 static enum baton_err call_function(
     struct policy *policy, int function_ref, int node, struct baton_error *error)
@@ -142,14 +133,7 @@ static enum baton_err call_function(
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->group->n_nodes);
-    if (world_now_ms(policy->world) < policy->backoff_until_ms) {
-        return baton_fail(error, BATON_LIMIT, "%s", policy->backoff_why);
-    }
-    if (!policy->in_round || policy->limits.broken) {
-        limits_reset_budget(policy);
-    } else {
-        policy->limits.entries++;
-    }
+    limits_reset_budget(policy);
     if (policy->verdict_co == NULL) {
         err = host_call_protected(policy, verdict_create_coroutine, NULL, error);
         if (err != BATON_OK) {
@@ -177,15 +161,16 @@ static enum baton_err call_function(
         break;
     }
     verdict_release_coroutine(policy);
-    task_throttle_all(policy, failure.text);
     return baton_fail(error, failure.code, "%s", failure.text);
 }
 
 enum baton_err policy_get_stop_list(
     struct policy *policy, int node, const char **text, struct baton_error *error)
 {
-    enum baton_err err = call_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
+    enum baton_err err;
 
+    policy->limits.account = HOST_RUNTIME;
+    err = call_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
     if (err != BATON_OK) {
         return err;
     }
@@ -212,6 +197,17 @@ static void read_reevaluation_time(struct policy *policy, struct policy_verdict 
     }
 }
 
+/* A condition may end without a return, which means false, if another path has a return. */
+static bool must_return(const struct policy *policy, int ref)
+{
+    bool lacks_return;
+
+    lua_rawgeti(policy->L, LUA_REGISTRYINDEX, ref);
+    lacks_return = host_lacks_return(policy->L, -1);
+    lua_pop(policy->L, 1);
+    return lacks_return || ref == policy->health_ref;
+}
+
 /* Calls the policy function `ref`, and reads its answer, its reason and when to call it again. */
 static enum baton_err compute_verdict(
     struct policy *policy, const char *what, int ref, int node, struct policy_verdict *verdict,
@@ -229,6 +225,11 @@ static enum baton_err compute_verdict(
         return baton_fail(
             error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
             policy->file[1], host_function_line(policy, ref), what, luaL_typename(co, 1));
+    }
+    if (policy->no_result && must_return(policy, ref)) {
+        return baton_fail(
+            error, BATON_INVALID, "%s:%d: %s must return true or false, but ends without a return",
+            policy->file[1], host_function_line(policy, ref), what);
     }
     if (lua_type(co, 2) == LUA_TSTRING) {
         snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
@@ -256,19 +257,22 @@ static void set_default_reason(
 }
 
 static enum baton_err evaluate_health(
-    struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
+    struct policy *policy, int ref, int node, struct policy_verdict *verdict,
+    struct baton_error *error)
 {
     struct tally tally = {0};
     enum baton_err err;
 
-    if (policy->health_ref == LUA_NOREF) { /* without a health function, all probes must be ok */
+    if (ref == LUA_NOREF) { /* without a health function, all probes must be ok */
         memset(policy->read, 0, sizeof policy->read);
         memset(policy->read_unknown, 0, sizeof policy->read_unknown);
-        policy->read[node] = ~(uint32_t)0;
+        for (int i = 0; i < policy->table.rules.n_probes; i++) {
+            policy->read[node] |= (uint32_t)!policy->table.probe[i].warn_only << i;
+        }
         tally_probes(policy, node, &tally);
         verdict->answer = tally.failed + tally.unknown > 0 ? GROUP_NO : GROUP_YES;
     } else {
-        err = compute_verdict(policy, "health", policy->health_ref, node, verdict, error);
+        err = compute_verdict(policy, "health", ref, node, verdict, error);
         if (err != BATON_OK) {
             return err;
         }
@@ -285,11 +289,11 @@ static enum baton_err evaluate_health(
 }
 
 static enum baton_err evaluate_guard(
-    struct policy *policy, int index, int node, struct policy_verdict *verdict,
+    struct policy *policy, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = compute_verdict(
-        policy, "a transition's `when`", policy->guard_ref[index], node, verdict, error);
+    enum baton_err err =
+        compute_verdict(policy, "a transition's `when`", ref, node, verdict, error);
 
     if (err != BATON_OK) {
         return err;
@@ -300,12 +304,11 @@ static enum baton_err evaluate_guard(
 }
 
 static enum baton_err evaluate_remediation(
-    struct policy *policy, int index, int node, struct policy_verdict *verdict,
+    struct policy *policy, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = compute_verdict(
-        policy, "a remediation's `when`", policy->remediation_when_ref[index], node, verdict,
-        error);
+    enum baton_err err =
+        compute_verdict(policy, "a remediation's `when`", ref, node, verdict, error);
 
     if (err != BATON_OK) {
         return err;
@@ -321,34 +324,90 @@ static enum baton_err evaluate_remediation(
     return BATON_OK;
 }
 
+struct function {
+    enum baton_err (*evaluate)(
+        struct policy *, int ref, int node, struct policy_verdict *, struct baton_error *);
+    int account, ref;
+    int fallback_ref; /* the function whose answer counts after an error; LUA_NOREF: "no" does */
+};
+
+static struct function find_function(const struct policy *policy, enum host_verdict kind, int i)
+{
+    switch (kind) {
+    case HOST_HEALTH_VERDICT:
+        return (struct function){evaluate_health, HOST_HEALTH, policy->health_ref,
+                                 policy->function_ref[HOST_DEFAULT_HEALTH]};
+    case HOST_GUARD_VERDICT:
+        return (struct function){evaluate_guard, HOST_GUARDS + i, policy->guard_ref[i],
+                                 policy->fallback_ref[i]};
+    case HOST_WHEN_VERDICT:
+        return (struct function){evaluate_remediation, HOST_WHENS + i,
+                                 policy->remediation_when_ref[i], LUA_NOREF};
+    default:
+        return (struct function){evaluate_guard, HOST_RUNTIME, policy->helps_ref[i],
+                                 policy->fallback_ref[i]};
+    }
+}
+
+/* Calls the function, and after an error its fallback. Returns false in that case. */
+static bool call_with_fallback(
+    struct policy *policy, const struct function *f, int node, struct policy_verdict *verdict)
+{
+    struct baton_error error;
+    int64_t retry_ms;
+
+    *verdict = (struct policy_verdict){.again_ms = GROUP_NEVER_MS};
+    if (errors_retry_ms(policy, f->account, node) == 0) {
+        policy->limits.account = f->account;
+        if (f->evaluate(policy, f->ref, node, verdict, &error) == BATON_OK) {
+            errors_record(policy, f->account, node, NULL);
+            return true;
+        }
+        errors_record(policy, f->account, node, &error);
+    }
+    policy->limits.account = HOST_RUNTIME;
+    /* While lint replaces a probe, it needs no answer. */
+    if (f->fallback_ref == LUA_NOREF || policy->fetches != NULL ||
+        f->evaluate(policy, f->fallback_ref, node, verdict, &error) != BATON_OK) {
+        verdict->answer = f->account == HOST_HEALTH ? GROUP_UNSURE : GROUP_NO;
+        text_copy(verdict->why, sizeof verdict->why, errors_last(policy, f->account)->text);
+        verdict->why[strcspn(verdict->why, "\n")] = '\0';
+    }
+    retry_ms = errors_retry_ms(policy, f->account, node);
+    if (retry_ms != 0 && retry_ms < verdict->again_ms) {
+        verdict->again_ms = retry_ms;
+    }
+    return false;
+}
+
 enum baton_err verdict_evaluate(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {
     struct host_memo *memo = memo_find(policy, kind, index, node);
-    enum baton_err err = BATON_BUG;
+    struct function f = find_function(policy, kind, index);
+    const struct baton_error *last;
 
-    if (memo_get_verdict(policy, memo, verdict)) {
+    if (!memo_get_verdict(policy, memo, verdict)) {
+        memo_begin_recording(policy);
+        memo->failed = !call_with_fallback(policy, &f, node, verdict);
+        text_repair_utf8(verdict->why);
+        if (memo->failed) {
+            memo_record_read(policy, READ_EPOCH, 0, 0); /* An error is dated by its epoch. */
+        }
+        memo_store_verdict(policy, memo, verdict);
+    }
+    if (!memo->failed) {
         return BATON_OK;
     }
-    verdict->answer = GROUP_UNSURE;
-    verdict->again_ms = GROUP_NEVER_MS;
-    verdict->why[0] = '\0';
-    memo_begin_recording(policy);
-    switch (kind) {
-    case HOST_HEALTH_VERDICT:
-        err = evaluate_health(policy, node, verdict, error);
-        break;
-    case HOST_GUARD_VERDICT:
-        err = evaluate_guard(policy, index, node, verdict, error);
-        break;
-    case HOST_WHEN_VERDICT:
-        err = evaluate_remediation(policy, index, node, verdict, error);
-        break;
-    }
-    text_repair_utf8(verdict->why);
-    memo_store_verdict(policy, memo, err == BATON_OK ? verdict : NULL);
-    return err;
+    last = errors_last(policy, f.account);
+    return baton_fail(error, last->code, "%s", last->text);
+}
+
+void policy_evaluate_move(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict)
+{
+    verdict_evaluate(policy, HOST_MOVE_VERDICT, index, node, verdict, NULL);
 }
 
 enum baton_err policy_evaluate_health(
@@ -361,7 +420,7 @@ enum baton_err policy_evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    assert(index >= 0 && index < policy->table.n_transitions);
+    assert(index >= 0 && index < policy->table.rules.n_transitions);
     return verdict_evaluate(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 

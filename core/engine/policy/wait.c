@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <lauxlib.h>
 #include <stdio.h>
+#include <string.h>
 
 /* Returns the running task, or raises an error if the caller may not wait. MAY_THROW */
 static struct policy_task *require_yieldable_task(lua_State *L, const char *what)
@@ -58,11 +59,13 @@ static int core_wait(lua_State *L)
     return lua_yieldk(L, 0, 0, continue_wait);
 }
 
+/* Probes and remediations must leave some coroutines to the runtime. */
 static void check_task_limit(lua_State *L, const struct policy *policy, int wanted)
 {
-    if (policy->n_tasks + wanted > POLICY_TASKS_MAX) {
-        host_raise_error(
-            L, "the policy runs more than %d Lua coroutines at once", POLICY_TASKS_MAX);
+    int max = policy->limits.account >= HOST_REPAIRS ? POLICY_TASKS_MAX / 4 * 3 : POLICY_TASKS_MAX;
+
+    if (policy->n_tasks + wanted > max) {
+        host_raise_error(L, "the policy runs more than %d Lua coroutines at once", max);
     }
 }
 
@@ -177,6 +180,40 @@ static int core_deadline(lua_State *L)
     return lua_yieldk(L, 0, 0, continue_deadline);
 }
 
+static int continue_isolate(lua_State *L, int status, lua_KContext context)
+{
+    struct policy_task *child = host_get_policy(L)->current->children;
+
+    if (child->invented) {
+        lua_pushboolean(L, true);
+        lua_pushliteral(L, HOST_ASSUMED);
+    } else if (child->failed) {
+        lua_pushliteral(L, "error");
+        lua_pushlstring(L, child->text, strcspn(child->text, "\n"));
+    } else {
+        return continue_deadline(L, status, context);
+    }
+    task_free(child);
+    return 2;
+}
+
+/* Implements core.isolate(name, f, …): calls f on the account of the probe `name`. Returns its
+ * results, or "error" and the message, even if a limit was exceeded. MAY_THROW, yields */
+static int core_isolate(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    const struct group_rules *rules = &policy->table.rules;
+    struct policy_task *task = require_yieldable_task(L, "a probe"), *child;
+    int probe = names_find(NAMES_OF(rules->probe, rules->n_probes), luaL_checkstring(L, 1));
+
+    luaL_argcheck(L, probe >= 0, 1, "no such probe");
+    check_task_limit(L, policy, 1);
+    child = task_create_child(L, task, lua_gettop(L) - 2);
+    child->account = HOST_PROBES + probe;
+    child->isolated = true;
+    return lua_yieldk(L, 0, 0, continue_isolate);
+}
+
 /* Implements note(text): records what the task is waiting for, for the timeout message. */
 static int core_note(lua_State *L)
 {
@@ -200,11 +237,8 @@ bool wait_is_rethrowing(lua_State *L, lua_CFunction function)
 void wait_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"wait", core_wait},
-        {"parallel", core_parallel},
-        {"deadline", core_deadline},
-        {"note", core_note},
-        {NULL, NULL},
+        {"wait", core_wait},       {"parallel", core_parallel}, {"deadline", core_deadline},
+        {"isolate", core_isolate}, {"note", core_note},         {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

@@ -5,8 +5,9 @@
 #include "check/certificate_expiry.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
-#include "check/policy_trial.h"
+#include "check/readiness_facts.h"
 #include "config/config.h"
+#include "engine/policy/lint/lint.h"
 #include "system/guardian/kernel.h"
 #include "system/privileges.h"
 
@@ -18,17 +19,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CHECK_TIME_MIN_MS 500
-
 /* The configuration file and the user of batond.service. */
 #define SERVICE_FILE "/etc/baton/baton.xml"
 #define SERVICE_USER "baton"
 
 struct check {
     const struct config *config;
-    const struct config_group *group;
-    bool for_reload, terminal;
-    int n_enabled;
+    bool for_reload;
 };
 
 static void append_error(struct baton_error *all, const struct baton_error *one)
@@ -39,16 +36,9 @@ static void append_error(struct baton_error *all, const struct baton_error *one)
     snprintf(all->text + used, sizeof all->text - used, "%s%s", used > 0 ? "\n" : "", one->text);
 }
 
-static void clear_progress(const struct check *check)
-{
-    if (check->terminal) {
-        fputs("\r\033[K", stderr);
-    }
-}
-
 static void print_lint_warning(void *arg, const char *file, int line, const char *text)
 {
-    clear_progress(arg);
+    (void)arg;
     fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
 }
 
@@ -70,33 +60,32 @@ static void check_watchdog(const struct config *config)
     }
 }
 
-static void print_progress(void *arg, const struct explore_progress *progress)
+static enum baton_err load_policy(
+    const struct config *config, const struct config_group *group, struct site *site,
+    struct policy **policy, struct baton_error *error)
 {
-    const struct check *check = arg;
+    enum baton_err err = loader_load_group(config, group, loader_stub_world(), site, policy, error);
 
-    clear_progress(check);
-    fprintf(
-        stderr, "%s: %lld runs, %.0f a second", check->group->name, (long long)progress->runs,
-        progress->runs_a_second);
+    return err == BATON_OK ? lint_validate(*policy, error) : err;
 }
 
-/* Loads every policy, so that all load errors are reported together before simulation starts. */
-static enum baton_err load_policies(const struct config *config, struct baton_error *error)
+enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
 {
-    struct baton_error one;
-    int i;
+    const char *checked = "";
+    enum baton_err err = BATON_OK;
 
-    for (i = 0; i < config->n_groups; i++) {
+    for (int i = 0; i < config->n_groups && err == BATON_OK; i++) {
+        const struct config_group *group = &config->group[i];
         struct policy *policy = NULL;
         struct site site;
 
-        if (loader_load_group(
-                config, &config->group[i], loader_stub_world(), &site, &policy, &one) != BATON_OK) {
-            append_error(error, &one);
+        if (config_is_local_group(config, group) && strcmp(group->policy_file, checked) != 0) {
+            checked = group->policy_file;
+            err = load_policy(config, group, &site, &policy, error);
+            policy_free(policy);
         }
-        policy_free(policy);
     }
-    return error->code;
+    return err;
 }
 
 /* Returns a hash of the kinds and names of the group's resources, or 0 if the group has an address
@@ -150,59 +139,20 @@ enum baton_err check_distinct_resources(const struct config *config, struct bato
     return err;
 }
 
-static enum baton_err check_policy(struct check *check, struct baton_error *error)
+static void print_warnings(
+    const struct check *check, const struct config_group *group, struct policy *policy)
 {
-    const struct config_group *group = check->group;
-    struct policy_limits limits = {group->memory_max, group->instructions_max};
-    struct site site = {0};
-    int64_t share_ms = CHECK_TIME_ALL_MS / check->n_enabled;
-    struct policy_trial_setup setup = {
-        .file = group->policy_file,
-        .lua_directory = check->config->lua_directory,
-        .limits = &limits,
-        .site = &site,
-        .hooks_directory = check->config->hooks_directory,
-        .peers = check->config->peers,
-        .time_ms = share_ms < CHECK_TIME_MS ? share_ms : CHECK_TIME_MS,
-        .jobs = check->for_reload ? 1 : 0,
-        .found = print_lint_warning,
-        .progress = check->terminal ? print_progress : NULL,
-        .arg = check,
-    };
-    struct policy_trial trial;
-    char text[POLICY_TRIAL_TEXT_MAX];
-    enum baton_err err;
+    char text[FACTS_HOOK_TEXT_MAX];
 
-    if (setup.time_ms < CHECK_TIME_MIN_MS) {
-        setup.time_ms = CHECK_TIME_MIN_MS;
-    }
     if (!check->for_reload) { /* a reload must not block on DNS */
-        setup.store = etcd_placement_from_config(check->config, group);
-        etcd_placement_warn(check->config, group, &setup.store);
-    }
-    config_describe_group(check->config, group, &site);
-    err = policy_trial_run(&setup, &trial, error);
-    clear_progress(check);
-    if (err == BATON_OK) {
-        policy_trial_summarize(&trial, text, sizeof text);
-        if (check->for_reload) {
-            printf(CHECK_DIGEST, (unsigned long long)policy_trial_hash(trial.policy, &site));
-        } else {
-            printf("%s: %s\n", group->name, text);
-        }
-        fflush(stdout); /* else the next fork would duplicate the buffered output */
-        err = policy_trial_error(&trial, error);
-    }
-    if (err != BATON_OK && trial.explored) {
-        size_t used = strlen(error->text);
+        struct run_store store = etcd_placement_from_config(check->config, group);
 
-        snprintf(
-            error->text + used, sizeof error->text - used,
-            " (to reproduce: baton policy check %s --config %s --group %s --out FILE)",
-            group->policy_file, check->config->file, group->name);
+        etcd_placement_warn(check->config, group, &store);
     }
-    policy_trial_fini(&trial);
-    return err;
+    lint_policy(policy, print_lint_warning, NULL);
+    if (readiness_lacks_hook(check->config->hooks_directory, policy, text, sizeof text)) {
+        print_lint_warning(NULL, policy_file(policy), policy_definition_line(policy), text);
+    }
 }
 
 /* Loads the configuration again in a child process as the service's user, who can read fewer files
@@ -259,12 +209,31 @@ static void check_certificates(const struct check *check)
     certificate_expiry_free(expiry);
 }
 
+/* Loads and lints a group's policy. Appends an error to `all`, so that all are reported together.
+ */
+static void check_group(
+    const struct check *check, const struct config_group *group, struct baton_error *all)
+{
+    struct policy *policy = NULL;
+    struct baton_error error;
+    struct site site;
+
+    if (load_policy(check->config, group, &site, &policy, &error) != BATON_OK) {
+        append_error(all, &error);
+    } else if (should_check_group(check, group)) {
+        print_warnings(check, group, policy);
+        if (check->for_reload) {
+            printf(CHECK_DIGEST, (unsigned long long)loader_hash(policy, &site));
+        }
+    }
+    policy_free(policy);
+}
+
 enum baton_err check_configuration(
     const char *file, const char *node, bool for_reload, struct baton_error *error)
 {
     struct check check = {.for_reload = for_reload};
     struct config *config = NULL;
-    struct baton_error one;
     enum baton_err err = config_load_for_daemon(file, node, &config, error);
     int i;
 
@@ -284,10 +253,6 @@ enum baton_err check_configuration(
         setpriority(PRIO_PROCESS, 0, 19);
     }
     check.config = config;
-    check.terminal = !for_reload && isatty(STDERR_FILENO);
-    for (i = 0; i < config->n_groups; i++) {
-        check.n_enabled += should_check_group(&check, &config->group[i]);
-    }
     /* With --node, the configuration may be meant for another machine. */
     if (for_reload || node == NULL) {
         check_watchdog(config);
@@ -297,15 +262,11 @@ enum baton_err check_configuration(
     }
     check_certificates(&check);
     *error = (struct baton_error){0};
-    err = load_policies(config, error);
-    if (err == BATON_OK) {
-        err = check_distinct_resources(config, error);
+    for (i = 0; i < config->n_groups; i++) {
+        check_group(&check, &config->group[i], error);
     }
-    for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
-        check.group = &config->group[i];
-        if (should_check_group(&check, check.group) && check_policy(&check, &one) != BATON_OK) {
-            append_error(error, &one);
-        }
+    if (error->code == BATON_OK) {
+        check_distinct_resources(config, error);
     }
     config_free(config);
     return error->code;

@@ -48,7 +48,6 @@ enum baton_err daemon_config_load(
     struct daemon_config *config = calloc(1, sizeof *config);
     enum baton_err err;
 
-    config->read_ms = (int64_t)time(NULL) * 1000;
     err = config_load_for_daemon(setup->config_file, setup->node, &config->config, error);
     if (err != BATON_OK) {
         free(config);

@@ -24,16 +24,13 @@ static void on_group_event(
     }
 }
 
-/* Evaluates one readiness check for a group's controller. In shadow mode the exploration results
- * are read from the normal state directory, where `baton explore` writes them. */
+/* Runs a readiness check that involves no node. */
 static void evaluate_readiness(
     void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
 {
     const struct daemon_group *group = arg;
     const struct config *config = group->config->config;
     const struct policy *policy = controller_policy(group->controller);
-    char state[PATH_MAX];
-    size_t len;
 
     if (fact < READINESS_ETCD_FACTS) {
         etcd_health_check(group->daemon->etcd_health, fact, group->site, result);
@@ -49,15 +46,7 @@ static void evaluate_readiness(
         int index = names_find(NAMES_OF(now->group, now->n_groups), group->site->group);
 
         certificate_expiry_check(group->daemon->expiry, &now->group[index], result);
-        return;
     }
-    snprintf(state, sizeof state, "%s", config->state_directory);
-    len = strlen(state);
-    if (group->daemon->setup.shadow && len > strlen("/shadow")) {
-        state[len - strlen("/shadow")] = '\0';
-    }
-    readiness_check_explored(
-        state, config->file, policy, group->site, group->config->read_ms, result);
 }
 
 /* If the journal names an owner that is no longer configured, the service may still run there
@@ -211,7 +200,10 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
     enum baton_err err = check_distinct_resources(config, error);
     int i;
 
-    if (config->pool != NULL && !daemon->setup.shadow) {
+    if (err == BATON_OK) {
+        err = check_policy_files(config, error);
+    }
+    if (err == BATON_OK && config->pool != NULL && !daemon->setup.shadow) {
         pool_mode_new(daemon);
         return BATON_OK;
     }

@@ -25,7 +25,6 @@ struct daemon_setup { /* the strings are borrowed */
 /* A reference-counted configuration. The I/O layer and the groups' policies point into it. */
 struct daemon_config {
     struct config *config;
-    int64_t read_ms; /* wall-clock time at which the file was read */
     int refcount;
 };
 

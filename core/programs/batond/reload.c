@@ -4,7 +4,7 @@
  * counts continue. If none has changed, all are reloaded, because the administrator has probably
  * fixed something else and wants a retry. */
 #include "base/memory.h"
-#include "check/policy_trial.h"
+#include "check/loader.h"
 #include "programs/batond/check.h"
 #include "programs/batond/internal.h"
 
@@ -29,7 +29,7 @@ static enum baton_err verify_policy(
 
     snprintf(
         line, sizeof line, CHECK_DIGEST,
-        (unsigned long long)policy_trial_hash(loaded->policy, loaded->site));
+        (unsigned long long)loader_hash(loaded->policy, loaded->site));
     if (strstr(checked, line) == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
@@ -46,7 +46,7 @@ static uint64_t hash_policy(const struct policy *policy, const struct site *site
     struct site bare = *site;
 
     bare.n_secrets = 0;
-    return policy_trial_hash(policy, &bare);
+    return loader_hash(policy, &bare);
 }
 
 static bool has_policy_changed(const struct group_update *update)
@@ -99,7 +99,7 @@ static void apply_addresses(
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
         controller_set_endpoint(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
-            !controller_group(controller)->node[i].stranger &&
+            !controller_group(controller)->node[i].identity.stranger &&
             config_node_endpoint_hash(&was->node[i]) !=
                 config_node_endpoint_hash(&wanted->node[i])) {
             controller_run_command(
@@ -133,12 +133,12 @@ static enum baton_err switch_policy(
     return BATON_OK;
 }
 
-/* True if a reload may skip the group: it is unchanged, it is not blocked by a policy error, and
+/* True if a reload may skip the group: it is unchanged, its policy has no error, and
  * the hooks directory, which its readiness check inspects, is the same. */
 static bool can_skip_group(const struct group_update *update, const struct config *config)
 {
     return !update->changed &&
-           controller_group(update->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
+           policy_current_error(controller_policy(update->slot->controller)) == NULL &&
            strcmp(update->slot->config->config->hooks_directory, config->hooks_directory) == 0;
 }
 

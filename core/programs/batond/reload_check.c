@@ -86,11 +86,11 @@ static enum baton_err check_replaced_nodes(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (group_node_is_clear(node) || node->stranger ||
+        if (group_node_is_clear(node) || node->identity.stranger ||
             is_same_machine(&was->node[i], &wanted->node[i])) {
             continue; /* an unrecognized machine at the old address does not block the change */
         }
-        if (node->running == GROUP_YES) {
+        if (node->status.running == GROUP_YES) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "%s:%d: %s now names another machine or transport, but the service is running on "

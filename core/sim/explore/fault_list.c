@@ -544,6 +544,7 @@ bool fault_list_is_same_action(const struct scenario_action *a, const struct sce
         return false;
     }
     switch (a->kind) {
+    case SCENARIO_STUB:
     case SCENARIO_JOIN:
     case SCENARIO_FAULT:
         return f->kind == g->kind && f->place == g->place && f->other == g->other &&
@@ -597,7 +598,8 @@ static bool is_token_journalled(const struct run *run, int node)
 {
     const struct group *group = instance_group(run, 0);
 
-    return group != NULL && group->node[node].has_token && group->recorded_seq == group->seq;
+    return group != NULL && group->node[node].identity.has_token &&
+           group->recorded_seq == group->seq;
 }
 
 bool fault_list_allows(

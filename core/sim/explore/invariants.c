@@ -175,12 +175,11 @@ static bool detect_bug(struct player *player, struct verdict *verdict)
                 group->blocked_why);
             return true;
         }
-        if (group != NULL && group->blocked == GROUP_BLOCKED_POLICY) {
-            fail_run(
-                player, verdict, EXPLORE_BROKEN, "the policy broke a rule at %.3f s: %s", now,
-                group->blocked_why);
-            return true;
-        }
+    }
+    if (run_policy_error(player->run) != NULL) {
+        fail_run(
+            player, verdict, EXPLORE_BROKEN, "at %.3f s: %s", now, run_policy_error(player->run));
+        return true;
     }
     return false;
 }

@@ -55,12 +55,16 @@ static bool is_node_usable(const struct sim_node *node)
 }
 
 /* Returns true if only an operator may fence the node: if its machine may have been replaced, if it
- * refuses logins while all its services run, or if it is on and its health is unknown. */
+ * refuses logins while all its services run, or if it is on and its health is unknown, or somebody
+ * runs the service there outside its unit. */
 static bool needs_manual_fence(const struct sim_node *node, enum group_answer verdict)
 {
     bool runs = node->locked && !node->hung;
 
     for (int i = 0; i < node->n_resources; i++) {
+        if (node->resource[i].outside && node->on && !node->hung) {
+            return true;
+        }
         runs = runs && (node->resource[i].up || sim_is_address_resource(node->resource[i].name));
     }
     return runs || node->old.exists || (node->on && !node->hung && verdict == GROUP_UNSURE);
@@ -104,7 +108,7 @@ static bool can_prove_stopped(const struct player *player, const struct sim *sim
     /* A node that can't flush its cached writes to the file share may still write later. */
     bool stops = can_control_resources(n, false) &&
                  (is_link_usable(sim, SIM_SHARE, SIM_NODE + node) || group == NULL ||
-                  !group->node[node].has_share || group_node_is_clear(&group->node[node]));
+                  !group->node[node].status.has_share || group_node_is_clear(&group->node[node]));
 
     if (sim->peers) {
         return !n->on || n->hung || stops;
@@ -113,7 +117,7 @@ static bool can_prove_stopped(const struct player *player, const struct sim *sim
         return true;
     }
     return (group != NULL && has_working_fence(sim, &group->rules, node) &&
-            !needs_manual_fence(n, group->node[node].verdict)) ||
+            !needs_manual_fence(n, group->node[node].health.verdict)) ||
            (is_node_usable(n) && stops &&
             is_link_usable(sim, sim->controller_place, SIM_NODE + node));
 }
@@ -166,6 +170,18 @@ static bool needs_operator_decision(const struct group *group)
             group->blocked == GROUP_BLOCKED_ASK);
 }
 
+/* Returns true if the policy has chosen to forbid a move to the node. A guard that only waits, as
+ * those of the shipped policies do, is no excuse for an outage. */
+static bool is_move_forbidden(const struct group *group, int node)
+{
+    for (int i = 0; i < group->rules.n_transitions; i++) {
+        if (group->rules.transition[i].only_waits && group_transition_applies(group, i, node)) {
+            return false;
+        }
+    }
+    return !group_is_move_allowed(group, node);
+}
+
 int liveness_find_startable_node(const struct player *player)
 {
     const struct sim *sim = run_get_sim(player->run);
@@ -179,6 +195,7 @@ int liveness_find_startable_node(const struct player *player)
     for (i = 0; i < sim->n_nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         bool could = can_start_node(player, sim, i) && is_node_usable(n) &&
+                     !is_move_forbidden(instance_group(player->run, sim->peers ? i : 0), i) &&
                      n->share == SIM_SHARE_OK && !n->share_cut && n->jumped_ms == 0 &&
                      can_control_resources(n, true) && !sim_is_requirement_down(sim, i) &&
                      can_start_in_time(player, n) &&

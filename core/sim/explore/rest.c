@@ -12,7 +12,7 @@ static bool has_unsettled_probes(const struct player *player, int instance, int 
     int i;
 
     for (i = 0; i < group->rules.n_probes; i++) {
-        const struct group_health *health = &n->health[i];
+        const struct group_health *health = &n->health.probe[i];
 
         if (health->resting || table->rules.probe[i].external ||
             table->probe[i].every_ms > EXPLORE_PATIENCE_MS) {
@@ -25,8 +25,8 @@ static bool has_unsettled_probes(const struct player *player, int instance, int 
     if (table->status_every_ms > EXPLORE_PATIENCE_MS) {
         return false;
     }
-    return n->running_seen_ms <= player->history.last_point_ms ||
-           (node == group->owner && !n->whole && n->status_run <= group->rules.status_fall);
+    return n->status.seen_ms <= player->history.last_point_ms ||
+           (node == group->owner && !n->status.whole && n->status.run <= group->rules.status_fall);
 }
 
 /* Returns true if a policy's failover condition is re-evaluated within EXPLORE_PATIENCE_MS. */

@@ -93,6 +93,8 @@ static void write_action(FILE *out, const struct sim *sim, const struct scenario
     case SCENARIO_RELOAD:
         fprintf(out, "reload { edit = \"%s\" }", scenario_edit[action->edit]);
         break;
+    case SCENARIO_STUB: /* The explorer makes none. */
+        break;
     case SCENARIO_JOIN:
         write_lua_string(out, "", sim_host_name(sim, action->fault.place), "");
         break;
@@ -333,7 +335,7 @@ bool scenario_writer_verify(
             same && (is_blocked_by(run, GROUP_BLOCKED_FROZEN) || player->setup->run.peers != NULL);
         break;
     case EXPLORE_BROKEN:
-        same = err == BATON_LIMIT || (same && is_blocked_by(run, GROUP_BLOCKED_POLICY));
+        same = err == BATON_LIMIT || (same && run_policy_error(run) != NULL);
         break;
     default:
         break;

@@ -54,6 +54,9 @@ static void create_world(struct run *run)
     struct sim *sim = run->sim = sim_new(run->setup.seed);
     int i;
 
+    if (run->scenario->wall_ms != 0) {
+        sim->wall_ms = run->scenario->wall_ms;
+    }
     for (i = 0; i < site->n_nodes; i++) {
         sim_add_node(sim, site->node[i].name, site->node[i].address);
         sim->node[i].system = site->node[i].transport == NULL   ? SIM_ANY_SYSTEM

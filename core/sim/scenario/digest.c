@@ -32,7 +32,7 @@ static uint64_t hash_probes(uint64_t hash, const struct group *g, int node, int6
     int i;
 
     for (i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *h = &g->node[node].health[i];
+        const struct group_health *h = &g->node[node].health.probe[i];
         const struct group_probe_rules *rules = &g->rules.probe[i];
         int enough = rules->rise > rules->fall ? rules->rise : rules->fall;
 
@@ -48,34 +48,37 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
     const struct group_node *n = &g->node[node];
     int i;
 
-    hash =
-        hash_mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->healthy);
-    hash = hash_elapsed_time(hash, now_ms, n->state_since_ms);
-    hash = hash_elapsed_time(hash, now_ms, n->health_since_ms);
-    hash = hash_mix(hash, (uint64_t)n->running << 8 | (n->running_seen_ms > 0));
-    hash = hash_mix(hash, (uint64_t)min_int(n->status_run, g->rules.status_fall + 1));
     hash = hash_mix(
-        hash, (uint64_t)n->belief | (uint64_t)n->instance_reported << 2 |
-                  (uint64_t)n->abandoned << 3 | (uint64_t)n->missed << 4 |
-                  (uint64_t)n->answered << 5 | (uint64_t)n->met << 6 | (uint64_t)n->proven << 7 |
-                  (uint64_t)n->given_up << 8 | (uint64_t)n->shutting_down << 9 |
-                  (uint64_t)n->whole << 10 | (uint64_t)(n->listener[0] != '\0') << 11 |
-                  (uint64_t)n->stranger << 12 | (uint64_t)n->forgetful << 13 |
-                  (uint64_t)(n->belief_scope == n->boot) << 14 | (uint64_t)n->stop_fails << 16 |
-                  (uint64_t)n->start_timeouts << 32);
-    hash = n->failing_ms != 0 ? hash_elapsed_time(hash, now_ms, n->failing_ms) : hash;
-    hash = n->stop_fails > 0 ? hash_elapsed_time(hash, now_ms, n->stop_failed_ms) : hash;
+        hash,
+        (uint64_t)n->fsm.state << 8 | (uint64_t)n->health.verdict << 4 | (uint64_t)n->health.ok);
+    hash = hash_elapsed_time(hash, now_ms, n->fsm.since_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->health.since_ms);
+    hash = hash_mix(hash, (uint64_t)n->status.running << 8 | (n->status.seen_ms > 0));
+    hash = hash_mix(hash, (uint64_t)min_int(n->status.run, g->rules.status_fall + 1));
+    hash = hash_mix(
+        hash, (uint64_t)n->status.belief | (uint64_t)n->failures.instance_reported << 2 |
+                  (uint64_t)n->failures.abandoned << 3 | (uint64_t)n->health.missed << 4 |
+                  (uint64_t)n->health.answered << 5 | (uint64_t)n->status.met << 6 |
+                  (uint64_t)n->failures.proven << 7 | (uint64_t)n->failures.given_up << 8 |
+                  (uint64_t)n->status.shutting_down << 9 | (uint64_t)n->status.whole << 10 |
+                  (uint64_t)(n->status.listener[0] != '\0') << 11 |
+                  (uint64_t)n->identity.stranger << 12 | (uint64_t)n->identity.forgetful << 13 |
+                  (uint64_t)(n->status.belief_scope == n->status.boot) << 14 |
+                  (uint64_t)n->failures.stops << 16 | (uint64_t)n->failures.start_timeouts << 32);
+    hash = n->status.failing_ms != 0 ? hash_elapsed_time(hash, now_ms, n->status.failing_ms) : hash;
+    hash =
+        n->failures.stops > 0 ? hash_elapsed_time(hash, now_ms, n->failures.stop_failed_ms) : hash;
     for (i = 0; i < g->rules.n_resources; i++) {
-        hash = hash_mix(hash, (uint64_t)n->resource[i].status.state);
+        hash = hash_mix(hash, (uint64_t)n->status.resource[i].status.state);
     }
-    hash = hash_mix(hash, (uint64_t)n->start_fails);
-    hash = hash_time_left(hash, now_ms, n->start_backoff_ms);
-    hash = hash_elapsed_time(hash, now_ms, n->evidence_ms);
-    hash = hash_elapsed_time(hash, now_ms, n->shutdown_evidence_ms);
+    hash = hash_mix(hash, (uint64_t)n->failures.starts);
+    hash = hash_time_left(hash, now_ms, n->failures.start_backoff_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->status.evidence_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->status.shutdown_evidence_ms);
     for (i = 0; i < g->rules.n_remediations; i++) {
-        hash = hash_mix(hash, (uint64_t)n->remediation_tries[i]);
-        if (n->remediation_tries[i] > 0) {
-            hash = hash_elapsed_time(hash, now_ms, n->remediation_first_ms[i]);
+        hash = hash_mix(hash, (uint64_t)n->failures.repairs[i]);
+        if (n->failures.repairs[i] > 0) {
+            hash = hash_elapsed_time(hash, now_ms, n->failures.first_repair_ms[i]);
         }
     }
     return hash_probes(hash, g, node, now_ms);
@@ -145,7 +148,7 @@ static uint64_t hash_peers(uint64_t hash, const struct group *g, int64_t now_ms)
         hash = hash_elapsed_time(hash, now_ms, p->free_since_ms);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        hash = hash_mix(hash, (uint64_t)g->node[i].alive << 1 | p->unavailable[i]);
+        hash = hash_mix(hash, (uint64_t)g->node[i].member.alive << 1 | p->unavailable[i]);
         hash = hash_time_left(hash, now_ms, p->declined_until_ms[i]);
     }
     return hash;

@@ -313,6 +313,37 @@ static void deliver_alert(struct run *run, const struct scenario_action *action)
         text, controller_alert_result_name(answer.end), answer.text);
 }
 
+static enum baton_err add_stub(
+    struct run *run, const struct sim_stub *stub, struct baton_error *error)
+{
+    const struct controller *controller = run_first_controller(run);
+    struct run_entry entry = {
+        .kind = RUN_FAULT, .node = stub->node, .level = WORLD_INFO, .name = "answer"};
+    const char *host = stub->node != GROUP_NOBODY ? run_node_name(run, stub->node) : "any host";
+
+    if (stub->kind == SIM_STUB_PROBE && controller != NULL) {
+        const struct group_rules *rules = &controller_group(controller)->rules;
+        char names[BATON_ERROR_TEXT_MAX / 2];
+
+        if (names_find(NAMES_OF(rules->probe, rules->n_probes), stub->match) < 0) {
+            names_join(NAMES_OF(rules->probe, rules->n_probes), names, sizeof names);
+            return baton_fail(
+                error, BATON_INVALID, "there is no probe '%s'; there are: %s", stub->match, names);
+        }
+    }
+    run->sim->stub[run->sim->n_stubs++] = stub;
+    if (stub->kind == SIM_STUB_PROBE) {
+        trace_add_entry(
+            run, &entry, "the probe %s %s on %s", stub->match, stub->code == 0 ? "passes" : "fails",
+            host);
+    } else {
+        trace_add_entry(
+            run, &entry, "on %s, %s answers with code %d: %.*s", host, stub->match, stub->code,
+            (int)strcspn(stub->out, "\r\n"), stub->out);
+    }
+    return BATON_OK;
+}
+
 enum baton_err run_execute_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
@@ -341,6 +372,9 @@ enum baton_err run_execute_action(
         break;
     case SCENARIO_RELOAD:
         err = edit_reload_daemons(run, action->at, error);
+        break;
+    case SCENARIO_STUB:
+        err = add_stub(run, &run->scenario->stub[action->stub], error);
         break;
     case SCENARIO_JOIN:
         break;

@@ -224,7 +224,7 @@ local shapes = {
 }
 
 local function new_action(kind, fields)
-    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join" }, kind)
+    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub" }, kind)
     fields.at, fields.node, fields.restart_ms = fields.at or NOBODY, fields.node or NOBODY, fields.restart_ms or -1
     fields.fault = fields.fault or {}
     fields.fault.place, fields.fault.other = fields.fault.place or NOWHERE, fields.fault.other or NOWHERE
@@ -245,6 +245,33 @@ for i, row in ipairs(host.faults) do
         return new_action("fault", { fault = fault })
     end
 end
+
+-- ---- Answers for a policy's own probes ----------------------------------------------------
+
+local PROBE, COMMAND, URL = 0, 1, 2
+
+for fn, code in pairs { pass_probe = 0, fail_probe = 1 } do
+    api[fn] = function(...)
+        local node, name = check_args(fn, 2, 2, ...)
+        return new_action("stub", { answer = { kind = PROBE, node = parse_node(node, fn), code = code, out = "",
+            match = check_string(name, fn, "a probe", host.name_size) } })
+    end
+end
+
+local function define_answer(fn, kind, code_key, usual_code)
+    api[fn] = function(...)
+        local part, out, given = check_args(fn, 2, 3, ...)
+        if not is_scalar(out) then fail("%s: the answer must be a string, not a %s", fn, get_type_name(out)) end
+        given = check_options(given, fn, { "on", code_key })
+        return new_action("stub", { answer = { kind = kind, out = tostring(out),
+            match = check_string(part, fn, "the first argument", host.text_size),
+            node = parse_optional(parse_node, given.on, "on") or NOBODY,
+            code = parse_optional(check_integer, given[code_key], code_key, 0) or usual_code } })
+    end
+end
+
+define_answer("command_prints", COMMAND, "code", 0)
+define_answer("url_answers", URL, "status", 200)
 
 -- ---- The daemon, commands, alarms ---------------------------------------------------------
 
@@ -501,6 +528,17 @@ function api.running(...)
     return new_scenario_item("running", { nodes = nodes })
 end
 
+function api.begins(...)
+    local text = check_string(check_args("begins", 1, 1, ...), "begins", "the time", host.name_size)
+    local year, month, day, hour, minute =
+        match(#text <= 5 and "2026-01-01 " .. text or text, "^(2%d%d%d)%-(%d%d)%-(%d%d) (%d%d?):([0-5]%d)$")
+    if not year or month < "01" or month > "12" or day < "01" or day > "31" or tonumber(hour) > 23 then
+        fail('begins: write a local time as "22:30" or "2027-03-28 01:30", not "%s"', text)
+    end
+    return new_scenario_item("begins", { tm_year = tonumber(year) - 1900, tm_mon = tonumber(month) - 1,
+        tm_mday = tonumber(day), tm_hour = tonumber(hour), tm_min = tonumber(minute) })
+end
+
 function api.ends(...)
     return new_scenario_item("ends", { at_ms = parse_time(check_args("ends", 1, 1, ...), "ends") })
 end
@@ -528,6 +566,12 @@ function add_to_scenario.at(each)
         last_at = { ms = step.at_ms, line = each.line }
     end
     for _, handle in ipairs(each.actions) do
+        if items[handle].answer then
+            if #made.stubs == host.stubs_max then
+                fail_at_line(each.line, "a scenario has at most %d answers", host.stubs_max)
+            end
+            items[handle].stub, made.stubs[#made.stubs + 1] = #made.stubs, items[handle].answer
+        end
         named_ms = math.max(named_ms, last_at.ms + math.max(items[handle].restart_ms, 0))
         table.insert(made.events, { line = each.line, when = step.when, at_ms = step.at_ms, step = step.step,
             step_node = step.step_node or NOBODY, nth = step.nth, action = items[handle] })
@@ -562,6 +606,11 @@ end
 function add_to_scenario.running(each)
     if made.running then fail_at_line(each.line, "running { … } is given twice") end
     made.running = each.nodes
+end
+
+function add_to_scenario.begins(each)
+    if made.begins then fail_at_line(each.line, "begins is given twice") end
+    made.begins = each
 end
 
 function add_to_scenario.ends(each)
@@ -608,7 +657,7 @@ end
 function api.scenario(...)
     local name = check_string(check_args("scenario", 1, 1, ...), "scenario", "its name", host.text_size)
     if made then fail("a file has one scenario: the other is on line %d", made.line) end
-    local handle = new_scenario_item("scenario", { name = name, events = {}, expects = {}, sets = {} })
+    local handle = new_scenario_item("scenario", { name = name, events = {}, expects = {}, sets = {}, stubs = {} })
     made = items[handle]
     return host.wrap(function(parts)
         local named_key = get_sorted_keys(check_list(parts, "scenario \"NAME\" { … }"))[1]

@@ -163,6 +163,7 @@ static void push_definitions(lua_State *L, const struct site *site)
     STORE(lua_pushinteger, "events_max", SCENARIO_EVENTS_MAX);
     STORE(lua_pushinteger, "expects_max", SCENARIO_EXPECTS_MAX);
     STORE(lua_pushinteger, "settings_size", SCENARIO_SETTINGS_MAX);
+    STORE(lua_pushinteger, "stubs_max", SIM_STUBS_MAX);
     STORE(lua_pushinteger, "sets_max", SCENARIO_SETS_MAX);
     STORE(lua_pushinteger, "end_max_ms", SCENARIO_END_MAX_MS);
     STORE(lua_pushinteger, "near_max_ms", SCENARIO_NEAR_MAX_MS);
@@ -225,6 +226,7 @@ static void read_fault(lua_State *L, struct sim_fault *fault)
 static void read_action(lua_State *L, struct scenario_action *action)
 {
     READ_INT(action, kind);
+    READ_INT(action, stub);
     READ_INT(action, restart_ms);
     READ(action, keep_records, lua_toboolean);
     READ_INT(action, command);
@@ -290,6 +292,30 @@ static void read_setting(lua_State *L, struct scenario *scenario)
     lua_pop(L, 1);
 }
 
+static void read_stub(lua_State *L, struct scenario *scenario)
+{
+    struct sim_stub *stub = &scenario->stub[scenario->n_stubs++];
+
+    READ_INT(stub, kind);
+    READ_INT(stub, node);
+    READ_INT(stub, code);
+    stub->match = read_string_field(L, "match");
+    stub->out = read_string_field(L, "out");
+}
+
+/* Reads the time of `begins`. */
+static void read_beginning(lua_State *L, struct scenario *scenario)
+{
+    if (lua_getfield(L, -1, "begins") == LUA_TTABLE) {
+        READ_INT(&scenario->begins, tm_year);
+        READ_INT(&scenario->begins, tm_mon);
+        READ_INT(&scenario->begins, tm_mday);
+        READ_INT(&scenario->begins, tm_hour);
+        READ_INT(&scenario->begins, tm_min);
+    }
+    lua_pop(L, 1);
+}
+
 static void read_serving_node(lua_State *L, struct scenario *scenario)
 {
     scenario->serves[lua_tointeger(L, -1)] = true;
@@ -320,6 +346,8 @@ static void read_scenario(lua_State *L, struct reader *reader)
     scenario->name = read_string_field(L, "name");
     READ_INT(scenario, line);
     READ_INT(scenario, end_ms);
+    read_beginning(L, scenario);
+    read_list(L, "stubs", read_stub, scenario);
     read_list(L, "events", read_event, scenario);
     read_list(L, "expects", read_expectation, scenario);
     read_list(L, "sets", read_setting, scenario);

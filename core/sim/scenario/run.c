@@ -62,8 +62,8 @@ static void capture_group_state(const struct run *run, struct snapshot *now)
             now->blocked_instance = i;
         }
         for (node = peers ? i : 0; node < (peers ? i + 1 : now->n_nodes); node++) {
-            now->state[node] = g != NULL ? g->node[node].state : FSM_UNKNOWN;
-            now->healthy[node] = g != NULL ? g->node[node].healthy : GROUP_UNSURE;
+            now->state[node] = g != NULL ? g->node[node].fsm.state : FSM_UNKNOWN;
+            now->healthy[node] = g != NULL ? g->node[node].health.ok : GROUP_UNSURE;
         }
     }
 }
@@ -222,8 +222,11 @@ static enum baton_err report_endless_loop(struct run *run, struct baton_error *e
 
         file = policy_file(policy);
         line = policy_definition_line(policy);
-        for (i = 0; move->kind != GROUP_MOVE_NONE && i < table->n_transitions; i++) {
-            line = table->transition[i].on == on ? table->transition[i].line : line;
+        for (i = 0; move->kind != GROUP_MOVE_NONE && i < table->rules.n_transitions; i++) {
+            line = table->rules.transition[i].on == on &&
+                           table->rules.transition[i].from == FSM_STANDBY
+                       ? table->transition[i].line
+                       : line;
         }
     }
     return baton_fail(

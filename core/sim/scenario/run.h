@@ -167,4 +167,7 @@ struct run_statistics run_get_statistics(struct run *run);
  * keeps state of its own. */
 uint64_t run_hash_state(const struct run *run);
 
+/* Returns the first error that a function of the policy has had in this run, or NULL. */
+const char *run_policy_error(const struct run *run);
+
 #endif

@@ -31,6 +31,10 @@ void scenario_free(struct scenario *scenario)
         memory_free(scenario->set_name[i]);
         memory_free(scenario->set_value[i]);
     }
+    for (i = 0; i < scenario->n_stubs; i++) {
+        memory_free(scenario->stub[i].match);
+        memory_free(scenario->stub[i].out);
+    }
     memory_free(scenario->file);
     memory_free(scenario->name);
     memory_free(scenario);

@@ -45,6 +45,7 @@ enum scenario_action_kind {
     SCENARIO_ALERT,
     SCENARIO_RELOAD, /* reload { edit = "names", set = { … } } */
     SCENARIO_JOIN,   /* start a second group on node `fault.place`: second_group "server02" */
+    SCENARIO_STUB,   /* fail_probe, pass_probe, command_prints, url_answers */
 };
 
 enum scenario_edit { /* what a configuration edit changes in all resources except addresses */
@@ -57,6 +58,7 @@ extern const char *const scenario_edit[SCENARIO_EDIT_NAMES + 1];
 struct scenario_action {
     enum scenario_action_kind kind;
     struct sim_fault fault; /* the fault to inject, for SCENARIO_FAULT */
+    int stub;               /* index into scenario.stub, for SCENARIO_STUB */
     int64_t restart_ms;     /* delay until a killed daemon restarts; -1: no restart */
     bool keep_records;      /* a killed daemon's pending journal writes succeed */
     enum group_command command;
@@ -155,6 +157,13 @@ struct scenario {
     struct scenario_event event[SCENARIO_EVENTS_MAX];
     int n_expects;
     struct scenario_expect expect[SCENARIO_EXPECTS_MAX];
+    int n_stubs;
+    struct sim_stub stub[SIM_STUBS_MAX];
+    struct {
+        int tm_year, tm_mon, tm_mday, tm_hour, tm_min;
+    } begins; /* local time, as in struct tm; all 0 if the scenario has none */
+    int64_t
+        wall_ms; /* `begins`, converted by the caller, who knows the time zone; 0: the default */
     int64_t end_ms;
 };
 

@@ -216,9 +216,6 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
         if (now->blocked == GROUP_BLOCKED_FROZEN && run->frozen_ms < 0) {
             run->frozen_ms = run->sim->now_ms;
             snprintf(run->frozen, sizeof run->frozen, "%s", why);
-        } else if (now->blocked == GROUP_BLOCKED_POLICY && run->broken_ms < 0) {
-            run->broken_ms = run->sim->now_ms;
-            snprintf(run->broken, sizeof run->broken, "%s", why);
         }
     }
     if (run_is_peer_mode(run)) {
@@ -292,11 +289,21 @@ static bool is_traced_elsewhere(const struct world_log *log)
            request_trace_is_notice(log->event);
 }
 
+const char *run_policy_error(const struct run *run)
+{
+    return run->broken_ms >= 0 ? run->broken : NULL;
+}
+
 static void trace_log_line(struct run *run, const struct sim_trace *trace)
 {
     const struct world_log *log = trace->log;
     struct run_entry entry = {.kind = RUN_LOG, .node = trace->node, .level = log->level};
 
+    if (log->level == WORLD_ALERT && strcmp(log->event, POLICY_ERROR_EVENT) == 0 &&
+        run->broken_ms < 0) {
+        run->broken_ms = run->sim->now_ms;
+        snprintf(run->broken, sizeof run->broken, "%.*s", (int)strcspn(log->text, "\n"), log->text);
+    }
     if (run->texts && !is_traced_elsewhere(log)) {
         bool of_pool = strcmp(log->event, "controllers") == 0;
 

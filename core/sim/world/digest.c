@@ -28,7 +28,7 @@ uint64_t digest_mix_double(uint64_t hash, double value)
 
 static uint64_t hash_clock(uint64_t hash, const struct sim *sim, int node, double drift_ppm)
 {
-    int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
+    int64_t ahead_ms = model_wall_ms(sim, node) - sim->wall_ms - sim->now_ms;
 
     return digest_mix_double(digest_mix(hash, (uint64_t)ahead_ms), drift_ppm);
 }

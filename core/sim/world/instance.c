@@ -97,6 +97,11 @@ void sim_reschedule_timers(struct sim *sim, int node, const struct sim_node *bef
     }
 }
 
+static enum group_outcome sim_world_probe_stub(struct world *world, int node, const char *probe)
+{
+    return stub_find_probe(get_instance(world)->sim, node, probe);
+}
+
 static int64_t sim_world_wall_ms(struct world *world)
 {
     return model_wall_ms(get_instance(world)->sim, daemon_node(get_instance(world)));
@@ -244,6 +249,7 @@ static void sim_world_log(struct world *world, const struct world_log *line)
 
 static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
+    .probe_stub = sim_world_probe_stub,
     .wall_ms = sim_world_wall_ms,
     .random = sim_world_random,
     .start = sim_world_start,

@@ -29,7 +29,7 @@
 #define SIM_INJECTED_FAULTS_MAX 32
 #define SIM_MOVES_MAX           (SIM_RESOURCES_MAX * 2)
 #define SIM_KNOWN_MAX           (SIM_RESOURCES_MAX * 2)
-/* wall clock at time 0: 2026-01-01T00:00:00Z */
+/* default wall clock at time 0: 2026-01-01T00:00:00Z */
 #define SIM_WALL_MS INT64_C(1767225600000)
 
 static inline void sim_emit_trace(struct sim *sim, const struct sim_trace *trace)
@@ -113,6 +113,9 @@ struct event_payload {
 };
 
 struct event {
+    const struct sim_stub *stub; /* the answer that the scenario prescribes, or NULL */
+    bool mismatch;   /* the prescribed answer is not the one that the HTTP request expects */
+    bool invented;   /* neither the model nor the scenario knows the command or URL */
     uint64_t number; /* request ID; its low bits are the index in the event table */
     int64_t at_ms, began_ms, deadline_ms;
     union {
@@ -598,5 +601,14 @@ uint64_t digest_mix_double(uint64_t hash, double value);
 uint64_t peers_digest_mix_state(uint64_t hash, const struct sim *sim);
 /* Mixes the payload of a request to etcd, a peer or the guardian into `hash`. */
 uint64_t peers_digest_mix_request(uint64_t hash, const struct sim *sim, const struct event *event);
+
+/* ---- stub.c ---- */
+
+/* Looks up the scenario's answer for a command or an HTTP request that has just been started. */
+void stub_attach(const struct sim *sim, struct event *event, const struct world_request *request);
+/* Replaces the result with that answer, unless the host did not respond. */
+void stub_apply(
+    const struct event *event, struct world_result *result, char detail[GROUP_TEXT_MAX]);
+enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *probe);
 
 #endif

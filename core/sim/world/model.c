@@ -422,6 +422,6 @@ int64_t model_wall_ms(const struct sim *sim, int node)
         at_ms = sim->node[node].clock_at_ms;
         drift_ppm = sim->node[node].drift_ppm;
     }
-    return SIM_WALL_MS + sim->now_ms + ahead_ms +
+    return sim->wall_ms + sim->now_ms + ahead_ms +
            (int64_t)((double)(sim->now_ms - at_ms) * drift_ppm / 1e6);
 }

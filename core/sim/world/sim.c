@@ -9,6 +9,7 @@ struct sim *sim_new(uint64_t seed)
 {
     struct sim *sim = memory_calloc(1, sizeof *sim);
 
+    sim->wall_ms = SIM_WALL_MS;
     sim->queue = memory_calloc(1, sizeof *sim->queue);
     sim->queue->free = -1;
     sim->inside = memory_calloc(1, sizeof *sim->inside);

@@ -383,7 +383,25 @@ struct sim_instance {
     int64_t records; /* number of journal records written */
 };
 
+/* An answer that a scenario prescribes for a policy's own probe, command or URL. */
+struct sim_stub {
+    enum {
+        SIM_STUB_PROBE,
+        SIM_STUB_COMMAND,
+        SIM_STUB_URL
+    } kind;
+    int node;    /* GROUP_NOBODY: any host */
+    char *match; /* the probe's name, or a part of the command or URL */
+    char *out;   /* the output or body */
+    int code;    /* exit code or HTTP status; for a probe, 0 means that it passes */
+};
+
+#define SIM_STUBS_MAX 64
+
 struct sim {
+    int64_t wall_ms; /* wall clock at time 0 */
+    int n_stubs;
+    const struct sim_stub *stub[SIM_STUBS_MAX]; /* borrowed; the last match counts */
     int64_t now_ms; /* simulation time; each daemon's own clock may drift from it */
     /* the simulated daemons: the controller, one per node, and the second controller */
     struct sim_instance instance[SIM_INSTANCES];

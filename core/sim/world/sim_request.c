@@ -532,6 +532,7 @@ uint64_t sim_request_start(
             "lease requests can't be simulated without a lease store client");
         break;
     }
+    stub_attach(sim, queue_find_event(sim, number), request);
     if (sim->on_trace != NULL && !sim_request_is_long_poll(queue_find_event(sim, number))) {
         trace_request(sim, queue_find_event(sim, number), request);
     }

@@ -208,6 +208,7 @@ static void complete_request(struct sim *sim, struct event *ending)
             result.out = get_http_body(&event);
             result.out_len = strlen(result.out);
         }
+        stub_apply(&event, &result, text);
         if (event.kind != EVENT_SLEEP && !sim_request_is_long_poll(&event)) {
             trace_response(sim, &event, &result);
         }

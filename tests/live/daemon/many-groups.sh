@@ -23,7 +23,7 @@ local service = require("resource").new {
     status = function(node) return node.priority == 1 and "running" or "stopped" end,
 }
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     status_every = 60,
     probes = { ssh = probe.tcp { port = 22, every = 60 } },

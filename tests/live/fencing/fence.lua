@@ -33,7 +33,7 @@ local service = require("resource").new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     status_every = 0.1,
     probes = {
@@ -43,8 +43,5 @@ return policy {
     },
     health = function(node) return node.health.ok end,
     transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
-    fence = {
-        action { name = "fence: ask nicely", run = function() return false, "it does not listen" end },
-    },
     settle = 0.5,
 }

@@ -76,7 +76,7 @@ tests:
     input_series:
       - series: 'baton_group_blocked{group="mail",instance="monitor",reason="unconfirmed"}'
         values: "0 1 1"
-      - series: 'baton_group_blocked{group="mail",instance="monitor",reason="policy"}'
+      - series: 'baton_group_blocked{group="mail",instance="monitor",reason="journal"}'
         values: "0 0 0"
     alert_rule_test:
       - eval_time: 15s

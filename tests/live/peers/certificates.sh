@@ -124,7 +124,7 @@ etcd --data-dir etcd --listen-client-urls "https://127.0.0.1:$port" --advertise-
     --listen-peer-urls "http://127.0.0.1:$((port + 1))" --cert-file etcd.pem --key-file "$ca/server01.key" \
     --trusted-ca-file "$ca/ca.pem" --client-cert-auth >etcd.log 2>&1 &
 servers+=($!)
-# A reload runs the explorer on the policy, and files.lua does not support that.
+# The guardian needs plain commands, which files.lua does not have.
 cat >policy.lua <<'LUA'
 local up = param.directory .. "/server01.up"
 local service = require("resource").new {
@@ -133,7 +133,7 @@ local service = require("resource").new {
     start_timeout = 10, stop_timeout = 10,
 }
 return policy {
-    defaults = false, resources = { service }, settle = 0.3,
+    extends = false, resources = { service }, settle = 0.3,
     transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(1) } },
 }
 LUA

@@ -44,7 +44,7 @@ local sleeper = require("commands").new {
     name = "sleeper", start = "sleep 600 </dev/null >/dev/null 2>&1 &",
     stop = "pkill -u baton -fx 'sleep 600' || [ $? = 1 ]", status = "pgrep -u baton -fx 'sleep 600' || exit 3",
 }
-return policy { defaults = false, resources = { sleeper }, probes = { up = probe.tcp { port = 22 } } }
+return policy { extends = false, resources = { sleeper }, probes = { up = probe.tcp { port = 22 } } }
 END
 lab_write server03 /etc/baton/baton.xml <<END
 <baton><group name="sleeper"><policy file="/etc/baton/sleeper.lua"/>

@@ -60,7 +60,6 @@ cp "$state/journal.db" journal.db
 
 ok "history" run "$baton" history --journal "$state/journal.db"
 run "$baton" explore baton.xml --faults 1 --time 1 --out failure.lua
-ok "explore saves its result for the user" owned_by nobody "$state/explored/demo.json"
 ok "certificates" run "$baton" certificates a=192.0.2.1 --out "$state/tls"
 ok "root leaves no file of its own" test -z "$(find home ! -user nobody)"
 ok "batond refuses to run as root in the user's directory" fails_with 'which the user nobody controls' "$batond" --config root.xml
@@ -72,12 +71,12 @@ ok "baton init refuses a setup record that the user can change" fails_with 'anot
 # ---- Attacks ----
 
 # Every file that root might open in the state directory.
-files=(explored/demo.new explored/demo.json journal.db-wal journal.db-shm journal.db-journal api.crt refused-logins
+files=(journal.db-wal journal.db-shm journal.db-journal api.crt refused-logins
     setup/lock setup/demo-init.json setup/demo-init.json.new tls/ca.pem tls/ca.key tls/ca.pem.new out)
 
 prepare() {
     rm -rf home share "$victim"
-    mkdir -p share "$victim"/{explored,setup,tls} "$state"/{explored,setup,tls}
+    mkdir -p share "$victim"/{setup,tls} "$state"/{setup,tls}
     for file in "${files[@]}"; do
         (umask 077 && echo '{ rootsecret' >"$victim/$file")
     done
@@ -90,7 +89,7 @@ symbolic_links() { for file in "${files[@]}"; do ln -s "$victim/$file" "$state/$
 hard_links() { for file in "${files[@]}"; do [ ! -e "$victim/$file" ] || ln "$victim/$file" "$state/$file"; done; }
 # A file that the administrator names may deliberately be a pipe, so those files are left out.
 fifos() { for file in "${files[@]}"; do [[ $file == out || $file == tls/* ]] || mkfifo -m 666 "$state/$file"; done; }
-linked_folders() { for file in explored setup tls journal.db; do rm -r "${state:?}/$file" && ln -s "$victim/$file" "$state/"; done; }
+linked_folders() { for file in setup tls journal.db; do rm -r "${state:?}/$file" && ln -s "$victim/$file" "$state/"; done; }
 linked_state() { rm -r "$state" && ln -s "$victim" "$state"; }
 
 snapshot() { find "$victim" -printf '%p %u %m %s %T@\n' | sort; }

@@ -43,7 +43,7 @@ local service = require("resource").new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     status_every = 0.1,
     probes = {

@@ -52,8 +52,7 @@ done
 for name in servers addresses share-same fence failover-same paths licence; do
     check "$name" is ok $name ""
 done
-check "nothing was explored yet" is unknown explored "" "never"
-check "and nothing drilled" is unknown drill "" "no planned move"
+check "nothing was drilled yet" is unknown drill "" "no planned move"
 check "preflight exits with 1" grep -q "ended with 1" "$LAB_DIR/error"
 check "no byte was changed" diff "$LAB_DIR/before" <(hashes)
 
@@ -114,7 +113,6 @@ smartermail_list_domain "$LAB_SHARE"
 lab_boot server02 && smartermail_use_share server02
 restart_with "BIND=$LAB_FLOATING"
 configure fence=hook licence_until=2099-12-31
-(cd "$LAB_DIR" && lab_baton explore "$config" --faults 1 --seeds 5 >"$LAB_DIR/explored" 2>&1)
 require "batond starts" lab_start_batond
 ready() { lab_baton status $LAB_GROUP --json | jq -e ".groups[0].readiness | ($1)"; }
 check "server01 is adopted" wait_for 60 lab_all_well server01

@@ -79,7 +79,7 @@ local volume = param.volume and require("resource").new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = volume and { volume, service } or { service },
     status_every = param.every or 0.05,
     probes = {

@@ -237,7 +237,7 @@ with_probes() { # LUA: fields of a policy
     sed -i '/<set /d; s,smartermail-nlb.lua,own.lua,; s,<resources>.*</resources>,,' "$work/baton.xml"
     preflight
 }
-with_probes 'probes = { extra = probe.tcp { port = 9 } }, warn_only = { "extra" }'
+with_probes 'probes = { extra = probe.tcp { port = 9, warn_only = true } }'
 ok "a probe that only warns does not fail the check" found ok probes server01 "did not pass: extra"
 with_probes 'probes = { slow = probe.custom { timeout = 0.2, run = function() sleep(5) return true end } }'
 ok "a probe has its timeout, as in batond" found unknown probes server01 "slow: timed out"

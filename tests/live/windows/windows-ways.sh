@@ -53,7 +53,6 @@ ok "a failback" run_baton failback mail --wait
 ok "server01 serves" serves server01
 ok "server02 is a standby" wait_for 60 is_guarded server01
 ok "a drill" run_baton drill mail --wait
-ok "the policy is explored" baton explore "$work/baton.xml" --faults 1 --seeds 5
 ok "preflight passes" baton preflight --config "$work/baton.xml"
 cp "$work/said" "$work/last"
 ok "preflight names the login method" printed "server02: by $part"

@@ -1,7 +1,6 @@
 --- Bad: the status command runs on the controller, and `query` names no node. Both nodes therefore seem to
 --- serve, and the group is blocked before any fault can be tried.
 
-local guards   = require "guards"
 local resource = require "resource"
 
 local function queue(verb)
@@ -20,9 +19,9 @@ local service = resource.new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { service },
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(3) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(3) },
     },
 }

@@ -2,7 +2,6 @@
 --- it takes two simultaneous faults to expose it.
 
 local address = require "address"
-local guards  = require "guards"
 
 local power_off = action {
     name = "power off",
@@ -16,8 +15,10 @@ local power_off = action {
     end,
 }
 
+require("fence_test").use { power_off }
+
 return policy {
-    defaults = false,
+    extends = false,
     resources = { address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -25,7 +26,6 @@ return policy {
     },
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
-    fence = { power_off },
 }

@@ -1,7 +1,6 @@
 --- Bad: the status check queries no node. It reports what the policy remembers having started.
 
 local address = require "address"
-local guards  = require "guards"
 
 local ip = address.floating()[1]
 
@@ -24,13 +23,13 @@ function ip.status(node)
 end
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
 }

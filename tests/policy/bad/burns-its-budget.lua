@@ -1,7 +1,6 @@
 --- Bad: the health function has an endless loop, which is reached only when a probe has failed.
 
 local address = require "address"
-local guards  = require "guards"
 
 local function find_blank(text)
     local at = 1
@@ -14,7 +13,7 @@ local function find_blank(text)
 end
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -27,6 +26,6 @@ return policy {
         return node.smtp.ok
     end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
 }

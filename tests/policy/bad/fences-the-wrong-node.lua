@@ -2,7 +2,6 @@
 --- from 1, so the failed node stays on, and the node that should take over is switched off.
 
 local address = require "address"
-local guards  = require "guards"
 
 local power_off = action {
     name = "power off",
@@ -17,8 +16,10 @@ local power_off = action {
     end,
 }
 
+require("fence_test").use { power_off }
+
 return policy {
-    defaults = false,
+    extends = false,
     resources = { address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -26,7 +27,6 @@ return policy {
     },
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
-    fence = { power_off },
 }

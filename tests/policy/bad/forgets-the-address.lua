@@ -1,6 +1,5 @@
 --- Bad: the address's stop and status act on Postfix instead, so the address stays on the old node.
 
-local guards   = require "guards"
 local resource = require "resource"
 
 local mail = require("systemd").unit { "postfix", start_timeout = 10, stop_timeout = 10 }
@@ -13,7 +12,7 @@ local ip = resource.new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { mail, ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "active" },
@@ -23,7 +22,7 @@ return policy {
         return node.ssh.ok and (node.smtp.ok or not node.owns_group)
     end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
     },
 }

@@ -3,7 +3,6 @@
 --- runs an unexpected instance.
 
 local address  = require "address"
-local guards   = require "guards"
 local resource = require "resource"
 
 local ip = address.floating()[1]
@@ -24,7 +23,7 @@ local function keep_alive(node)
 end
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { ip },
     status_every = 5,
     probes = {
@@ -33,6 +32,6 @@ return policy {
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
 }

@@ -2,7 +2,6 @@
 --- only the controller can't reach therefore counts as "confirmed stopped" while
 --- its clients still use it.
 
-local guards   = require "guards"
 local resource = require "resource"
 
 local ip = resource.new {
@@ -18,7 +17,7 @@ local ip = resource.new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -27,6 +26,6 @@ return policy {
     status_deadline = 7,
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
 }

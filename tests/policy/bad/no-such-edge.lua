@@ -2,15 +2,14 @@
 --- policy is rejected when it is loaded.
 
 local address = require "address"
-local guards  = require "guards"
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
     },
     transitions = {
-        { from = "Standby", to = "Active", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "Active", when = active_unhealthy_for(0) },
     },
 }

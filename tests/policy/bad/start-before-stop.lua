@@ -2,7 +2,6 @@
 --- the steps of a move, but does not control what a step does.
 
 local address = require "address"
-local guards  = require "guards"
 
 local function find_other_node(node)
     for _, candidate in ipairs(group.nodes) do
@@ -21,7 +20,7 @@ function ip.before_stop(node)
 end
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -29,7 +28,7 @@ return policy {
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
     },
 }

@@ -1,6 +1,5 @@
 --- Bad: a method name is misspelt in a line that runs only when the service moves.
 
-local guards   = require "guards"
 local resource = require "resource"
 
 local queue = resource.new {
@@ -12,9 +11,9 @@ local queue = resource.new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { queue },
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(3) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(3) },
     },
 }

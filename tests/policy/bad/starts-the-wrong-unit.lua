@@ -3,7 +3,6 @@
 --- a failover is needed.
 
 local address  = require "address"
-local guards   = require "guards"
 local resource = require "resource"
 
 local mail = resource.new {
@@ -18,7 +17,7 @@ local mail = resource.new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { mail, address.floating() },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "active" },
@@ -26,7 +25,7 @@ return policy {
     },
     health = function(node) return node.ssh.ok and (node.smtp.ok or not node.owns_group) end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
     },
 }

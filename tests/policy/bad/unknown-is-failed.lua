@@ -3,10 +3,9 @@
 --- so the engine blocks the group.
 
 local address = require "address"
-local guards  = require "guards"
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { address.floating() },
     probes = {
         disk = probe.exec {
@@ -21,6 +20,6 @@ return policy {
         return node.disk.ok
     end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
     },
 }

@@ -2,17 +2,17 @@
 --- second node therefore fails its verification, and is undone.
 
 local address  = require "address"
-local guards   = require "guards"
 local resource = require "resource"
 
 local ip = address.floating()[1]
 
-ip.probe = probe.custom { run = function()
+ip.probes = {}
+ip.probes.service = probe.custom { run = function()
     return resource.is_running(ip, group.nodes[1]) -- bad: ignores the node argument
 end }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { ip },
     probes = {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
@@ -20,7 +20,7 @@ return policy {
     },
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
     },
 }

@@ -34,15 +34,15 @@ check_group hang_service "<resources>$address<unit name='apache2.service' port='
 check_group hang_service "<require unit='haproxy.service' port='80'/><resources>$address</resources>"
 cat >policy.lua <<'END'
 local address, systemd = require "address", require "systemd"
-local guards, remediation = require "guards", require "remediation"
+local remediation = require "remediation"
 
 return policy {
-    resources   = { address.floating(), systemd.unit { "postgresql@15-main", probe = probe.tcp { port = 5432 } } },
+    resources   = { address.floating(), systemd.unit { "postgresql@15-main", probes = { service = probe.tcp { port = 5432 } } } },
     requires    = { share = probe.share {} },
     remediation = { remediation.restart { attempts = 1, within = 600 } },
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(6) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(6) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
     },
 }
 END

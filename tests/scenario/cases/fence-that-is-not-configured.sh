@@ -14,14 +14,14 @@ return scenario "a silent server, and no power switch" {
 END
 grep -q "there is no hook to run" timeline || fail "the timeline does not say that the hook is missing"
 
-configure - windows <<'END'
+HOOKS=$work configure - windows <<'END'
 return policy {
     resources = { require("nlb").node(), require("windows").service { "MailService", port = 25 } },
-    fence = { require("fence").nlb { interface = "WAN" } },
 }
 END
 simulate <<'END'
 return scenario "a silent server, and only its NLB node could be stopped" {
+    set { fence = "hook" },
     at(60, cut("controller", "server01")),
     expect.logged "is not seen stopped, and may still write",
     expect.never "a move",

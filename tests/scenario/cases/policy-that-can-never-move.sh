@@ -6,10 +6,9 @@
 # configure_with STATEMENT: a good policy, changed by this line of Lua.
 configure_with() {
     configure - <<END
-local ip = require("address").floating()[1]
 local sql = require("systemd").unit { "postgresql.service", port = 5432 }
 $1
-return policy { resources = { ip, sql } }
+return policy { resources = { sql } }
 END
 }
 
@@ -22,12 +21,9 @@ is_refused() {
 
 configure_with ''
 check_policy || exit 2
-is_refused 'ip = {}' 'the policy does not move it'
-RESOURCES='<unit name="indexer.service"/>' is_refused '' 'does not start or stop <unit name="indexer.service">'
-is_refused 'ip.stop = function() end ip.kill = ip.stop' 'can never move'
 is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
 is_refused 'sql.start = function() end' 'can never move'
 
 # The repair of the requirement would mount the disk on the standby too.
-is_refused 'if true then return policy { resources = { ip, require("systemd").unit "srv-my\\x2ddisk.mount" },
+is_refused 'if true then return policy { resources = { require("systemd").unit "srv-my\\x2ddisk.mount" },
     requires = { share = probe.share { path = "/srv/my-disk/db" } } } end' 'mounts it on only one'

@@ -163,7 +163,7 @@ TEST(invalid_utf8_in_a_banner_does_not_break_the_response)
     json_t *answer;
     char *text;
 
-    strcpy(mail->node[0].health[0].detail, "220 \xff\xfe mail");
+    strcpy(mail->node[0].health.probe[0].detail, "220 \xff\xfe mail");
     answer = send_request("GET /v1/groups/mail");
     text = json_dumps(answer, 0);
     ck_assert_ptr_nonnull(strstr(text, "220 ?? mail"));

@@ -17,7 +17,7 @@
 static const char good[] = "local helper = require 'helper'\n"
                            "return policy {\n"
                            "  probes = { smtp = probe.tcp { port = 25, every = 1 } },\n"
-                           "  defaults = false, resources = { helper },\n"
+                           "  extends = false, resources = { helper },\n"
                            "}\n";
 static const char helper[] = "return require('systemd').unit 'mail'\n";
 

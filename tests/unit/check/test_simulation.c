@@ -29,7 +29,7 @@ static const char policy[] =
     "log('port ' .. tostring(param.port))\n"
     "return policy {\n"
     "  probes = { smtp = probe.tcp { port = param.port or 80, every = 1 } },\n"
-    "  defaults = false, resources = { helper },\n"
+    "  extends = false, resources = { helper },\n"
     "}\n";
 static const char helper[] = "return require('systemd').unit 'mail'\n";
 

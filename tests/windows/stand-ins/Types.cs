@@ -43,6 +43,9 @@ namespace StandIn
     // Each runspace gets the cmdlets, and the model learns of each script.
     public static class PowerShell
     {
+        public static System.Management.Automation.PowerShell Create(System.Management.Automation.RunspaceMode mode) =>
+            System.Management.Automation.PowerShell.Create(mode);
+
         public static System.Management.Automation.PowerShell Create()
         {
             var state = InitialSessionState.CreateDefault2();

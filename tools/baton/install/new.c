@@ -236,7 +236,7 @@ static bool needs_share_setup(const json_t *checks)
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
 static int report_failed_checks(struct wizard *wizard, const json_t *checks)
 {
-    static const char *const later[] = {"drill", "explored", "fence", "licence", NULL};
+    static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {"announced", "source-address", "clock", NULL};

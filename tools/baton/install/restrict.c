@@ -213,7 +213,7 @@ static void allow_node_requests(struct recorder *recorder, struct context_group 
     allow_actions(recorder, policy, node);
     /* A remediation's requests depend on which probes have failed, so fail each probe in turn. */
     for (int i = 0; i < table->rules.n_probes; i++) {
-        struct group_health *health = &group->state->node[node].health[i], before = *health;
+        struct group_health *health = &group->state->node[node].health.probe[i], before = *health;
 
         if (table->probe[i].scripted) {
             dry_run_function(recorder, policy, node, POLICY_PROBE, i);

@@ -1,9 +1,6 @@
 /* baton explore: searches for fault sequences that a policy does not survive. */
 #include "baton/cli/baton.h"
 
-#include "check/last_exploration.h"
-#include "check/loader.h"
-#include "check/policy_trial.h"
 #include "check/simulation.h"
 #include "sim/explore/explore.h"
 
@@ -167,42 +164,6 @@ static void print_speed(const struct explore_result *result)
         (double)result->done.runs * 1000 / (double)(result->took_ms > 0 ? result->took_ms : 1));
 }
 
-/* Saves the result of the fault search, if the state directory exists and is writable. */
-static void save_result(
-    const struct args *args, struct simulation *stage, const struct explore_result *result)
-{
-    const char *state = stage->config->state_directory;
-    struct explored explored = {
-        .wall_ms = datetime_now(),
-        .complete = result->complete,
-        .failed = result->failed,
-        .faults = (int)args->faults,
-        .runs = result->done.runs,
-    };
-    struct run_setup run = {0};
-    struct baton_error error = {0};
-    struct policy *policy = NULL;
-
-    if (result->interrupted || args->lua != NULL || access(state, W_OK) != 0) {
-        return;
-    }
-    simulation_fill_setup(stage, &run);
-    if (run.load(run.load_arg, loader_stub_world(), NULL, &stage->site, &policy, &error) ==
-        BATON_OK) {
-        explored.digest = policy_trial_hash(policy, &stage->site);
-        if (result->failed) {
-            snprintf(
-                explored.text, sizeof explored.text, "%s: %.200s",
-                explore_failure_name(result->failure.kind), result->failure.text);
-        }
-        last_exploration_save(state, stage->site.group, &explored, &error);
-    }
-    policy_free(policy);
-    if (error.text[0] != '\0') {
-        fprintf(stderr, "baton: the result is not saved for baton preflight: %s\n", error.text);
-    }
-}
-
 static int report_result(const struct args *args, const struct explore_result *result)
 {
     const char *out = args->out != NULL ? args->out : "failure.lua";
@@ -256,7 +217,6 @@ int command_explore(const struct args *args)
     if (explore(&setup, &result, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        save_result(args, stage, &result);
         code = report_result(args, &result);
     }
     explore_result_fini(&result);

@@ -2,6 +2,7 @@
  * the result of a short exploration. */
 #include "baton/cli/baton.h"
 
+#include "base/text_json.h"
 #include "check/loader.h"
 #include "check/policy_trial.h"
 
@@ -70,36 +71,53 @@ static const struct config_group *find_policy_group(
     return args->group == NULL && config->n_groups > 0 ? &config->group[0] : NULL;
 }
 
-static bool has_address_resource(const struct policy *policy)
+/* Returns the number of the policy's resources in this group, or 0 if the policy does not load. */
+static int count_resources(const struct loader_options *options, bool *has_address)
 {
-    const struct policy_table *table = policy_definition(policy);
+    struct baton_error error;
+    struct policy *policy = NULL;
+    int count = 0;
 
-    for (int i = 0; i < table->rules.n_resources; i++) {
-        if (table->rules.resource[i].address) {
-            return true;
+    if (loader_load_policy(options, &policy, &error) == BATON_OK) {
+        const struct group_rules *rules = &policy_definition(policy)->rules;
+
+        for (; count < rules->n_resources; count++) {
+            *has_address = *has_address || rules->resource[count].address;
         }
     }
-    return false;
+    policy_free(policy);
+    return count;
 }
 
-/* Removes the floating address from the example group if the policy does not manage one. */
-static void drop_unused_address(const struct args *args, const char *lua, struct site *site)
+/* Adapts the example group to the policy: its operating system, an address and a service if the
+ * policy has no resources, and no address if its resources need none. */
+static void fit_example_group(const struct args *args, const char *lua, struct site *site)
 {
-    struct site narrow = *site;
-    struct loader_options want = {
+    static const struct world_pair address[] = {{"ip", "192.0.2.100/24"}, {"interface", "eth0"}};
+    static const struct world_pair unit[] = {{"name", "example.service"}, {"port", "80"}};
+    static const struct site_element resources[] = {
+        {.tag = "address", .file = "example.xml", .n_attributes = 2, .attribute = address},
+        {.tag = "unit", .file = "example.xml", .n_attributes = 2, .attribute = unit},
+    };
+    struct loader_options options = {
         .file = args->arg[0], .lua_directory = lua, .site = site, .world = loader_stub_world()};
-    struct policy *policy = NULL;
+    struct site windows = *site;
+    bool has_address = false;
 
-    if (loader_load_policy(&want, &policy, NULL) == BATON_OK && has_address_resource(policy)) {
-        policy_free(policy);
+    if (count_resources(&options, &has_address) > 0) {
+        if (!has_address) {
+            site->floating = site->interface = NULL;
+        }
         return;
     }
-    policy_free(policy);
-    narrow.floating = narrow.interface = NULL;
-    want.site = &narrow;
-    if (loader_load_policy(&want, &policy, NULL) == BATON_OK) {
-        policy_free(policy);
-        *site = narrow;
+    site->resource = windows.resource = resources;
+    site->n_resources = 2;
+    windows.n_resources = 1;
+    windows.node[0].transport = windows.node[1].transport = "winrm";
+    windows.share = "\\\\nas\\share";
+    if (count_resources(&options, &has_address) == 0) {
+        options.site = &windows;
+        *site = count_resources(&options, &has_address) > 0 ? windows : *site;
     }
 }
 
@@ -129,11 +147,14 @@ static json_t *policy_to_json(const struct policy *policy)
     }
     json_object_set_new(object, "probes", array);
     array = json_array();
-    for (i = 0; i < table->n_transitions; i++) {
+    for (i = 0; i < table->rules.n_transitions; i++) {
         json_array_append_new(
-            array, json_pack(
-                       "{s:s,s:s,s:i}", "from", fsm_state_name(table->transition[i].from), "to",
-                       fsm_state_name(table->transition[i].to), "line", table->transition[i].line));
+            array,
+            json_pack(
+                "{s:s,s:s,s:o,s:o,s:i}", "from", fsm_state_name(table->rules.transition[i].from),
+                "to", fsm_state_name(table->rules.transition[i].to), "when",
+                text_to_json(table->transition[i].condition), "file",
+                text_to_json(table->transition[i].file), "line", table->transition[i].line));
     }
     json_object_set_new(object, "transitions", array);
     array = json_array();
@@ -170,7 +191,7 @@ static void print_action_deadlines(const json_t *object, const char *key)
     {
         printf("    %zu. %s", i + 1, json_text_at(action, "name"));
         if (json_int_at(action, "deadline_ms") > 0) { /* 0: the action has no deadline of its own */
-            printf(", within %s", json_duration_text(action, "deadline_ms").text);
+            printf(", timeout %s", json_duration_text(action, "deadline_ms").text);
         }
         if (json_int_at(action, "attempts") > 1) {
             printf(
@@ -206,7 +227,8 @@ static void print_policy_summary(const json_t *object, const char *how)
     json_array_foreach(json_object_get(object, "transitions"), i, item)
     {
         printf(
-            "    %s -> %s (line %lld)\n", json_text_at(item, "from"), json_text_at(item, "to"),
+            "    %s -> %s when %s (%s:%lld)\n", json_text_at(item, "from"),
+            json_text_at(item, "to"), json_text_at(item, "when"), json_text_at(item, "file"),
             (long long)json_int_at(item, "line"));
     }
     print_action_deadlines(object, "remediation");
@@ -402,7 +424,7 @@ int command_policy_check(const struct args *args)
 
         fill_example_group(&site);
         override_settings(args, &site, pair);
-        drop_unused_address(args, lua, &site);
+        fit_example_group(args, lua, &site);
         code = check_policy(args, lua, NULL, &limits, &site);
         free(lua);
         return code;

@@ -64,13 +64,8 @@ static void run_local_check(void *arg, enum readiness_fact fact, struct readines
     case READINESS_DRILL:
         check_last_drill(run, word);
         return;
-    case READINESS_CERTIFICATES:
-        certificate_expiry_check(run->preflight->expiry, run->group->config, word);
-        return;
     default:
-        readiness_check_explored(
-            context->state, context->config->file, run->group->policy, &run->group->site, INT64_MAX,
-            word);
+        certificate_expiry_check(run->preflight->expiry, run->group->config, word);
     }
 }
 

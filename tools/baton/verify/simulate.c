@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define FILE_MAX    ((size_t)4 << 20) /* maximum scenario size in bytes */
@@ -81,6 +82,19 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
         scenario_free(scenario);
     }
     return error->code;
+}
+
+static void convert_beginning(struct scenario *scenario)
+{
+    struct tm local = {
+        .tm_year = scenario->begins.tm_year,
+        .tm_mon = scenario->begins.tm_mon,
+        .tm_mday = scenario->begins.tm_mday,
+        .tm_hour = scenario->begins.tm_hour,
+        .tm_min = scenario->begins.tm_min,
+        .tm_isdst = -1};
+
+    scenario->wall_ms = local.tm_mday != 0 ? (int64_t)mktime(&local) * 1000 : 0;
 }
 
 static void report_result(struct scenario_batch *sim, const struct run_summary *summary)
@@ -185,6 +199,7 @@ static enum baton_err simulate_all(struct scenario_batch *sim, struct baton_erro
         print_batch_progress(i, count, file);
         code = scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, error);
         if (code == BATON_OK) {
+            convert_beginning(scenario);
             code = simulate_scenario(sim, scenario, error);
         }
         scenario_free(scenario);

@@ -193,7 +193,7 @@ static int route_move(const struct controller *c, int target)
         return k->snapshot.owner != GROUP_NOBODY ? k->snapshot.owner : target;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].healthy == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
+        if (g->node[i].health.ok == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
             return i;
         }
     }

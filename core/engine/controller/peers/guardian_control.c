@@ -130,8 +130,8 @@ static bool must_be_armed(const struct controller *c)
 
     return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
            k->grant.arming || (grant_is_pending(c) && !group_node_is_clear(n)) ||
-           (n->belief == GROUP_MAY_RUN && n->met &&
-            (n->running == GROUP_YES || n->listener[0] == '\0'));
+           (n->status.belief == GROUP_MAY_RUN && n->status.met &&
+            (n->status.running == GROUP_YES || n->status.listener[0] == '\0'));
 }
 
 bool guardian_control_is_armed(const struct controller *c)

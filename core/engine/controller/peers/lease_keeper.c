@@ -276,8 +276,6 @@ void lease_keeper_start(struct controller *c, const struct controller_setup *set
         return;
     }
     k = c->keeper = memory_calloc(1, sizeof *k);
-    c->first_node = setup->self;
-    c->end_node = setup->self + 1;
 
     c->lease_client =
         lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);

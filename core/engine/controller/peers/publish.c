@@ -36,7 +36,7 @@ static void fill_resources(const struct controller *c, struct group_member *memb
     const struct group_start_failure *failure = controller_last_failed_start(c, self);
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        member->resource[i] = (uint8_t)g->node[self].resource[i].shown;
+        member->resource[i] = (uint8_t)g->node[self].status.resource[i].shown;
     }
     if (unsettled >= 0) {
         copy_string(member->resource_detail, controller_resource_detail(c, self, unsettled));
@@ -56,30 +56,31 @@ static size_t fill_state(const struct controller *c, struct group_member *member
     int i;
 
     memset(member, 0, size);
-    member->state = n->state;
-    member->running = n->running;
-    member->may_run = n->belief == GROUP_MAY_RUN;
-    member->belief_scope = member->may_run ? 0 : n->belief_scope;
-    member->has_listener = n->listener[0] != '\0';
-    member->healthy = n->healthy;
-    copy_string(member->state_why, n->state_why);
-    copy_string(member->health_why, n->health_why);
-    copy_string(member->status_why, n->status_why);
-    member->unavailable = (n->start_fails > 0 && world_now_ms(c->world) < n->start_backoff_ms) ||
-                          g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
+    member->state = n->fsm.state;
+    member->running = n->status.running;
+    member->may_run = n->status.belief == GROUP_MAY_RUN;
+    member->belief_scope = member->may_run ? 0 : n->status.belief_scope;
+    member->has_listener = n->status.listener[0] != '\0';
+    member->healthy = n->health.ok;
+    copy_string(member->state_why, n->fsm.why);
+    copy_string(member->health_why, n->health.why);
+    copy_string(member->status_why, n->status.why);
+    member->unavailable =
+        (n->failures.starts > 0 && world_now_ms(c->world) < n->failures.start_backoff_ms) ||
+        g->peers->difference[0] != '\0' || n->maintenance.why[0] != '\0';
     member->blocked = (int)g->blocked;
     member->policy = policy_digest(c->policy);
-    if (n->maintenance[0] != '\0') {
-        copy_string(member->maintenance, n->maintenance);
-        member->maintenance_since_ms = n->maintenance_wall.since_ms;
-        member->maintenance_until_ms = n->maintenance_wall.until_ms;
+    if (n->maintenance.why[0] != '\0') {
+        copy_string(member->maintenance, n->maintenance.why);
+        member->maintenance_since_ms = n->maintenance.wall.since_ms;
+        member->maintenance_until_ms = n->maintenance.wall.until_ms;
     }
     member->request = c->keeper->prepare.request;
     member->reply = c->keeper->prepare.reply;
     fill_resources(c, member);
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
-        fill_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
+        fill_probe(&member->probe[i], g->rules.probe[i].name, &n->health.probe[i]);
     }
     return size;
 }
@@ -137,10 +138,10 @@ static bool has_awaited_result(const struct controller *c)
 
     for (int node = 0; node < g->n_nodes; node++) {
         for (int i = 0; node != k->self && i < g->rules.n_probes; i++) {
-            const struct group_health *other = &g->node[node].health[i];
+            const struct group_health *other = &g->node[node].health.probe[i];
 
             if (other->status == GROUP_FAIL && k->publication.observed_ms[i] <= other->since_ms &&
-                g->node[k->self].health[i].seen_ms > other->since_ms) {
+                g->node[k->self].health.probe[i].seen_ms > other->since_ms) {
                 return true;
             }
         }
@@ -309,7 +310,7 @@ static void write_state(struct controller *c, const struct group_member *member,
     memcpy(&p->last, member, size);
     p->last.reported_wall_ms = c->world->ops->wall_ms(c->world);
     for (int i = 0; i < member->n_probes; i++) {
-        p->observed_ms[i] = c->group->node[c->keeper->self].health[i].seen_ms;
+        p->observed_ms[i] = c->group->node[c->keeper->self].health.probe[i].seen_ms;
     }
     p->made = true;
     p->made_ms = p->tried_ms = world_now_ms(c->world);

@@ -142,9 +142,9 @@ static void repeat_failed_probes(struct controller *c, int node)
 
         if (slot->node == c->keeper->self && probe != CONTROLLER_STATUS_CHECK &&
             !g->rules.probe[probe].external && !group_is_probe_inactive(g, slot->node, probe) &&
-            g->node[slot->node].health[probe].status == GROUP_OK &&
-            g->node[node].health[probe].status == GROUP_FAIL &&
-            g->node[node].health[probe].since_ms == g->now_ms) {
+            g->node[slot->node].health.probe[probe].status == GROUP_OK &&
+            g->node[node].health.probe[probe].status == GROUP_FAIL &&
+            g->node[node].health.probe[probe].since_ms == g->now_ms) {
             schedule_rapid_repeats(slot);
         }
     }

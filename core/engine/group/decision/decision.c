@@ -2,70 +2,77 @@
 
 #include <assert.h>
 
-#define BUSY       DECISION_BUSY
-#define UNSURE     DECISION_UNSURE
-#define PAUSED     DECISION_PAUSED
-#define SERVES     DECISION_SERVES
-#define PARTIAL    DECISION_PARTIAL
-#define CLEAR      DECISION_CLEAR
-#define UNSEEN     DECISION_UNSEEN
-#define OTHER      DECISION_OTHER
-#define OTHERS     DECISION_OTHERS
-#define HIDDEN     DECISION_HIDDEN
-#define READY      DECISION_READY
-#define AWAY       DECISION_AWAY
-#define REPAIRABLE DECISION_REPAIRABLE
-#define FENCEABLE  DECISION_FENCEABLE
-#define ASK        DECISION_ASK
+#define BUSY         DECISION_BUSY
+#define UNSURE       DECISION_UNSURE
+#define PAUSED       DECISION_PAUSED
+#define SERVES       DECISION_SERVES
+#define PARTIAL      DECISION_PARTIAL
+#define CLEAR        DECISION_CLEAR
+#define UNSEEN       DECISION_UNSEEN
+#define OTHER        DECISION_OTHER
+#define OTHERS       DECISION_OTHERS
+#define HIDDEN       DECISION_HIDDEN
+#define READY        DECISION_READY
+#define AWAY         DECISION_AWAY
+#define REPAIRABLE   DECISION_REPAIRABLE
+#define FENCEABLE    DECISION_FENCEABLE
+#define ASK          DECISION_ASK
+#define UNPROVEN     DECISION_UNPROVEN
+#define FAILED_STOP  DECISION_FAILED_STOP
+#define STARTING     DECISION_STARTING
+#define UPKEEP       DECISION_UPKEEP
+#define LEASE_FREE   DECISION_LEASE_FREE
+#define LEASE_UNUSED DECISION_LEASE_UNUSED
+#define DRILL        DECISION_DRILL
 
-/* Decision rows from 20 on apply only if no operation runs and all servers were checked (KNOWN);
- * from 40 on, only if the group is not paused and no other server runs the service (ALONE). */
-#define OWN_ROW                                                                                    \
-    (DECISION_UNPROVEN | DECISION_FAILED_STOP | DECISION_STARTING | DECISION_UPKEEP |              \
-     DECISION_LEASE_FREE | DECISION_LEASE_UNUSED | DECISION_DRILL)
-#define KNOWN (BUSY | UNSURE | OWN_ROW)
+/* Most rows apply only if no operation runs and all servers were checked (KNOWN); many only if also
+ * the group is not paused and no other server runs the service (ALONE). */
+#define KNOWN (BUSY | UNSURE)
 #define ALONE (KNOWN | PAUSED | OTHER)
 
-/* The decision table. Row numbers are stable and have gaps. test_decision.c checks that exactly one
- * row matches every possible set of facts. */
+/* The decision table. Row numbers are stable and have gaps. test_decision.c checks that a row
+ * matches every possible set of facts. */
 static const struct decision_row rows[] = {
     /* clang-format off */
-    /* id  needs                         excludes                                                   operation         server               why */
-    {  10, BUSY,                         0,                                                         DECISION_WAIT,    DECISION_NOBODY,     "one operation at a time: the current one must end or time out first" },
-    {  12, UNSURE,                       BUSY,                                                      DECISION_WAIT,    DECISION_NOBODY,     "Baton checks the status of all servers before it acts" },
-    {  13, DECISION_LEASE_FREE,          BUSY | UNSURE,                                             DECISION_ADOPT,   DECISION_THAT_ONE,   "the etcd lease has expired and no other node owns the group, so the active node acquires it again" },
-    {  14, DECISION_LEASE_UNUSED,        BUSY | UNSURE,                                             DECISION_RELEASE, DECISION_THAT_ONE,   "this node has stopped the service and still owns the group in etcd, so it releases the group" },
-    {  15, DECISION_UNPROVEN,            BUSY | UNSURE,                                             DECISION_STOP,    DECISION_THAT_ONE,   "the service ran on this node and now appears stopped; Baton runs a stop to make sure" },
-    {  16, DECISION_FAILED_STOP,         BUSY | UNSURE,                                             DECISION_NOTIFY,  DECISION_THAT_ONE,   "a stop has failed; Baton tries it again every 30 s" },
-    {  17, DECISION_STARTING,            BUSY | UNSURE,                                             DECISION_WAIT,    DECISION_THAT_ONE,   "a resource is starting; Baton waits until its timeout" },
-    {  18, DECISION_UPKEEP,              BUSY | UNSURE,                                             DECISION_REPAIR,  DECISION_THAT_ONE,   "no other operation is due, so Baton runs the policy's remediation on this node" },
-    {  19, DECISION_DRILL,               BUSY | UNSURE,                                             DECISION_FENCE,   DECISION_THAT_ONE,   "an operator is testing fencing, so Baton fences the active node instead of stopping it" },
-    {  20, SERVES | OTHER,               KNOWN | FENCEABLE,                                         DECISION_STOP,    DECISION_OTHER_ONE,  "the service also runs on another server; Baton stops it there, even in a pause" },
-    {  21, OTHER | FENCEABLE,            KNOWN | CLEAR,                                             DECISION_FENCE,   DECISION_IN_THE_WAY, "the service may be running on two servers, and Baton can't reach or stop one of them" },
-    {  22, UNSEEN | OTHER,               KNOWN | PAUSED | FENCEABLE,                                DECISION_STOP,    DECISION_OTHER_ONE,  "the active node might still serve, so Baton stops the service on the other server" },
-    {  24, PARTIAL | OTHER,              KNOWN | PAUSED | AWAY | FENCEABLE,                         DECISION_STOP,    DECISION_OTHER_ONE,  "the active node is about to serve, so Baton stops the service on the other server" },
-    {  25, PARTIAL | OTHER | AWAY,       KNOWN | PAUSED | FENCEABLE,                                DECISION_STOP,    DECISION_OWNER,      "another server is a better choice, so Baton stops the active node" },
-    {  26, CLEAR | OTHER,                KNOWN | OTHERS | HIDDEN,                                   DECISION_ADOPT,   DECISION_OTHER_ONE,  "only this server runs the service, so Baton adopts it" },
-    {  27, CLEAR | OTHER | OTHERS,       KNOWN,                                                     DECISION_NOTIFY,  DECISION_OTHER_ONE,  "several servers run the service; you decide which one stays" },
-    {  28, CLEAR | OTHER | HIDDEN,       KNOWN | OTHERS,                                            DECISION_NOTIFY,  DECISION_HIDDEN_ONE, "one server runs the service and an unreachable one might too; confirm that the latter is stopped" },
-    {  30, PAUSED,                       KNOWN | OTHER,                                             DECISION_WAIT,    DECISION_NOBODY,     "paused: Baton only watches" },
-    {  32, PAUSED | OTHER,               KNOWN | SERVES | CLEAR,                                    DECISION_WAIT,    DECISION_NOBODY,     "paused: somebody is moving the service by hand" },
-    {  40, SERVES,                       ALONE | REPAIRABLE | AWAY,                                 DECISION_WAIT,    DECISION_NOBODY,     "the service runs, and there is no reason to move it" },
-    {  42, SERVES | REPAIRABLE,          ALONE,                                                     DECISION_REPAIR,  DECISION_OWNER,      "the service is unhealthy; Baton first tries to repair it on the active node" },
-    {  44, SERVES | AWAY | HIDDEN,       ALONE | REPAIRABLE,                                        DECISION_NOTIFY,  DECISION_HIDDEN_ONE, "the service is not moved, because an unreachable server may be running it too" },
-    {  45, SERVES | ASK,                 ALONE | REPAIRABLE | HIDDEN,                               DECISION_NOTIFY,  DECISION_NEXT,       "a failover is due, and needs your approval" },
-    {  46, SERVES | AWAY,                ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,             DECISION_STOP,    DECISION_OWNER,      "the service is to move, so Baton stops the active node" },
-    {  48, SERVES | AWAY | FENCEABLE,    ALONE | REPAIRABLE | HIDDEN | ASK,                         DECISION_FENCE,   DECISION_IN_THE_WAY, "the service is unhealthy and can't be stopped; a fence lets another server take over" },
-    {  50, 0,                            ALONE | SERVES | READY,                                    DECISION_WAIT,    DECISION_NOBODY,     "no server is seen serving, and each one failed to start recently, can't be reached or is in maintenance" },
-    {  52, READY | FENCEABLE,            ALONE | SERVES | ASK,                                      DECISION_FENCE,   DECISION_IN_THE_WAY, "a server is unreachable or can't be stopped; a fence lets another one take over" },
-    {  53, FENCEABLE | ASK,              ALONE | SERVES,                                            DECISION_NOTIFY,  DECISION_NEXT,       "a fence and a failover are due, and need your approval" },
-    {  54, READY | HIDDEN,               ALONE | SERVES | FENCEABLE,                                DECISION_NOTIFY,  DECISION_HIDDEN_ONE, "an unreachable server might run the service; it must answer again, or you confirm it stopped" },
-    {  62, UNSEEN | READY,               ALONE | HIDDEN | FENCEABLE,                                DECISION_NOTIFY,  DECISION_OWNER,      "the active node might still serve; it must answer again, or you confirm it stopped" },
-    {  68, PARTIAL | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                                DECISION_REPAIR,  DECISION_OWNER,      "the service is down; Baton first tries to repair it on the active node" },
-    {  70, PARTIAL | READY,              ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE,            DECISION_START,   DECISION_OWNER,      "the active node does not serve, so Baton starts its missing resources" },
-    {  72, PARTIAL | READY | AWAY,       ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,             DECISION_STOP,    DECISION_OWNER,      "another server is to take over; Baton first stops the active node" },
-    {  74, ASK,                          ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE, DECISION_NOTIFY,  DECISION_NEXT,       "the service is down, and a failover needs your approval" },
-    {  80, CLEAR | READY,                ALONE | HIDDEN | ASK,                                      DECISION_START,   DECISION_NEXT,       "the service is stopped on all servers, so Baton starts it on the best one" },
+    /* id needs                         excludes                                                        operation         server                 why */
+    /* Before anything else. */
+    { 10, BUSY,                         0,                                                              DECISION_WAIT,    DECISION_NOBODY,       "one operation at a time: the current one must end or time out first" },
+    { 12, UNSURE,                       BUSY,                                                           DECISION_WAIT,    DECISION_NOBODY,       "Baton checks the status of all servers before it acts" },
+    /* An operation is due. */
+    { 13, LEASE_FREE,                   KNOWN,                                                          DECISION_ADOPT,   DECISION_SELF,         "the etcd lease has expired and no other node owns the group, so the active node acquires it again" },
+    { 14, LEASE_UNUSED,                 KNOWN,                                                          DECISION_RELEASE, DECISION_SELF,         "this node has stopped the service and still owns the group in etcd, so it releases the group" },
+    { 15, UNPROVEN,                     KNOWN,                                                          DECISION_STOP,    DECISION_UNPROVEN_ONE, "the service ran on this node and now appears stopped; Baton runs a stop to make sure" },
+    { 19, DRILL | AWAY,                 ALONE | CLEAR | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE | ASK, DECISION_FENCE,   DECISION_OWNER,        "an operator is testing fencing, so Baton fences the active node instead of stopping it" },
+    { 17, STARTING,                     ALONE,                                                          DECISION_WAIT,    DECISION_OWNER,        "a resource is starting; Baton waits until its timeout" },
+    { 20, SERVES | OTHER,               KNOWN | FENCEABLE | FAILED_STOP,                                DECISION_STOP,    DECISION_OTHER_ONE,    "the service also runs on another server; Baton stops it there, even in a pause" },
+    { 21, OTHER | FENCEABLE,            KNOWN | CLEAR,                                                  DECISION_FENCE,   DECISION_IN_THE_WAY,   "the service may be running on two servers, and Baton can't reach or stop one of them" },
+    { 22, UNSEEN | OTHER,               KNOWN | PAUSED | FENCEABLE | FAILED_STOP,                       DECISION_STOP,    DECISION_OTHER_ONE,    "the active node might still serve, so Baton stops the service on the other server" },
+    { 24, PARTIAL | OTHER,              KNOWN | PAUSED | AWAY | FENCEABLE | FAILED_STOP,                DECISION_STOP,    DECISION_OTHER_ONE,    "the active node is about to serve, so Baton stops the service on the other server" },
+    { 25, PARTIAL | OTHER | AWAY,       KNOWN | PAUSED | FENCEABLE | FAILED_STOP,                       DECISION_STOP,    DECISION_OWNER,        "another server is a better choice, so Baton stops the active node" },
+    { 26, CLEAR | OTHER,                KNOWN | OTHERS | HIDDEN,                                        DECISION_ADOPT,   DECISION_OTHER_ONE,    "only this server runs the service, so Baton adopts it" },
+    { 42, SERVES | REPAIRABLE,          ALONE,                                                          DECISION_REPAIR,  DECISION_OWNER,        "the service is unhealthy; Baton first tries to repair it on the active node" },
+    { 46, SERVES | AWAY,                ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "the service is to move, so Baton stops the active node" },
+    { 48, SERVES | AWAY | FENCEABLE,    ALONE | REPAIRABLE | HIDDEN | ASK,                              DECISION_FENCE,   DECISION_IN_THE_WAY,   "the service is unhealthy and can't be stopped; a fence lets another server take over" },
+    { 52, READY | FENCEABLE,            ALONE | SERVES | ASK,                                           DECISION_FENCE,   DECISION_IN_THE_WAY,   "a server is unreachable or can't be stopped; a fence lets another one take over" },
+    { 68, PARTIAL | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                                     DECISION_REPAIR,  DECISION_OWNER,        "the service is down; Baton first tries to repair it on the active node" },
+    { 70, PARTIAL | READY,              ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE,                 DECISION_START,   DECISION_OWNER,        "the active node does not serve, so Baton starts its missing resources" },
+    { 72, PARTIAL | READY | AWAY,       ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "another server is to take over; Baton first stops the active node" },
+    { 80, CLEAR | READY,                ALONE | HIDDEN | ASK,                                           DECISION_START,   DECISION_NEXT,         "the service is stopped on all servers, so Baton starts it on the best one" },
+    /* No operation on the service is due. */
+    { 18, UPKEEP,                       KNOWN,                                                          DECISION_REPAIR,  DECISION_TO_REPAIR,    "no other operation is due, so Baton runs the policy's remediation on this node" },
+    { 27, CLEAR | OTHER | OTHERS,       KNOWN,                                                          DECISION_NOTIFY,  DECISION_OTHER_ONE,    "several servers run the service; you decide which one stays" },
+    { 28, CLEAR | OTHER | HIDDEN,       KNOWN | OTHERS,                                                 DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "one server runs the service and an unreachable one might too; confirm that the latter is stopped" },
+    { 30, PAUSED,                       KNOWN | OTHER,                                                  DECISION_WAIT,    DECISION_NOBODY,       "paused: Baton only watches" },
+    { 32, PAUSED | OTHER,               KNOWN | SERVES | CLEAR,                                         DECISION_WAIT,    DECISION_NOBODY,       "paused: somebody is moving the service by hand" },
+    { 40, SERVES,                       ALONE | REPAIRABLE | AWAY,                                      DECISION_WAIT,    DECISION_NOBODY,       "the service runs, and there is no reason to move it" },
+    { 44, SERVES | AWAY | HIDDEN,       ALONE | REPAIRABLE,                                             DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "the service is not moved, because an unreachable server may be running it too" },
+    { 45, SERVES | ASK,                 ALONE | REPAIRABLE | HIDDEN,                                    DECISION_NOTIFY,  DECISION_NEXT,         "a failover is due, and needs your approval" },
+    { 50, 0,                            ALONE | SERVES | READY,                                         DECISION_WAIT,    DECISION_NOBODY,       "no server is seen serving, and each one failed to start recently, can't be reached or is in maintenance" },
+    { 53, FENCEABLE | ASK,              ALONE | SERVES,                                                 DECISION_NOTIFY,  DECISION_NEXT,         "a fence and a failover are due, and need your approval" },
+    { 54, READY | HIDDEN,               ALONE | SERVES | FENCEABLE,                                     DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "an unreachable server might run the service; it must answer again, or you confirm it stopped" },
+    { 62, UNSEEN | READY,               ALONE | HIDDEN | FENCEABLE,                                     DECISION_NOTIFY,  DECISION_OWNER,        "the active node might still serve; it must answer again, or you confirm it stopped" },
+    { 74, ASK,                          ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE,      DECISION_NOTIFY,  DECISION_NEXT,         "the service is down, and a failover needs your approval" },
+    { 16, FAILED_STOP,                  KNOWN,                                                          DECISION_NOTIFY,  DECISION_TO_STOP,      "a stop has failed; Baton tries it again every 30 s" },
     /* clang-format on */
 };
 
@@ -98,14 +105,12 @@ static const struct {
      "a node that should not serve shows all resources as stopped, but is not confirmed stopped"},
     {"failed-stop", "the node that is to be stopped has recently failed to stop"},
     {"starting", "a resource of the active node is starting, and its timeout has not passed"},
-    {"upkeep",
-     "the policy proposes a remediation that may run on any node, and no other operation is due"},
+    {"upkeep", "the policy proposes a remediation that may run on any node"},
     {"lease-free",
      "peer mode: this node is still allowed to serve, but the group has no owner in etcd"},
     {"lease-unused",
      "peer mode: this node has given up the group, but etcd still names it as the owner"},
-    {"drill",
-     "a fencing test (drill) is moving the service, and the active node would be stopped next"},
+    {"drill", "a fencing test (drill) is moving the service from the active node"},
 };
 
 static const char *const operation_names[DECISION_OPERATIONS] = {
@@ -121,7 +126,10 @@ static const char *const server_names[DECISION_SERVERS] = {
     [DECISION_OTHER_ONE] = "other",
     [DECISION_HIDDEN_ONE] = "hidden",
     [DECISION_IN_THE_WAY] = "in the way",
-    [DECISION_THAT_ONE] = "that node",
+    [DECISION_TO_STOP] = "to stop",
+    [DECISION_UNPROVEN_ONE] = "unproven",
+    [DECISION_TO_REPAIR] = "to repair",
+    [DECISION_SELF] = "this node",
 };
 
 const struct decision_row *decision_rows(size_t *count)
@@ -138,7 +146,6 @@ static bool has_single_bit(unsigned set)
 bool decision_is_possible(unsigned set)
 {
     return has_single_bit(set & (SERVES | PARTIAL | CLEAR | UNSEEN)) &&
-           ((set & OWN_ROW) == 0 || has_single_bit(set & OWN_ROW)) &&
            ((set & OTHERS) == 0 || (set & OTHER) != 0) &&
            ((set & AWAY) == 0 || (set & READY) != 0) && ((set & ASK) == 0 || (set & AWAY) != 0) &&
            ((set & REPAIRABLE) == 0 || (set & (SERVES | PARTIAL)) != 0) &&

@@ -9,8 +9,8 @@
  *                failover="ask" an operator decides whether another server is tried.
  *
  * There is no multi-step plan that could be left half done. One operation runs to its end, and then
- * the table is consulted again with the current facts; a move takes several lookups. Exactly one
- * row matches each set of facts.
+ * the table is consulted again with the current facts; a move takes several lookups. The first
+ * row that matches decides.
  *
  * The functions are pure: no I/O, no allocation, no clock and no internal state. */
 #ifndef BATON_ENGINE_GROUP_DECISION_H
@@ -37,7 +37,6 @@ enum decision_fact {
     DECISION_REPAIRABLE = 1 << 12,
     DECISION_FENCEABLE = 1 << 13,
     DECISION_ASK = 1 << 14,
-    /* At most one of the following inputs is true; each has its own row in the decision table. */
     DECISION_UNPROVEN = 1 << 15,
     DECISION_FAILED_STOP = 1 << 16,
     DECISION_STARTING = 1 << 17,
@@ -63,13 +62,16 @@ enum decision_operation {
 enum decision_server {
     DECISION_NOBODY = 0,
     DECISION_OWNER,
-    DECISION_NEXT,       /* the best server for the service now */
-    DECISION_OTHER_ONE,  /* the first other server that is reachable and may run the service */
-    DECISION_HIDDEN_ONE, /* the first other server that is unreachable and may run it */
-    DECISION_IN_THE_WAY, /* the server to fence if DECISION_FENCEABLE is true */
-    DECISION_THAT_ONE,   /* the server that a special-case input, such as a failed stop, names */
+    DECISION_NEXT,         /* the best server for the service now */
+    DECISION_OTHER_ONE,    /* the first other server that is reachable and may run the service */
+    DECISION_HIDDEN_ONE,   /* the first other server that is unreachable and may run it */
+    DECISION_IN_THE_WAY,   /* the server to fence if DECISION_FENCEABLE is true */
+    DECISION_TO_STOP,      /* the server that has to stop next, if any has to */
+    DECISION_UNPROVEN_ONE, /* the first server for which DECISION_UNPROVEN is true */
+    DECISION_TO_REPAIR,    /* the server of DECISION_UPKEEP */
+    DECISION_SELF, /* peer mode: the local server, if its lease is to be acquired or released */
 };
-#define DECISION_SERVERS 7
+#define DECISION_SERVERS 10
 
 struct decision_row {
     int id;                   /* stable row number, used by the history, tests and manual */
@@ -88,7 +90,7 @@ const struct decision_row *decision_rows(size_t *count);
 
 bool decision_is_possible(unsigned facts);
 
-/* Returns the one decision table row that matches `facts` (see decision_is_possible). */
+/* Returns the first row that matches `facts` (see decision_is_possible). */
 const struct decision_row *decision_find_row(unsigned facts);
 
 /* Return the display texts of facts, operations and servers, such as "busy". Never NULL. */

@@ -34,10 +34,9 @@ static const struct {
     const char *text;
 } sections[] = {
     {10, 0, "Before anything else:"},
-    {20, DECISION_BUSY | DECISION_UNSURE,
+    {13, DECISION_BUSY | DECISION_UNSURE,
      "If no operation is in progress, and all servers were checked:"},
-    {40, DECISION_BUSY | DECISION_UNSURE | DECISION_PAUSED | DECISION_OTHER,
-     "If also no other node might be running the service, and there is no pause:"},
+    {18, DECISION_BUSY | DECISION_UNSURE, "If also no operation on the service is due:"},
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
@@ -75,12 +74,13 @@ size_t decision_print_text(char *buffer, size_t size)
     rows = decision_rows(&count);
     append_wrapped(
         &out, 0,
-        "This table selects the next operation of a group. Exactly one row matches the current "
-        "facts. Baton runs that row's operation, waits for it to end, and consults the table "
+        "This table selects the next operation of a group. The first row that matches the current "
+        "facts decides. Baton runs that row's operation, waits for it to end, and consults the "
+        "table "
         "again. \"notify\" means: wait, and notify an operator.");
     text_append(&out, "\nrow  operation          if\n");
     for (i = 0; i < count; i++) {
-        if (section < SECTIONS && rows[i].id >= sections[section].first) {
+        if (section < SECTIONS && rows[i].id == sections[section].first) {
             text_append(&out, "\n%s\n", sections[section++].text);
         }
         append_row(&out, &rows[i], sections[section - 1].excludes);

@@ -4,7 +4,7 @@ static bool can_run_service(const struct situation *now, int i)
 {
     const struct situation_server *s = &now->server[i];
 
-    return s->seen && !s->backs_off && !s->maintenance && !s->lacks;
+    return s->seen && !s->backs_off && !s->maintenance && !s->lacks && !s->forbidden;
 }
 
 static bool is_owner_serving(const struct situation *now)
@@ -36,6 +36,9 @@ static bool is_better_target(const struct situation *now, int a, int b)
     if (x->fails != y->fails) {
         return x->fails < y->fails;
     }
+    if (x->rank != y->rank && x->rank != 0 && y->rank != 0) {
+        return x->rank < y->rank;
+    }
     return a == now->worked;
 }
 
@@ -54,7 +57,7 @@ static int find_best_server(const struct situation *now)
 static bool is_move_requested(const struct situation *now)
 {
     return now->leaves && now->target != GROUP_NOBODY && now->server[now->target].seen &&
-           !now->server[now->target].maintenance;
+           !now->server[now->target].maintenance && !now->server[now->target].forbidden;
 }
 
 /* Returns the server that should run the service now, or GROUP_NOBODY. */
@@ -215,42 +218,42 @@ static void compute_facts(const struct situation *now, struct situation_facts *f
                       server[DECISION_IN_THE_WAY] != now->busy_server));
 }
 
-/* Returns the special case (such as a failed stop) that applies to `node`, or 0. */
-static unsigned find_special_case(
-    const struct situation *now, const struct situation_facts *facts,
-    const struct decision_row *row, int node)
+/* Sets a fact about one server. The fact names the first server for which it is true. */
+static void name_server(
+    struct situation_facts *facts, enum decision_fact fact, enum decision_server name, int node,
+    bool is_true)
 {
-    const struct situation_server *s = &now->server[node];
-    bool alone = (facts->set & DECISION_OTHER) == 0;
+    if (is_true && (facts->set & fact) == 0) {
+        facts->set |= fact;
+        facts->server[name] = node;
+    }
+}
 
-    if (s->lease_free || s->lease_unused) {
-        return s->lease_free ? DECISION_LEASE_FREE : DECISION_LEASE_UNUSED;
+static void set_server_facts(const struct situation *now, struct situation_facts *facts)
+{
+    bool has_other = (facts->set & DECISION_OTHER) != 0, away = (facts->set & DECISION_AWAY) != 0;
+    bool owner_yields = !has_other || (away && (facts->set & DECISION_PARTIAL) != 0);
+    int to_stop = facts->server[owner_yields ? DECISION_OWNER : DECISION_OTHER_ONE];
+
+    for (int i = 0; i < now->n_servers; i++) {
+        const struct situation_server *s = &now->server[i];
+        bool unproven = s->seen && s->stopped && !s->clear && !s->stop_backs_off &&
+                        (i != now->owner || (has_other && away));
+
+        name_server(facts, DECISION_LEASE_FREE, DECISION_SELF, i, s->lease_free);
+        name_server(facts, DECISION_LEASE_UNUSED, DECISION_SELF, i, s->lease_unused);
+        name_server(facts, DECISION_UNPROVEN, DECISION_UNPROVEN_ONE, i, unproven && !now->paused);
+        name_server(
+            facts, DECISION_FAILED_STOP, DECISION_TO_STOP, i, i == to_stop && s->stop_backs_off);
+        name_server(facts, DECISION_UPKEEP, DECISION_TO_REPAIR, i, s->upkeep && !now->paused);
+        set_fact(facts, DECISION_STARTING, i == now->owner && s->seen && s->starting);
+        set_fact(facts, DECISION_DRILL, i == now->owner && s->drilled);
     }
-    if (s->drilled && row->operation == DECISION_STOP && facts->server[row->server] == node &&
-        alone) {
-        return DECISION_DRILL;
-    }
-    if (s->stop_backs_off) {
-        if (row->operation == DECISION_STOP && facts->server[row->server] == node) {
-            return DECISION_FAILED_STOP;
-        }
-    } else if (
-        s->seen && s->stopped && !s->clear && !now->paused &&
-        (node != now->owner || (!alone && (facts->set & DECISION_AWAY) != 0))) {
-        return DECISION_UNPROVEN;
-    }
-    if (s->upkeep && !decision_begins_operation(row) && !now->paused) {
-        return DECISION_UPKEEP;
-    }
-    return s->starting && s->seen && node == now->owner && alone && !now->paused ? DECISION_STARTING
-                                                                                 : 0;
 }
 
 const struct decision_row *situation_find_decision(
     const struct situation *now, struct situation_facts *facts)
 {
-    const struct decision_row *row;
-
     if (is_in_grace_period(now)) {
         struct situation lenient = *now;
 
@@ -260,15 +263,6 @@ const struct decision_row *situation_find_decision(
     } else {
         compute_facts(now, facts);
     }
-    row = decision_find_row(facts->set);
-    for (int i = 0; i < now->n_servers; i++) {
-        unsigned fact = find_special_case(now, facts, row, i);
-
-        if (fact != 0) {
-            facts->set |= fact;
-            facts->server[DECISION_THAT_ONE] = i;
-            return decision_find_row(facts->set);
-        }
-    }
-    return row;
+    set_server_facts(now, facts);
+    return decision_find_row(facts->set);
 }

@@ -29,6 +29,8 @@ struct situation_server {
     bool upkeep;         /* the policy has proposed a remediation that may run on any node */
     bool lease_free, lease_unused; /* peer mode: the lease is to be acquired, or released */
     bool drilled;                  /* the server is the owner, and a fence drill is to fence it */
+    bool forbidden;                /* no transition of the policy allows a move to the server */
+    int rank; /* position, from 1, of the first transition that allows the move; 0: none */
 };
 
 struct situation {

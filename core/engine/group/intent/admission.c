@@ -8,7 +8,7 @@ int admission_find_target(const struct group *g, int except)
     int i, declined = GROUP_NOBODY;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != except && g->node[i].healthy == GROUP_YES) {
+        if (i != except && g->node[i].health.ok == GROUP_YES) {
             if (i == g->owner || g->owner == GROUP_NOBODY ||
                 g->ownership->check_target(g, i, false, NULL) == BATON_OK) {
                 return i;
@@ -81,9 +81,9 @@ enum baton_err admission_check_intent(
     if (decision_begins_operation(row) && facts.server[DECISION_NEXT] == intent.target) {
         return BATON_OK;
     }
-    node = row->operation == DECISION_NOTIFY ? facts.server[row->server]
-           : target->listener[0] != '\0'     ? intent.target
-                                             : now.stuck;
+    node = row->operation == DECISION_NOTIFY    ? facts.server[row->server]
+           : target->status.listener[0] != '\0' ? intent.target
+                                                : now.stuck;
     if (node != GROUP_NOBODY) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not confirmed stopped: %s", g->node[node].name,
@@ -114,11 +114,11 @@ static enum baton_err check_start_backoff(
 {
     const struct group_node *n = &g->node[node];
 
-    if (n->start_fails > 0 && g->now_ms < n->start_backoff_ms) {
+    if (n->failures.starts > 0 && g->now_ms < n->failures.start_backoff_ms) {
         return baton_fail(
             error, BATON_REFUSED, "%s failed to start %d %s in a row; next try in %lld s", n->name,
-            n->start_fails, n->start_fails == 1 ? "time" : "times",
-            seconds_until(g, n->start_backoff_ms));
+            n->failures.starts, n->failures.starts == 1 ? "time" : "times",
+            seconds_until(g, n->failures.start_backoff_ms));
     }
     return BATON_OK;
 }
@@ -155,7 +155,7 @@ static enum baton_err check_move_rate(const struct group *g, int to, struct bato
     }
     if (g->owner == GROUP_NOBODY || !node_runs_all_resources(g, g->owner) ||
         g->now_ms >= until_ms ||
-        (!well && (g->node[g->owner].proven || !g->node[to].given_up ||
+        (!well && (g->node[g->owner].failures.proven || !g->node[to].failures.given_up ||
                    facts_service_health(g, to) == GROUP_YES))) {
         return BATON_OK;
     }
@@ -169,7 +169,7 @@ static enum baton_err check_move_rate(const struct group *g, int to, struct bato
 
 static enum baton_err check_failover(const struct group *g, int node, struct baton_error *error)
 {
-    if (g->owner != GROUP_NOBODY && g->node[g->owner].state == FSM_ACTIVE &&
+    if (g->owner != GROUP_NOBODY && g->node[g->owner].fsm.state == FSM_ACTIVE &&
         !group_alert_requests_move(g, node, FSM_PROMOTE)) {
         return baton_fail(
             error, BATON_REFUSED, "%s is Active and healthy: there is nothing to fail over from",
@@ -200,8 +200,8 @@ static enum baton_err check_failback(const struct group *g, int node, struct bat
     return alert_check_failback(g, node, error);
 }
 
-/* Returns true if the unhealthy `node` may take over as a last resort: no node is healthy, the
- * owner has been unhealthy for a while, and `node` is reachable and meets all requirements. If only
+/* Returns true if the unhealthy `node` may take over as a last resort: no node is healthy,
+ * and `node` is reachable and meets all requirements. If only
  * the owner's service probes fail, those probes must not fail on `node` too. */
 static bool is_last_resort(const struct group *g, int node)
 {
@@ -209,8 +209,7 @@ static bool is_last_resort(const struct group *g, int node)
     struct situation now;
     const struct situation_server *there = &now.server[node];
 
-    if (owner == NULL || owner->healthy != GROUP_NO ||
-        g->now_ms - owner->health_since_ms < GROUP_LEAVE_MS ||
+    if (owner == NULL || owner->health.ok != GROUP_NO ||
         admission_find_target(g, g->owner) != GROUP_NOBODY) {
         return false;
     }
@@ -221,13 +220,15 @@ static bool is_last_resort(const struct group *g, int node)
 }
 
 enum baton_err group_check_takeover(
-    const struct group *group, int node, enum fsm_event event, struct baton_error *error)
+    const struct group *group, int node, int transition, struct baton_error *error)
 {
+    enum fsm_event event = group->rules.transition[transition].on;
     const struct group_node *n = &group->node[node];
     const struct fsm_row *row;
     struct baton_error refused;
     enum group_move_kind kind = event == FSM_PROMOTE ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK;
-    unsigned facts = node_conditions(group, node) | FSM_IDLE;
+    struct group_intent intent = {kind, node, false, false};
+    unsigned facts = node_conditions(group, node, &intent);
     bool last;
 
     if (group->ownership->check_authority(group, node, error) != BATON_OK ||
@@ -237,22 +238,23 @@ enum baton_err group_check_takeover(
     if (node == group->owner) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
-    last = n->healthy != GROUP_YES && event == FSM_PROMOTE && is_last_resort(group, node);
-    if (n->healthy != GROUP_YES && !last) {
+    last = group->rules.transition[transition].from == FSM_DEGRADED && is_last_resort(group, node);
+    if (n->health.ok != GROUP_YES && !last) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
-            n->healthy == GROUP_NO ? "not healthy" : "of unknown health", n->health_why);
+            n->health.ok == GROUP_NO ? "not healthy" : "of unknown health", n->health.why);
     }
     if ((event == FSM_PROMOTE ? check_failover : check_failback)(group, node, error) != BATON_OK ||
         check_move_rate(group, node, error) != BATON_OK ||
         check_start_backoff(group, node, error) != BATON_OK ||
-        (!group->shadow &&
-         admission_check_intent(group, (struct group_intent){kind, node, false, false}, error) !=
-             BATON_OK)) {
+        (!group->shadow && admission_check_intent(group, intent, error) != BATON_OK)) {
         return BATON_REFUSED;
     }
-    facts |= (event == FSM_PROMOTE ? FSM_OWNER_GONE : 0u) | (last ? FSM_FORCED : 0u);
-    if (fsm_find_transition(n->state, event, facts, &row, &refused) != BATON_OK) {
+    if (n->fsm.state != FSM_STANDBY && !last) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is not in state Standby: %s", n->name, n->status.why);
+    }
+    if (fsm_find_transition(n->fsm.state, event, facts, &row, &refused) != BATON_OK) {
         return baton_fail(error, BATON_REFUSED, "%s: %s", n->name, refused.text);
     }
     if (shadow_is_reported(group, kind, node, 0)) {
@@ -271,22 +273,22 @@ enum baton_err group_check_remediation(
     if (group_check_move(group, true, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (!group->node[node].managed) {
+    if (!group_manages(group, node)) {
         return baton_fail(error, BATON_REFUSED, "%s is managed by its own batond", n->name);
     }
     if (node != group->owner && !rules->on_any) {
         return baton_fail(error, BATON_REFUSED, "%s does not own the group", n->name);
     }
-    if (n->maintenance[0] != '\0' || n->stranger) {
+    if (n->maintenance.why[0] != '\0' || n->identity.stranger) {
         return baton_fail(
             error, BATON_REFUSED, "%s: %s", n->name,
-            n->stranger ? fencing_token_missing_text : n->maintenance);
+            n->identity.stranger ? fencing_token_missing_text : n->maintenance.why);
     }
-    if (n->remediation_tries[remediation] >= rules->attempts_max &&
-        group->now_ms - n->remediation_first_ms[remediation] < rules->within_ms) {
+    if (n->failures.repairs[remediation] >= rules->attempts_max &&
+        group->now_ms - n->failures.first_repair_ms[remediation] < rules->within_ms) {
         return baton_fail(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
-            n->remediation_tries[remediation], n->name, (long long)(rules->within_ms / 1000));
+            n->failures.repairs[remediation], n->name, (long long)(rules->within_ms / 1000));
     }
     if (group->operation.row != NULL &&
         (node != group->owner || operation_is_on_node(group, node))) {

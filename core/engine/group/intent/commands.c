@@ -6,28 +6,31 @@ enum baton_err commands_propose_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
-    int node = ev->u.propose.node;
-    bool promote = ev->u.propose.on == FSM_PROMOTE;
-    enum baton_err err = group_check_takeover(g, node, ev->u.propose.on, error);
+    int node = ev->u.propose.node, transition = ev->u.propose.transition;
+    bool promote = g->rules.transition[transition].on == FSM_PROMOTE;
+    enum baton_err err = group_check_takeover(g, node, transition, error);
+    char why[GROUP_TEXT_MAX];
 
+    transition_add_guard(g, node, transition);
     if (err == BATON_OK && promote && facts_needs_approval(g) && node != g->home) {
         blocked_await_approval(g, fx, node);
         err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }
     if (err != BATON_OK) {
         if (promote && !g->paused && g->owner != GROUP_NOBODY &&
-            g->node[node].healthy == GROUP_YES) {
+            g->node[node].health.ok == GROUP_YES) {
             /* Although the failover is refused, an unreachable owner now gets fenced or
              * reported. */
-            g->node[g->owner].abandoned = !facts_is_reachable(g, g->owner);
+            failures_mark_abandoned(g, g->owner, !facts_is_reachable(g, g->owner));
         }
         return err;
     }
+    transition_format_reason(g, transition, ev->u.propose.why, why);
     intent_begin_move(
         g, fx,
         (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false,
                               false},
-        ev->u.propose.why);
+        why);
     if (g->alerts.wants == g->intent.kind) {
         alert_cancel_move(g);
     }
@@ -60,29 +63,31 @@ static enum baton_err begin_operator_move(
     if (node == g->owner) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
-    if (n->maintenance[0] != '\0') {
+    if (n->maintenance.why[0] != '\0') {
         return baton_fail(
             error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
-            n->name, n->maintenance, g->name, n->name);
+            n->name, n->maintenance.why, g->name, n->name);
     }
     if (admission_check_intent(g, (struct group_intent){kind, node, true, fences}, error) !=
         BATON_OK) {
         return BATON_REFUSED;
     }
-    if ((n->healthy != GROUP_YES || n->state != FSM_STANDBY) && !force) {
+    if ((n->health.ok != GROUP_YES || n->fsm.state != FSM_STANDBY) && !force) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s. To move there anyway, add --force and --reason",
             n->name,
-            n->healthy == GROUP_NO       ? "not healthy"
-            : n->healthy == GROUP_UNSURE ? "of unknown health"
-                                         : "not in state Standby",
-            n->healthy == GROUP_YES ? n->status_why : n->health_why);
+            n->health.ok == GROUP_NO       ? "not healthy"
+            : n->health.ok == GROUP_UNSURE ? "of unknown health"
+                                           : "not in state Standby",
+            n->health.ok == GROUP_YES ? n->status.why : n->health.why);
     }
-    if (owner != NULL && owner->running == GROUP_YES && owner->state == FSM_ACTIVE) {
-        kind = back && n->state == FSM_STANDBY ? GROUP_MOVE_FAILBACK : GROUP_MOVE_MANUAL;
+    if (owner != NULL && owner->status.running == GROUP_YES && owner->fsm.state == FSM_ACTIVE) {
+        kind = back && n->fsm.state == FSM_STANDBY && n->priority < owner->priority
+                   ? GROUP_MOVE_FAILBACK
+                   : GROUP_MOVE_MANUAL;
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].stop_fails = 0;
+        failures_reset_stops(g, i);
     }
     intent_begin_move(g, fx, (struct group_intent){kind, node, true, fences}, why);
     if (g->blocked == GROUP_BLOCKED_ASK) {
@@ -98,11 +103,11 @@ static enum baton_err begin_operator_move(
 static enum baton_err refuse_no_target(const struct group *g, struct baton_error *error)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].healthy == GROUP_UNSURE) {
+        if (i != g->owner && g->node[i].health.ok == GROUP_UNSURE) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "no node is healthy to take over; whether %s is healthy is not known yet: %s",
-                g->node[i].name, g->node[i].health_why);
+                g->node[i].name, g->node[i].health.why);
         }
     }
     return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
@@ -202,7 +207,8 @@ static enum baton_err execute_resume(
     g->fence_fails = 0;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].start_fails = g->node[i].stop_fails = 0;
+        failures_reset_starts(g, i);
+        failures_reset_stops(g, i);
     }
     if (g->n_moves > 0) {
         g->n_moves = 0;
@@ -223,18 +229,19 @@ static enum baton_err execute_confirm_stopped(
         return baton_fail(error, BATON_INVALID, "confirm-stopped needs a node");
     }
     n = &g->node[node];
-    if (!g->node[node].managed) {
+    if (!group_manages(g, node)) {
         return baton_fail(
             error, BATON_REFUSED,
             "confirm-stopped is not needed in peer mode: a server stops the service before its "
             "etcd lease can expire");
     }
-    if (n->running == GROUP_YES || (n->running == GROUP_NO && n->listener[0] != '\0')) {
+    if (n->status.running == GROUP_YES ||
+        (n->status.running == GROUP_NO && n->status.listener[0] != '\0')) {
         return baton_fail(
             error, BATON_REFUSED, "%s can't be confirmed stopped: it still runs the service (%s)",
-            n->name, n->status_why);
+            n->name, n->status.why);
     }
-    if (n->running == GROUP_UNSURE && facts_is_reachable(g, node)) {
+    if (n->status.running == GROUP_UNSURE && facts_is_reachable(g, node)) {
         return baton_fail(
             error, BATON_REFUSED,
             "the service still answers on %s: stop it there or switch the server off, and try "
@@ -248,7 +255,7 @@ static enum baton_err execute_confirm_stopped(
         intent_end_move(g, fx, false, why);
     }
     belief_apply(g, fx, node, EVIDENCE_FENCED);
-    n->has_token = n->stranger = false;
+    fencing_token_forget(g, node);
     effects_add_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
     effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     if (g->owner == node) {
@@ -269,7 +276,7 @@ static enum baton_err execute_maintenance(
     if (node == GROUP_NOBODY) {
         return baton_fail(error, BATON_INVALID, "maintenance needs a node");
     }
-    if (!g->node[node].managed) {
+    if (!group_manages(g, node)) {
         return baton_fail(
             error, BATON_REFUSED, "%s is managed by its own batond: run the command there",
             g->node[node].name);
@@ -278,7 +285,7 @@ static enum baton_err execute_maintenance(
         return maintenance_end(g, fx, node, why, error);
     }
     err = maintenance_check_request(g, node, ev->u.operator.until_wall_ms, error);
-    if (err == BATON_OK && node == g->owner && g->node[node].maintenance[0] == '\0') {
+    if (err == BATON_OK && node == g->owner && g->node[node].maintenance.why[0] == '\0') {
         move.u.operator.command = GROUP_CMD_FAILOVER;
         move.u.operator.node = GROUP_NOBODY;
         err = execute_move(g, fx, &move, why, error);

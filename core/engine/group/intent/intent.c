@@ -13,22 +13,27 @@ bool intent_involves_node(const struct group *g, int node)
 {
     return g->intent.kind != GROUP_MOVE_NONE && (node == g->intent.target || node == g->owner);
 }
+
 static void promote_target(struct group *g, struct group_effects *fx, const char *why)
 {
     int target = g->intent.target;
     const struct group_node *n = &g->node[target];
-    bool back = g->intent.kind == GROUP_MOVE_FAILBACK;
+    const struct fsm_row *row;
+    enum fsm_event event = FSM_PROMOTE;
 
-    if (!n->managed || g->shadow) {
+    if (g->shadow) {
         return;
     }
-    if (n->state == FSM_UNKNOWN && target == g->owner) {
-        node_apply_transition(g, fx, target, FSM_RESUMED, back ? FSM_PLANNED_BACK : 0, why);
-    } else {
-        node_apply_transition(
-            g, fx, target, back && n->state == FSM_STANDBY ? FSM_RECLAIM : FSM_PROMOTE,
-            FSM_IDLE | FSM_OWNER_GONE | FSM_PREFERRED | FSM_REACHABLE | FSM_FORCED, why);
+    if (n->fsm.state == FSM_UNKNOWN && target == g->owner) {
+        event = FSM_RESUMED;
+    } else if (
+        g->intent.kind == GROUP_MOVE_FAILBACK &&
+        fsm_find_transition(
+            n->fsm.state, FSM_RECLAIM, node_conditions(g, target, &g->intent), &row, NULL) ==
+            BATON_OK) {
+        event = FSM_RECLAIM; /* After a restart, the conditions of a failback may be gone. */
     }
+    node_apply_transition(g, fx, target, event, why);
 }
 
 void intent_begin_move(
@@ -57,7 +62,10 @@ void intent_restore_move(struct group *g, const struct group_open_move *open)
  * because its reason may be gone; if the reason remains, the policy proposes the move again. */
 void intent_resume_move(struct group *g, struct group_effects *fx)
 {
-    if (g->intent.kind == GROUP_MOVE_NONE) {
+    /* A peer may have begun the move only now, while it was still waiting for its first status. */
+    if (g->intent.kind == GROUP_MOVE_NONE ||
+        g->node[g->intent.target].fsm.state == FSM_FAILING_OVER ||
+        g->node[g->intent.target].fsm.state == FSM_FAILING_BACK) {
         return;
     }
     if (!g->intent.by_operator && g->owner != GROUP_NOBODY && g->owner != g->intent.target &&
@@ -80,7 +88,7 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
     g->intent = (struct group_intent){0};
     move_end(g, fx, fulfilled, why);
     if (g->owner != GROUP_NOBODY) {
-        g->node[g->owner].abandoned = !facts_is_reachable(g, g->owner);
+        failures_mark_abandoned(g, g->owner, !facts_is_reachable(g, g->owner));
         node_update_health(g, g->owner);
     }
 }
@@ -91,7 +99,7 @@ static void format_cancel_reason(
     int target = g->intent.target;
 
     if (g->owner != GROUP_NOBODY && facts_in_stop_backoff(g, g->owner)) {
-        text_copy(why, GROUP_TEXT_MAX, g->node[g->owner].stop_error);
+        text_copy(why, GROUP_TEXT_MAX, g->node[g->owner].failures.stop_error);
     } else if (row->operation == DECISION_NOTIFY) {
         effects_format_text(
             why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
@@ -104,7 +112,7 @@ static void format_cancel_reason(
         effects_format_text(
             why, GROUP_TEXT_MAX, "%s",
             blocked_is_daemon_fault(g->blocked)      ? g->blocked_why
-            : facts_has_unmet_requirement(g, target) ? g->node[target].health_why
+            : facts_has_unmet_requirement(g, target) ? g->node[target].health.why
                                                      : row->why);
     }
 }
@@ -120,10 +128,10 @@ void intent_resolve_move(
         row->needs == DECISION_STARTING) {
         return;
     }
-    if (g->owner == target && (!g->node[target].managed || node_runs_all_resources(g, target))) {
+    if (g->owner == target && (!group_manages(g, target) || node_runs_all_resources(g, target))) {
         intent_end_move(g, fx, true, row->why);
-    } else if (g->owner == target && g->node[target].failing_ms != 0) {
-        intent_end_move(g, fx, false, g->node[target].status_why);
+    } else if (g->owner == target && g->node[target].status.failing_ms != 0) {
+        intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (
         !decision_begins_operation(row) || facts->server[DECISION_NEXT] != target ||
         (row->operation == DECISION_ADOPT && (node != target || g->shadow))) {

@@ -14,15 +14,14 @@
 
 static bool is_requested(const struct group_node *n)
 {
-    return n->maintenance[0] != '\0' || n->leaving[0] != '\0';
+    return n->maintenance.why[0] != '\0' || n->maintenance.leaving[0] != '\0';
 }
 
 /* Returns true if this daemon runs the node's maintenance hooks. In peer mode the node itself runs
  * them, or the owner does while that node is off. */
 static bool should_run_hooks(const struct group *g, int node)
 {
-    return g->node[node].managed ||
-           (g->owner != GROUP_NOBODY && g->node[g->owner].managed && !g->node[node].alive);
+    return group_manages(g, node) || (group_manages(g, g->owner) && !g->node[node].member.alive);
 }
 
 static void record_begin(
@@ -30,10 +29,10 @@ static void record_begin(
 {
     struct group_node *n = &g->node[node];
 
-    SET_TEXT(n->maintenance, why);
-    n->maintenance_wall.since_ms = since_ms;
+    SET_TEXT(n->maintenance.why, why);
+    n->maintenance.wall.since_ms = since_ms;
     effects_add_note(g, fx, node, GROUP_NOTE_MAINTENANCE, why)->value[0] = since_ms;
-    n->leaving[0] = '\0';
+    n->maintenance.leaving[0] = '\0';
 }
 
 static void record_deadline(
@@ -41,7 +40,7 @@ static void record_deadline(
 {
     char text[GROUP_TEXT_MAX], at[DATE_SIZE];
 
-    g->node[node].maintenance_wall.until_ms = until_ms;
+    g->node[node].maintenance.wall.until_ms = until_ms;
     FORMAT_TEXT(text, "until %s: %s", date_format(until_ms, false, at), why);
     effects_add_note(g, fx, node, GROUP_NOTE_UNTIL, text)->value[0] = until_ms;
 }
@@ -50,8 +49,8 @@ static void record_end(struct group *g, struct group_effects *fx, int node, cons
 {
     struct group_node *n = &g->node[node];
 
-    n->maintenance[0] = n->leaving[0] = '\0';
-    n->maintenance_wall = (struct group_maintenance_wall){0};
+    n->maintenance.why[0] = n->maintenance.leaving[0] = '\0';
+    n->maintenance.wall = (struct group_maintenance_wall){0};
     effects_add_note(g, fx, node, GROUP_NOTE_MAINTAINED, why);
 }
 
@@ -59,7 +58,7 @@ static void announce_maintenance(
     struct group *g, struct group_effects *fx, int node, const char *why)
 {
     const struct group_node *n = &g->node[node];
-    int64_t until_ms = n->maintenance_wall.until_ms;
+    int64_t until_ms = n->maintenance.wall.until_ms;
     char at[DATE_SIZE];
     struct group_record *notice = effects_add_notice(
         fx, GROUP_NOTICE_MAINTENANCE, node, "%s%s%s: %s", n->name, until_ms != 0 ? " until " : "",
@@ -71,7 +70,7 @@ static void announce_maintenance(
 static void enter_maintenance(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     record_begin(g, fx, node, why, g->wall_ms);
-    announce_maintenance(g, fx, node, g->node[node].maintenance);
+    announce_maintenance(g, fx, node, g->node[node].maintenance.why);
     node_update_health(g, node);
 }
 
@@ -87,9 +86,9 @@ enum baton_err maintenance_check_request(
             "the maintenance can't end at %s: give a time in the future, within a year",
             date_format(until_ms, false, at));
     }
-    if (until_ms == 0 && n->maintenance[0] != '\0') {
+    if (until_ms == 0 && n->maintenance.why[0] != '\0') {
         return baton_fail(
-            error, BATON_REFUSED, "%s is in maintenance already: %s", n->name, n->maintenance);
+            error, BATON_REFUSED, "%s is in maintenance already: %s", n->name, n->maintenance.why);
     }
     return BATON_OK;
 }
@@ -102,12 +101,12 @@ void maintenance_request(
     if (until_ms != 0) {
         record_deadline(g, fx, node, until_ms, why);
     }
-    if (n->maintenance[0] != '\0') {
+    if (n->maintenance.why[0] != '\0') {
         announce_maintenance(g, fx, node, why);
     } else if (node != g->owner) {
         enter_maintenance(g, fx, node, why);
     } else { /* Journal the maintenance request now, to survive a restart during the move. */
-        SET_TEXT(n->leaving, why);
+        SET_TEXT(n->maintenance.leaving, why);
         effects_add_note(g, fx, node, GROUP_NOTE_LEAVING, why);
     }
 }
@@ -120,7 +119,7 @@ void maintenance_resolve_request(struct group *g, struct group_effects *fx, int 
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     char why[GROUP_TEXT_MAX];
 
-    if (n->leaving[0] == '\0' || owner == NULL || g->intent.kind != GROUP_MOVE_NONE ||
+    if (n->maintenance.leaving[0] == '\0' || owner == NULL || g->intent.kind != GROUP_MOVE_NONE ||
         g->phase == GROUP_SETTLING) {
         return;
     }
@@ -129,8 +128,8 @@ void maintenance_resolve_request(struct group *g, struct group_effects *fx, int 
             why, "the maintenance of %s has not begun: no other server could take over", n->name);
         record_end(g, fx, node, why);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
-    } else if (owner->state == FSM_ACTIVE && owner->running == GROUP_YES) {
-        enter_maintenance(g, fx, node, n->leaving);
+    } else if (owner->fsm.state == FSM_ACTIVE && owner->status.running == GROUP_YES) {
+        enter_maintenance(g, fx, node, n->maintenance.leaving);
     }
 }
 
@@ -138,7 +137,7 @@ enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
 {
     struct group_node *n = &g->node[node];
-    bool announce = n->maintenance[0] != '\0' && should_run_hooks(g, node);
+    bool announce = n->maintenance.why[0] != '\0' && should_run_hooks(g, node);
 
     if (!is_requested(n)) {
         return baton_fail(error, BATON_REFUSED, "%s is not in maintenance", n->name);
@@ -153,8 +152,8 @@ enum baton_err maintenance_end(
 
 bool group_is_maintenance_overlong(const struct group_node *node, int64_t wall_ms)
 {
-    return node->maintenance[0] != '\0' && node->maintenance_wall.until_ms == 0 &&
-           wall_ms - node->maintenance_wall.since_ms >= MAINTENANCE_FORGOTTEN_MS;
+    return node->maintenance.why[0] != '\0' && node->maintenance.wall.until_ms == 0 &&
+           wall_ms - node->maintenance.wall.since_ms >= MAINTENANCE_FORGOTTEN_MS;
 }
 
 /* Returns the time until the maintenance ends or the next reminder is due, or GROUP_NEVER_MS if
@@ -162,15 +161,15 @@ bool group_is_maintenance_overlong(const struct group_node *node, int64_t wall_m
 static int64_t timer_delay_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    const struct group_maintenance_wall *wall = &n->maintenance_wall;
+    const struct group_maintenance_wall *wall = &n->maintenance.wall;
 
-    if (!is_requested(n) || n->alive) {
+    if (!is_requested(n) || n->member.alive) {
         return GROUP_NEVER_MS;
     }
     if (wall->until_ms != 0) {
         return wall->until_ms - g->wall_ms;
     }
-    if (n->maintenance[0] == '\0' || !should_run_hooks(g, node)) {
+    if (n->maintenance.why[0] == '\0' || !should_run_hooks(g, node)) {
         return GROUP_NEVER_MS;
     }
     return wall->reminded_ms != 0 ? wall->reminded_ms - g->wall_ms + GROUP_DAY_MS
@@ -186,9 +185,9 @@ static void send_reminder(struct group *g, struct group_effects *fx, int node)
         text,
         "%s is still in maintenance after %lld h and can't take over. If the work is done: baton "
         "maintenance %s %s --end",
-        n->name, (long long)((g->wall_ms - n->maintenance_wall.since_ms) / MAINTENANCE_HOUR_MS),
+        n->name, (long long)((g->wall_ms - n->maintenance.wall.since_ms) / MAINTENANCE_HOUR_MS),
         g->name, n->name);
-    n->maintenance_wall.reminded_ms = g->wall_ms;
+    n->maintenance.wall.reminded_ms = g->wall_ms;
     effects_add_note(g, fx, node, GROUP_NOTE_REMINDED, text);
     effects_add_notice(fx, GROUP_NOTICE_MAINTENANCE_REMINDER, node, "%s", text);
 }
@@ -196,7 +195,7 @@ static void send_reminder(struct group *g, struct group_effects *fx, int node)
 void maintenance_advance(struct group *g, struct group_effects *fx)
 {
     for (int node = 0; node < g->n_nodes; node++) {
-        int64_t until_ms = g->node[node].maintenance_wall.until_ms;
+        int64_t until_ms = g->node[node].maintenance.wall.until_ms;
         char why[GROUP_TEXT_MAX], at[DATE_SIZE];
 
         if (timer_delay_ms(g, node) > 0) {
@@ -240,10 +239,10 @@ void maintenance_restore(struct group *g, const struct group_memory *memory, int
     const struct group_maintenance_wall *wall = &memory->maintenance_wall[node];
 
     text_copy(
-        memory->leaving[node] ? n->leaving : n->maintenance, GROUP_TEXT_MAX,
+        memory->leaving[node] ? n->maintenance.leaving : n->maintenance.why, GROUP_TEXT_MAX,
         memory->maintenance[node]);
     if (is_requested(n)) {
-        n->maintenance_wall = (struct group_maintenance_wall){
+        n->maintenance.wall = (struct group_maintenance_wall){
             sanitise_wall_ms(wall->since_ms, g->wall_ms), sanitise_wall_ms(wall->until_ms, 0),
             sanitise_wall_ms(wall->reminded_ms, 0)};
     }
@@ -256,17 +255,17 @@ void maintenance_copy_from_peer(
     int64_t since_ms = sanitise_wall_ms(member->maintenance_since_ms, 1);
     int64_t until_ms = sanitise_wall_ms(member->maintenance_until_ms, 0);
 
-    if (n->maintenance[0] != '\0' &&
-        (member->maintenance[0] == '\0' || since_ms != n->maintenance_wall.since_ms)) {
+    if (n->maintenance.why[0] != '\0' &&
+        (member->maintenance[0] == '\0' || since_ms != n->maintenance.wall.since_ms)) {
         record_end(g, fx, node, "end of maintenance, as reported by the node's own batond");
     }
     if (member->maintenance[0] == '\0') {
         return;
     }
-    if (until_ms != n->maintenance_wall.until_ms) {
+    if (until_ms != n->maintenance.wall.until_ms) {
         record_deadline(g, fx, node, until_ms, member->maintenance);
     }
-    if (n->maintenance[0] == '\0') {
+    if (n->maintenance.why[0] == '\0') {
         record_begin(g, fx, node, member->maintenance, since_ms);
     }
 }

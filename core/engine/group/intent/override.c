@@ -11,7 +11,7 @@ static uint32_t failed_probe_mask(const struct group *g, int node)
     uint32_t failed = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
 
         failed |= !health->resting && health->status == GROUP_FAIL ? UINT32_C(1) << i : 0;
     }
@@ -20,7 +20,7 @@ static uint32_t failed_probe_mask(const struct group *g, int node)
 
 void override_pin_node(struct group *g, struct group_effects *fx, int node)
 {
-    if (g->node[node].healthy == GROUP_YES) {
+    if (g->node[node].health.ok == GROUP_YES) {
         return;
     }
     g->forced = node;
@@ -46,7 +46,7 @@ static void tolerate_failing_probes(struct group *g)
         uint32_t probe = UINT32_C(1) << i;
 
         if ((g->forced_unprobed & probe) != 0 &&
-            g->node[g->forced].health[i].status != GROUP_UNKNOWN) {
+            g->node[g->forced].health.probe[i].status != GROUP_UNKNOWN) {
             g->forced_unprobed &= ~probe;
             g->forced_failed |= failed_probe_mask(g, g->forced) & probe;
         }
@@ -83,7 +83,7 @@ void override_update(struct group *g, struct group_effects *fx)
     }
     tolerate_failing_probes(g);
     if (g->intent.kind == GROUP_MOVE_NONE && g->phase == GROUP_RUNNING &&
-        (g->owner != node || g->node[node].healthy == GROUP_YES)) {
+        (g->owner != node || g->node[node].health.ok == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
         effects_add_note(
             g, fx, node, GROUP_NOTE_FREE,

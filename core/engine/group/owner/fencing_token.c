@@ -34,8 +34,8 @@ uint64_t group_parse_fencing_token(const char *name)
 
 void group_set_endpoint(struct group *group, int node, const struct site *site)
 {
-    group->node[node].endpoint = site->node[node].endpoint_hash;
-    group->node[node].token_directory = site->token_directory[node];
+    group->node[node].identity.endpoint = site->node[node].endpoint_hash;
+    group->node[node].identity.token_directory = site->token_directory[node];
 }
 
 /* Restores a node's fencing token state. A node with a new endpoint must present its token. If only
@@ -44,30 +44,36 @@ void fencing_token_restore(struct group *g, const struct group_memory *memory, i
 {
     struct group_node *n = &g->node[node];
 
-    n->stranger =
-        g->fencing_tokens && memory->has_token[node] && memory->token_endpoint[node] != n->endpoint;
-    n->has_token = memory->has_token[node] &&
-                   (n->stranger || memory->token_directory[node] == n->token_directory);
+    n->identity.stranger = g->fencing_tokens && memory->has_token[node] &&
+                           memory->token_endpoint[node] != n->identity.endpoint;
+    n->identity.has_token =
+        memory->has_token[node] &&
+        (n->identity.stranger || memory->token_directory[node] == n->identity.token_directory);
 }
 
 bool fencing_token_is_unverified(const struct group *g, int node)
 {
-    return g->fencing_tokens && g->node[node].has_token && !g->token_asked[node];
+    return g->fencing_tokens && g->node[node].identity.has_token && !g->token_asked[node];
 }
 
 /* Has the node's fencing token read again, because a new boot ID may mean a different machine. */
 void fencing_token_invalidate(struct group *g, int node)
 {
-    if (!g->node[node].stranger && !group_node_is_clear(&g->node[node])) {
+    if (!g->node[node].identity.stranger && !group_node_is_clear(&g->node[node])) {
         g->token_asked[node] = false;
     }
+}
+
+void fencing_token_forget(struct group *g, int node)
+{
+    g->node[node].identity.has_token = g->node[node].identity.stranger = false;
 }
 
 static void mark_replaced(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
-    n->stranger = true;
+    n->identity.stranger = true;
     belief_invalidate_status(g, node, fencing_token_missing_text);
     node_update_health(g, node);
     effects_add_notice(
@@ -83,14 +89,14 @@ static void verify_identity(
 {
     struct group_node *n = &g->node[node];
 
-    if (answered && epoch > 0 && (!n->has_token || n->stranger)) {
+    if (answered && epoch > 0 && (!n->identity.has_token || n->identity.stranger)) {
         struct group_record *note = effects_add_note(
             g, fx, node, GROUP_NOTE_HAS_TOKEN, "the node now stores a fencing token");
 
-        note->value[0] = n->endpoint;
-        note->value[1] = n->token_directory;
-        if (n->stranger) {
-            n->stranger = false;
+        note->value[0] = n->identity.endpoint;
+        note->value[1] = n->identity.token_directory;
+        if (n->identity.stranger) {
+            n->identity.stranger = false;
             effects_add_notice(
                 fx, GROUP_NOTICE_READY, node,
                 "%s: the original machine, identified by its fencing token, answers again",
@@ -99,8 +105,10 @@ static void verify_identity(
                 g, fx, node,
                 "the original machine, identified by its fencing token, answers again");
         }
-        n->has_token = true;
-    } else if (n->stranger ? !g->token_asked[node] : answered && epoch == 0 && n->has_token) {
+        n->identity.has_token = true;
+    } else if (
+        n->identity.stranger ? !g->token_asked[node]
+                             : answered && epoch == 0 && n->identity.has_token) {
         mark_replaced(g, fx, node);
     }
 }
@@ -118,8 +126,9 @@ void fencing_token_handle_response(
         g->token_asked[node] = true;
         belief_check_stop_proof(g, fx, node);
     }
-    n->forgetful = answered ? n->forgetful && epoch < ev->u.fencing_token.asked_epoch
-                            : n->forgetful || facts_is_reachable(g, node);
+    n->identity.forgetful = answered
+                                ? n->identity.forgetful && epoch < ev->u.fencing_token.asked_epoch
+                                : n->identity.forgetful || facts_is_reachable(g, node);
     /* The reply to an older fencing token request may show this controller's own newer epoch. */
     if (ev->u.fencing_token.outcome != GROUP_FAIL ||
         (ev->u.fencing_token.asked_epoch < g->epoch && epoch <= g->epoch)) {

@@ -29,8 +29,9 @@ static bool are_statuses_fresh(const struct group *g, struct group_effects *fx)
     bool fresh = true;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].running == GROUP_NO &&
-            g->now_ms - g->node[i].evidence_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
+        if (g->node[i].status.running == GROUP_NO &&
+            g->now_ms - g->node[i].status.evidence_ms >
+                g->rules.status_deadline_ms + GROUP_LATE_MS) {
             effects_add_status_check(fx, i);
             fresh = false;
         }
@@ -51,9 +52,11 @@ static bool journal_is_settled(const struct group *g, struct group_effects *fx)
         if (g->fencing_tokens && !g->token_asked[i] && age_ms < g->rules.settle_ms) {
             return false;
         }
-        answered = answered && (n->running != GROUP_UNSURE || age_ms >= startup_timeout_ms(g));
-        judged = judged && (n->running == GROUP_UNSURE || n->verdict != GROUP_UNSURE ||
-                            (i == g->owner && !facts_has_unmet_requirement(g, i)));
+        answered =
+            answered && (n->status.running != GROUP_UNSURE || age_ms >= startup_timeout_ms(g));
+        judged =
+            judged && (n->status.running == GROUP_UNSURE || n->health.verdict != GROUP_UNSURE ||
+                       (i == g->owner && !facts_has_unmet_requirement(g, i)));
         serves = serves || (node_runs_all_resources(g, i) &&
                             (g->intent.kind == GROUP_MOVE_NONE || g->intent.target == i));
     }
@@ -80,14 +83,14 @@ static void journal_gather_facts(
     bool owned = g->owner != GROUP_NOBODY;
 
     (void)intent;
-    now->recorded = owned && !g->node[g->owner].met;
+    now->recorded = owned && !g->node[g->owner].status.met;
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
         now->unsure = now->unsure ||
-                      (n->running != GROUP_UNSURE && fencing_token_is_unverified(g, i)) ||
-                      (g->paused && owned && n->running == GROUP_YES &&
-                       g->node[g->owner].running_seen_ms < n->status_since_ms);
+                      (n->status.running != GROUP_UNSURE && fencing_token_is_unverified(g, i)) ||
+                      (g->paused && owned && n->status.running == GROUP_YES &&
+                       g->node[g->owner].status.seen_ms < n->status.since_ms);
     }
 }
 
@@ -103,11 +106,11 @@ static enum baton_err journal_check_authority(
 static enum baton_err journal_check_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
-    for (int i = 0; !by_operator && g->node[node].forgetful && i < g->n_nodes; i++) {
+    for (int i = 0; !by_operator && g->node[node].identity.forgetful && i < g->n_nodes; i++) {
         const struct group_node *other = &g->node[i];
 
-        if (!other->forgetful && other->start_fails == 0 && facts_is_reachable(g, i) &&
-            other->state == FSM_STANDBY) {
+        if (!other->identity.forgetful && other->failures.starts == 0 && facts_is_reachable(g, i) &&
+            other->fsm.state == FSM_STANDBY) {
             return baton_fail(
                 error, BATON_REFUSED, "%s could not store its fencing token, so %s is preferred",
                 g->node[node].name, other->name);
@@ -138,7 +141,7 @@ static bool journal_grant_at_once(struct group *g, struct group_effects *fx)
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
         group_record_failover(g);
         if (from != GROUP_NOBODY) {
-            g->node[from].given_up = true;
+            failures_mark_given_up(g, from);
         }
     }
     node_handle_owner_change(
@@ -191,6 +194,7 @@ static enum baton_err journal_resume(
             (long long)g->nodes_epoch);
         g->epoch = g->nodes_epoch > g->epoch ? g->nodes_epoch : g->epoch;
         g->token = 0;
+        operation_abort(g, fx, text);
         group_recheck_nodes(g, fx, text);
         journal_release(g, fx, text);
     } else if (g->paused) {
@@ -225,10 +229,10 @@ void owner_init(struct group *g, const struct group_setup *setup)
     g->owner = setup->memory.seq_max > 0 ? setup->memory.owner : GROUP_NOBODY;
     g->was_owned = g->epoch > 0;
     g->fencing_tokens = setup->fencing_tokens && !setup->shadow;
+    g->end_node = g->n_nodes;
     g->own_token = setup->token;
     g->token = setup->memory.token;
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].managed = true;
         fencing_token_restore(g, &setup->memory, i);
     }
 }

@@ -56,7 +56,7 @@ static bool is_handover_stuck(const struct group *g)
 
     return hangs ||
            (g->blocked == GROUP_BLOCKED_JOURNAL &&
-            g->now_ms - local_node(g)->health_since_ms >= GROUP_LEAVE_MS) ||
+            g->now_ms - local_node(g)->health.since_ms >= GROUP_LEAVE_MS) ||
            (g->peers->watchdog && facts_in_stop_backoff(g, g->peers->self));
 }
 
@@ -67,8 +67,8 @@ static void check_handover(struct group *g)
     struct group_peers *p = g->peers;
 
     if (g->owner == p->self && p->mine && !p->by_consent && !g->paused &&
-        (!local_node(g)->whole ||
-         (local_node(g)->healthy == GROUP_NO && facts_service_health(g, p->self) == GROUP_NO)) &&
+        (!local_node(g)->status.whole ||
+         (local_node(g)->health.ok == GROUP_NO && facts_service_health(g, p->self) == GROUP_NO)) &&
         is_handover_stuck(g) && peer_has_takeover_candidate(g)) {
         p->given_epoch = p->lapse_epoch = p->epoch;
         p->consent_ms = 0;
@@ -110,11 +110,12 @@ static void handle_ownership_loss(struct group *g, struct group_effects *fx)
         fx, GROUP_NOTICE_LEASE, p->self, "%s does not own the group any more: %s%s", n->name, why,
         group_node_is_clear(n) ? "" : "; the service is being stopped");
     peer_give_up_ownership(g, fx, why);
-    p->lost = n->instance_reported = !group_node_is_clear(n);
-    n->stop_fails = 0;
+    p->lost = !group_node_is_clear(n);
+    failures_mark_reported(g, p->self, p->lost);
+    failures_reset_stops(g, p->self);
     if (operation_has_kind(g, DECISION_START) && step_starts_resource(g)) {
         /* On a flaky link to etcd, no service start may ever finish: prefer other nodes. */
-        node_count_failed_start(g, p->self);
+        failures_count_start(g, p->self, false);
     }
     operation_abort(g, fx, why);
 }
@@ -127,23 +128,24 @@ static void check_unowned_service(struct group *g, struct group_effects *fx)
     bool was = p->serves_unowned;
 
     p->serves_unowned = g->owner != p->self && p->had_epoch == 0 && peer_may_serve_unowned(g);
-    n->instance_reported = n->instance_reported && p->serves_unowned == was;
-    if (p->serves_unowned && p->refused && g->now_ms < p->retry_ms && !n->instance_reported) {
+    failures_mark_reported(g, p->self, n->failures.instance_reported && p->serves_unowned == was);
+    if (p->serves_unowned && p->refused && g->now_ms < p->retry_ms &&
+        !n->failures.instance_reported) {
         effects_add_notice(
             fx, GROUP_NOTICE_UNEXPECTED, p->self,
             "%s runs an unexpected instance, and can't become the owner. It keeps running until "
             "another node owns the group: %s",
             n->name, p->refused_why);
-        n->instance_reported = true;
+        failures_mark_reported(g, p->self, true);
     } else if (
-        g->paused && g->owner != GROUP_NOBODY && n->running == GROUP_YES && !n->instance_reported &&
-        peer_runs_without_lease(g)) {
+        g->paused && g->owner != GROUP_NOBODY && n->status.running == GROUP_YES &&
+        !n->failures.instance_reported && peer_runs_without_lease(g)) {
         effects_add_notice(
             fx, GROUP_NOTICE_UNEXPECTED, p->self,
             "%s runs an unexpected instance; during a pause only baton-guardian stops it. To move "
             "the service by hand, confirm first that the active node is stopped",
             n->name);
-        n->instance_reported = true;
+        failures_mark_reported(g, p->self, true);
     }
 }
 
@@ -152,7 +154,7 @@ static void check_unowned_service(struct group *g, struct group_effects *fx)
 static void assume_ownership(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
-    bool again = p->epoch <= p->had_epoch, runs = local_node(g)->running == GROUP_YES;
+    bool again = p->epoch <= p->had_epoch, runs = local_node(g)->status.running == GROUP_YES;
     bool barred = g->blocked == GROUP_BLOCKED_EPOCH ||
                   ((again || !p->passed) && (g->paused || g->blocked == GROUP_BLOCKED_JOURNAL));
     enum group_move_kind kind =
@@ -188,11 +190,12 @@ static void report_unexpected_instances(struct group *g, struct group_effects *f
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
         bool unexpected = p->has_snapshot && p->owner != GROUP_NOBODY && i != p->self &&
-                          i != p->owner && n->running == GROUP_YES && g->node[i].alive &&
-                          g->now_ms - n->status_since_ms >= REPORT_AFTER_MS &&
+                          i != p->owner && n->status.running == GROUP_YES &&
+                          g->node[i].member.alive &&
+                          g->now_ms - n->status.since_ms >= REPORT_AFTER_MS &&
                           g->now_ms - p->owner_since_ms >= REPORT_AFTER_MS;
 
-        if (unexpected && !n->instance_reported) {
+        if (unexpected && !n->failures.instance_reported) {
             effects_add_notice(
                 fx, GROUP_NOTICE_UNEXPECTED, i,
                 "%s runs an unexpected instance (%s is active): its own batond should have stopped "
@@ -200,7 +203,9 @@ static void report_unexpected_instances(struct group *g, struct group_effects *f
                 n->name, group_node_name(g, p->owner));
         }
         if (i != p->self) {
-            n->instance_reported = unexpected || (n->instance_reported && n->running == GROUP_YES);
+            failures_mark_reported(
+                g, i,
+                unexpected || (n->failures.instance_reported && n->status.running == GROUP_YES));
         }
     }
 }
@@ -214,7 +219,7 @@ static void update_owner(struct group *g, struct group_effects *fx)
         peer_set_owner(g, fx, other, "");
     }
     if (g->owner == p->self && p->passed_by != GROUP_NOBODY &&
-        g->node[p->passed_by].belief != GROUP_MAY_RUN) {
+        g->node[p->passed_by].status.belief != GROUP_MAY_RUN) {
         p->passed_by = GROUP_NOBODY;
     }
     if (p->has_snapshot && p->held_before && (g->owner == p->self || p->owner != p->self)) {
@@ -243,8 +248,9 @@ static void peer_sync_owner(struct group *g, struct group_effects *fx)
     update_owner(g, fx);
     p->lost = p->lost && !group_node_is_clear(local_node(g));
     check_unowned_service(g, fx);
-    g->kill_after_ms =
-        peer_runs_without_lease(g) && local_node(g)->running != GROUP_NO ? p->kill_after_ms : 0;
+    g->kill_after_ms = peer_runs_without_lease(g) && local_node(g)->status.running != GROUP_NO
+                           ? p->kill_after_ms
+                           : 0;
     if (g->kill_after_ms > 0 && g->operation.row != NULL && !operation_has_kind(g, DECISION_STOP)) {
         operation_abort(g, fx, "this node runs the service without holding the etcd lease");
     }
@@ -268,7 +274,7 @@ static int64_t peer_next_wakeup_ms(const struct group *g)
     for (int i = 0; i < g->n_nodes; i++) {
         at = earliest_future_ms(g, at, p->declined_until_ms[i]);
     }
-    if (g->owner == p->self || n->belief == GROUP_MAY_RUN) {
+    if (g->owner == p->self || n->status.belief == GROUP_MAY_RUN) {
         at = earliest_future_ms(g, at, p->stop_at_ms);
         at = earliest_future_ms(g, at, p->lease_ms);
     }
@@ -283,7 +289,7 @@ static bool peer_is_settled(const struct group *g, struct group_effects *fx)
 {
     (void)fx;
     return g->peers->has_snapshot &&
-           (local_node(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
+           (local_node(g)->status.seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
 /* Always returns false, because only etcd can grant ownership. */
@@ -332,7 +338,8 @@ void peer_init(struct group *g, const struct group_setup *setup)
     struct group_peers *p = g->peers = memory_calloc(1, sizeof *p);
 
     g->ownership = &by_lease;
-    g->node[setup->self].managed = true;
+    g->first_node = setup->self;
+    g->end_node = setup->self + 1;
     p->self = setup->self;
     p->candidate_ms = setup->candidate_ms;
     p->kill_after_ms = setup->kill_after_ms;

@@ -48,8 +48,8 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
         baton_fail(error, BATON_REFUSED, "its batond is blocked: %s", group->blocked_why);
     } else if (p->difference[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", p->difference);
-    } else if (n->maintenance[0] != '\0') {
-        baton_fail(error, BATON_REFUSED, "%s", n->maintenance);
+    } else if (n->maintenance.why[0] != '\0') {
+        baton_fail(error, BATON_REFUSED, "%s", n->maintenance.why);
     } else {
         return group->phase == GROUP_RUNNING && operation_is_preemptible(group) &&
                        group->now_ms < p->lease_ms && group->recorded_seq >= group->seq
@@ -73,7 +73,7 @@ static enum baton_err check_pass(const struct group *g, int node, struct baton_e
             error, BATON_REFUSED, "the group can't be moved, because etcd rejects writes: %s",
             p->refusal);
     }
-    if (!g->node[node].alive) {
+    if (!g->node[node].member.alive) {
         return baton_fail(
             error, BATON_REFUSED,
             "batond on %s is not responding, so it could not start the service", name);
@@ -93,7 +93,7 @@ static enum baton_err check_acquire(const struct group *g, struct baton_error *e
     const struct group_peers *p = g->peers;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != p->self && g->node[i].belief == GROUP_MAY_RUN) {
+        if (i != p->self && g->node[i].status.belief == GROUP_MAY_RUN) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "%s serves, and nobody owns the group: its own batond will acquire the group or "
@@ -102,8 +102,8 @@ static enum baton_err check_acquire(const struct group *g, struct baton_error *e
         }
         /* The peer may be serving while cut off from etcd, which is allowed while its lease lasts.
          * Wait until it reports its first status, or its lease expires. */
-        if (i != p->self && g->node[i].alive && !g->was_owned &&
-            g->node[i].running == GROUP_UNSURE && g->node[i].status_why[0] == '\0') {
+        if (i != p->self && g->node[i].member.alive && !g->was_owned &&
+            g->node[i].status.running == GROUP_UNSURE && g->node[i].status.why[0] == '\0') {
             return baton_fail(
                 error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
         }

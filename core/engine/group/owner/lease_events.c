@@ -127,7 +127,7 @@ static void apply_lease_update(
     }
     p->proof_known = true;
     SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
-    local_node(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
+    local_node(g)->member.barred = p->difference[0] != '\0' ? p->difference : NULL;
     node_update_health(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
     peer_update_stop_deadline(p);
@@ -138,39 +138,6 @@ static void apply_lease_update(
                 ? "etcd is unreachable, and all other nodes consent that this node keeps serving"
                 : "the etcd lease is being renewed again",
             ev->u.proven.why != NULL ? ": " : "", ev->u.proven.why != NULL ? ev->u.proven.why : "");
-    }
-}
-
-static void copy_probe_results(
-    struct group *g, struct group_node *n, const struct group_member *member)
-{
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        struct group_health *h = &n->health[i];
-        const struct group_member_probe *from = NULL;
-
-        for (int j = 0; member != NULL && j < member->n_probes; j++) {
-            if (strcmp(member->probe[j].name, g->rules.probe[i].name) == 0) {
-                from = &member->probe[j];
-            }
-        }
-        if (from == NULL) {
-            memset(h, 0, sizeof *h);
-            h->since_ms = g->now_ms;
-            continue;
-        }
-        if (h->status != from->status) {
-            h->since_ms = g->now_ms;
-        }
-        if (h->run != from->run || h->last != from->last) { /* A new probe result has arrived. */
-            h->seen_ms = from->run > 0 ? g->now_ms : 0;
-        }
-        h->status = from->status;
-        h->last = from->last;
-        h->resting = from->resting;
-        h->run = from->run;
-        h->latency_us = from->latency_us;
-        h->value = from->value;
-        SET_TEXT(h->detail, from->detail);
     }
 }
 
@@ -189,31 +156,20 @@ static void apply_peer_report(
     if (node == p->self) {
         return;
     }
-    copy_probe_results(g, n, m);
     if (m != NULL) {
         maintenance_copy_from_peer(g, fx, node, m);
     }
-    g->node[node].alive = m != NULL;
+    g->node[node].member.alive = m != NULL;
     p->unavailable[node] = m != NULL && m->unavailable;
     p->blocked[node] = m != NULL ? m->blocked : GROUP_BLOCKED_NONE;
     m = m != NULL ? m : &silent;
     p->reported_wall_ms[node] = m->reported_wall_ms;
-    if (n->state != m->state) {
-        n->state = m->state;
-        n->state_since_ms = g->now_ms;
-    }
-    if (n->healthy != m->healthy) {
-        n->healthy = n->verdict = m->healthy;
-        n->health_since_ms = g->now_ms;
-    }
-    if (n->belief == GROUP_MAY_RUN && !m->may_run) {
+    if (n->status.belief == GROUP_MAY_RUN && !m->may_run) {
         /* The takeover delay starts now: no node could take over while the peer ran the service. */
         p->free_since_ms = g->now_ms;
     }
     belief_copy_from_peer(g, node, m);
-    SET_TEXT(n->state_why, m->state_why);
-    SET_TEXT(n->health_why, m->health_why);
-    SET_TEXT(n->verdict_why, m->health_why);
+    node_copy_from_peer(g, node, m);
 }
 
 /* Handles the request of an owner that is cut off from etcd: this node promises not to take over
@@ -231,7 +187,7 @@ static enum baton_err handle_consent_request(
     if (!group_node_is_clear(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
-            n->running == GROUP_YES ? "serves" : "is not confirmed stopped");
+            n->status.running == GROUP_YES ? "serves" : "is not confirmed stopped");
     }
     if (intent_involves_node(g, p->self)) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take over the group", n->name);

@@ -15,8 +15,8 @@ bool peer_owns_group(const struct group *g)
  * first status arrives, because the service may be adopted. */
 static bool may_run_locally(const struct group *g)
 {
-    return local_node(g)->belief == GROUP_MAY_RUN &&
-           (g->peers->lost || local_node(g)->running_seen_ms > 0);
+    return local_node(g)->status.belief == GROUP_MAY_RUN &&
+           (g->peers->lost || local_node(g)->status.seen_ms > 0);
 }
 
 /* Returns true for a short time while this node, which already serves, requests ownership. */
@@ -42,7 +42,7 @@ bool peer_may_serve_unowned(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    if (!is_ownership_available(g) || p->lost || local_node(g)->running != GROUP_YES ||
+    if (!is_ownership_available(g) || p->lost || local_node(g)->status.running != GROUP_YES ||
         g->blocked == GROUP_BLOCKED_FROZEN || g->blocked == GROUP_BLOCKED_EPOCH) {
         return false;
     }
@@ -86,7 +86,7 @@ static bool is_service_failing(const struct group *g)
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_probe_rules *probe = &g->rules.probe[i];
-        bool fails = probe->own && local_node(g)->health[i].status == GROUP_FAIL;
+        bool fails = probe->own && local_node(g)->health.probe[i].status == GROUP_FAIL;
 
         if (fails && probe->on == GROUP_ON_OWNER) {
             return true;
@@ -102,8 +102,8 @@ bool group_is_serving_locally(const struct group *group, int64_t now_ms)
 {
     const struct group_node *n = local_node(group);
 
-    return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
-           n->whole && !is_service_failing(group) &&
+    return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms &&
+           n->status.met && n->status.whole && !is_service_failing(group) &&
            !(operation_has_kind(group, DECISION_STOP) &&
              group->operation.step.node == group->owner);
 }
@@ -112,12 +112,12 @@ static bool can_take_over(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
-    if (!g->node[node].alive || p->unavailable[node] ||
+    if (!g->node[node].member.alive || p->unavailable[node] ||
         blocked_is_daemon_fault((enum group_blocked)p->blocked[node])) {
         return false;
     }
-    return g->node[node].healthy == GROUP_YES ||
-           (g->node[node].healthy == GROUP_UNSURE &&
+    return g->node[node].health.ok == GROUP_YES ||
+           (g->node[node].health.ok == GROUP_UNSURE &&
             !g->was_owned); /* At a cold start, health may not be evaluated yet. */
 }
 bool peer_has_takeover_candidate(const struct group *g)
@@ -143,12 +143,12 @@ int64_t peer_earliest_takeover_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
     int64_t at = p->free_since_ms > peer_ban_end_ms(g) ? p->free_since_ms : peer_ban_end_ms(g);
-    bool healthy = g->node[p->self].healthy == GROUP_YES;
+    bool healthy = g->node[p->self].health.ok == GROUP_YES;
 
     if (!g->was_owned) {
         int64_t ready_ms = peer_cold_start_end_ms(g);
 
-        ready_ms = g->node[p->self].health_since_ms > ready_ms ? g->node[p->self].health_since_ms
+        ready_ms = g->node[p->self].health.since_ms > ready_ms ? g->node[p->self].health.since_ms
                                                                : ready_ms;
         at = at > ready_ms ? at : ready_ms;
     }
@@ -165,7 +165,7 @@ bool peer_must_delay_start(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_is_takeover_banned(g) || (local_node(g)->running_seen_ms == 0 && !p->passed &&
+    return peer_is_takeover_banned(g) || (local_node(g)->status.seen_ms == 0 && !p->passed &&
                                           g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
@@ -180,15 +180,20 @@ static void gather_peer(
     struct situation_server *s = &now->server[node];
     bool lacks = s->lacks;
 
-    *s = (struct situation_server){
-        .clear = true, .lacks = true, .unhealthy = n->healthy != GROUP_YES};
+    *s = (struct situation_server){.clear = true,
+                                   .lacks = true,
+                                   .unhealthy = n->health.ok != GROUP_YES,
+                                   .forbidden = s->forbidden,
+                                   .rank = s->rank};
     if (now->owner == node) {
         s->clear = false;
         s->seen = true;
-        s->serves = !(n->alive && n->running == GROUP_NO && n->state == FSM_DEGRADED);
+        s->serves =
+            !(n->member.alive && n->status.running == GROUP_NO && n->fsm.state == FSM_DEGRADED);
     } else if (now->owner == p->self) {
-        s->clear = n->belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
-        s->seen = n->alive && s->clear;
+        s->clear =
+            n->status.belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
+        s->seen = n->member.alive && s->clear;
         /* A takeover waits until the peer has stopped its instance, or reports that it can't. */
         now->unsure = now->unsure || (!s->clear && now->target == p->self &&
                                       p->blocked[node] == GROUP_BLOCKED_NONE);
@@ -197,10 +202,10 @@ static void gather_peer(
                          g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
     } else if (
         now->owner == GROUP_NOBODY && !now->elsewhere &&
-        !(may_run_locally(g) && local_node(g)->whole)) {
+        !(may_run_locally(g) && local_node(g)->status.whole)) {
         /* Before the group's first owner, the service may run on a node that has no batond yet. */
-        s->clear = (n->belief != GROUP_MAY_RUN || may_run_locally(g)) &&
-                   (n->met || g->epoch > 0 || intent->by_operator);
+        s->clear = (n->status.belief != GROUP_MAY_RUN || may_run_locally(g)) &&
+                   (n->status.met || g->epoch > 0 || intent->by_operator);
     }
 }
 
@@ -222,7 +227,7 @@ void peer_gather_facts(
             gather_peer(g, intent, i, now);
         }
     }
-    self->seen = self->seen || local_node(g)->listener[0] == '\0';
+    self->seen = self->seen || local_node(g)->status.listener[0] == '\0';
     if (owns) {
         self->lease_free = may_ask && !wanted && !p->mine && !self->clear;
         /* The previous owner handed over to this node, so no back-off or prerequisite delays it. */

@@ -170,7 +170,7 @@ end
 
 -- Errors at run time -------------------------------------------------------------------------------------------------
 
-local PUBLIC_MODULES = "address commands damping defaults dovecot drbd fence guards health iis nlb ocf postfix "
+local PUBLIC_MODULES = "address commands dovecot drbd health iis json nlb ocf postfix powershell "
     .. "remediation resource settings smartermail systemd windows "
 
 local UNAVAILABLE = { -- explanations of globals that policies don't have
@@ -226,7 +226,7 @@ local function find_late_mistake()
         for owner, name in (code .. ","):gmatch "%f[%w_.]([%w_]*)%.?%f[%w_]([%w_]+)%s*[,})]" do
             local fields = owner == "" and not find_line("local " .. name, 1) and modules.guards
                 or get_module_fields(owner)
-            if fields[name] == "function" and not code:find "^%s*local " then
+            if fields[name] == "function" and name ~= "default" and not code:find "^%s*local " then
                 return ("%s is not called; add its arguments in ( ) or { }"):format(name), n
             end
         end
@@ -244,7 +244,8 @@ local function explain_undefined_global(name, code)
         return ('the module %s is not loaded; add local %s = require "%s" at the top'):format(name, name, name)
     end
     return explain_by_patterns(usage, UNAVAILABLE) or ("%s is not defined; %s"):format(name,
-        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil " .. join_sorted_keys(globals))
+        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil policy set "
+            .. join_sorted_keys(globals) .. " " .. join_sorted_keys(get_module_fields "guards"))
         or ('if it is text, write it in quotes, "%s"; otherwise define it before this line'):format(name))
 end
 
@@ -261,7 +262,8 @@ local function explain_runtime_error()
     if get_module_fields("probe")[kind] then
         return ("%s can't run here; for a probe, write probe.%s"):format(kind, kind), n
     end
-    if call_line == 0 or message:find " is a function" or message:find "^attempt to call a table" then
+    if call_line == 0 and (message:find "^attempt" or message:find "function" or message:find "not node$")
+        or message:find " is a function" or message:find "^attempt to call a table" then
         local cause, found = find_late_mistake()
         if cause then return cause, found end
     end
@@ -279,10 +281,10 @@ local function explain_runtime_error()
     end
     local variable = name and ("(%s%s%s)"):format(owner or "", separator or "", name)
     local cause = explain_by_patterns(name and message:gsub("%(%a+ '[%w_]+'%)$", variable) or message, RUNTIME_MESSAGES)
-    local module = message:match '^module "([%w_]+)": .*No such file'
+    local module = message:match '^module "([%w_]+)": no public module'
     if module then
-        cause = ('there is no module "%s"; %s'):format(module,
-            suggest_similar_name(module, PUBLIC_MODULES) or "see baton-lua(7) for the modules")
+        cause = ('there is no module "%s"; %s'):format(module, suggest_similar_name(module, PUBLIC_MODULES)
+            or 'see baton-lua(7) for the public ones, and write extends = "NAME" instead of copying a shipped policy')
     end
     -- An error in a table has the line at which the table begins, so look for the key that the message names.
     local key = message:match "has no key '([%w_]+)'" or not message:find "%f[%w]nil$"

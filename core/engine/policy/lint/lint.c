@@ -21,6 +21,9 @@ void lint_warn(struct lint *lint, struct host_location place, const char *format
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    if (lint->found == NULL) {
+        return;
+    }
     lint->count++;
     lint->found(
         lint->arg, place.file != NULL ? place.file : lint->policy->file[1],
@@ -70,6 +73,10 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
     size_t len = strlen(file);
     char *end;
 
+    /* Any other error may be due to the results that lint has made up. */
+    if (lint->mistake.code == BATON_OK && strstr(text, " must return ") != NULL) {
+        baton_fail(&lint->mistake, BATON_INVALID, "%.*s", (int)strcspn(text, "\n"), text);
+    }
     if (lint->error_reported) {
         return;
     }
@@ -78,8 +85,7 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
         place.line = (int)strtol(text + len + 1, &end, 10);
         text = end + strspn(end, ": ");
     }
-    lint_warn(
-        lint, place, "%.*s; this error would block the group", (int)strcspn(text, "\n"), text);
+    lint_warn(lint, place, "%.*s", (int)strcspn(text, "\n"), text);
 }
 
 /* Warns of each probe that a policy function uses as a boolean. */
@@ -87,7 +93,8 @@ static void check_probe_use(struct lint *lint, enum host_verdict kind, int index
 {
     struct host_condition found;
 
-    while (probe_condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
+    while (lint->found != NULL &&
+           probe_condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
         const char *name = lint->policy->table.rules.probe[found.probe].name;
 
         lint->bare |= (uint32_t)1 << found.probe;
@@ -100,38 +107,32 @@ static void check_probe_use(struct lint *lint, enum host_verdict kind, int index
     }
 }
 
-/* Records if `health` returned true, nil or nothing. nil is legitimate while a probe is unknown. */
+/* Records if `health` returned true or nil. nil is legitimate while a probe is unknown. */
 static void record_health_result(struct lint *lint, int node, const struct policy_verdict *verdict)
 {
     const struct policy *policy = lint->policy;
 
     lint->health_was_true = lint->health_was_true || verdict->answer == GROUP_YES;
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
-        const struct group_health *health = &lint->group->node[node].health[i];
+        const struct group_health *health = &lint->group->node[node].health.probe[i];
 
         if (!health->resting && health->status == GROUP_UNKNOWN) {
             return;
         }
     }
     if (policy->health_ref != LUA_NOREF && verdict->answer == GROUP_UNSURE) {
-        lint->health_had_no_result = lint->health_had_no_result || policy->no_result;
-        lint->health_was_nil = lint->health_was_nil || lua_isnoneornil(policy->verdict_co, 2);
+        lint->health_was_nil = lint->health_was_nil || (policy->verdict_co != NULL &&
+                                                        lua_isnoneornil(policy->verdict_co, 2));
     }
 }
 
-/* Warns if the health function returns nil or nothing where an answer is expected. */
+/* Warns if the health function returns nil where an answer is expected. */
 static void check_health_results(struct lint *lint)
 {
     struct host_location place = {
         .line = host_function_line(lint->policy, lint->policy->health_ref)};
 
-    if (lint->health_had_no_result) {
-        lint_warn(
-            lint, place,
-            "the health function ends without a return, which counts as unknown: such a node "
-            "neither takes over "
-            "nor is failed over; end every path with return true or return false");
-    } else if (lint->health_was_nil && !lint->health_was_true) {
+    if (lint->health_was_nil && !lint->health_was_true) {
         lint_warn(
             lint, place,
             "the health function returns nil and never true, so no node takes over; if a function "
@@ -176,7 +177,7 @@ static void evaluate_conditions(struct lint *lint)
 
     lint->policy->touched = 0;
     for (node = 0; node < lint->group->n_nodes; node++) {
-        for (i = 0; i < table->n_transitions; i++) {
+        for (i = 0; i < table->rules.n_transitions; i++) {
             check_probe_use(lint, HOST_GUARD_VERDICT, i, node);
             if (policy_evaluate_guard(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 report_script_error(lint, &error);
@@ -240,9 +241,13 @@ static void free_scratch_group(struct lint *lint)
 static bool are_all_probes_read(const struct lint *lint)
 {
     int n = lint->policy->table.rules.n_probes;
-    uint32_t all = n == 32 ? ~(uint32_t)0 : ((uint32_t)1 << n) - 1;
 
-    return (lint->read & all) == all;
+    for (int i = 0; i < n; i++) {
+        if ((lint->read >> i & 1) == 0 && lint_expects_read(lint->policy, i)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void evaluate_all(struct lint *lint)
@@ -298,12 +303,12 @@ static void check_eager_guards(struct lint *lint)
         return;
     }
     create_scratch_group(lint, last);
-    for (i = 0; i < table->n_transitions; i++) {
-        struct host_location place = {.line = table->transition[i].line};
-        bool back = table->transition[i].on == FSM_RECLAIM;
+    for (i = 0; i < table->rules.n_transitions; i++) {
+        struct host_location place = {table->transition[i].file, table->transition[i].line};
+        bool back = table->rules.transition[i].on == FSM_RECLAIM;
 
-        if (lint->group->node[0].state != FSM_STANDBY ||
-            lint->group->node[last].state != FSM_ACTIVE ||
+        if (lint->group->node[0].fsm.state != FSM_STANDBY ||
+            lint->group->node[last].fsm.state != FSM_ACTIVE ||
             policy_evaluate_guard(lint->policy, i, 0, &verdict, NULL) != BATON_OK ||
             verdict.answer != GROUP_YES) {
             continue;
@@ -403,6 +408,7 @@ static void dry_run_all_scripts(struct lint *lint)
     const struct group_rules *rules = &policy->table.rules;
 
     create_scratch_group(lint, 0);
+    dry_run_script(lint, POLICY_STATUS, 0);
     for (int i = 0; i < rules->n_probes; i++) {
         if (policy->table.probe[i].scripted && !rules->probe[i].external) {
             dry_run_script(lint, POLICY_PROBE, i);
@@ -435,7 +441,27 @@ static void vary_active_node(struct lint *lint)
     }
 }
 
-int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
+enum baton_err lint_validate(struct policy *policy, struct baton_error *error)
+{
+    struct lint lint = {.policy = policy};
+
+    assert(policy->group == NULL);
+    lint.fx = memory_calloc(1, sizeof *lint.fx);
+    create_scratch_group(&lint, 0);
+    evaluate_conditions(&lint);
+    for (int i = 0; i < policy->table.rules.n_probes; i++) {
+        set_probe_result(&lint, i, GROUP_FAIL);
+    }
+    evaluate_all(&lint);
+    free_scratch_group(&lint);
+    dry_run_all_scripts(&lint);
+    memory_free(lint.fx);
+    return lint.mistake.code == BATON_OK
+               ? BATON_OK
+               : baton_fail(error, BATON_INVALID, "%s", lint.mistake.text);
+}
+
+int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
 {
     struct lint lint = {.policy = policy, .found = found, .arg = arg};
 
@@ -447,8 +473,7 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
     check_eager_guards(&lint);
     check_status_script(&lint);
     dry_run_all_scripts(&lint);
-    time_units_warn(&lint, source);
-    setting_check_spelling(&lint, source);
+    time_units_warn(&lint, policy->text);
     lint_check_remediations(&lint);
     memory_free(lint.fx);
     return lint.count;

@@ -12,9 +12,14 @@
  * during the call; `file` is valid as long as the policy. */
 typedef void lint_found_fn(void *arg, const char *file, int line, const char *text);
 
+/* Returns BATON_INVALID for a mistake that makes the policy useless: a function that returns
+ * nothing or the wrong type. This is quick. The preconditions are those of lint_policy, which may
+ * follow. */
+enum baton_err lint_validate(struct policy *policy, struct baton_error *error);
+
 /* Checks a freshly loaded policy that is not bound to a group, and returns the number of findings.
- * Their order is deterministic. `source` is the text of the policy file. Lint runs the policy's
+ * Their order is deterministic. Lint runs the policy's
  * functions, so the policy should not be used afterwards. */
-int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
+int lint_policy(struct policy *policy, lint_found_fn *found, void *arg);
 
 #endif

@@ -10,13 +10,13 @@ struct lint {
     lint_found_fn *found;
     void *arg;
     int count;
-    uint32_t read;             /* bit mask of the probes that any policy function read */
-    uint32_t read_by_health;   /* bit mask of the probes that `health` read */
-    uint32_t bare;             /* bit mask of the probes already reported as used as a boolean */
-    bool health_was_true;      /* `health` returned true at least once */
-    bool health_was_nil;       /* `health` returned nil and no reason, with no probe unknown */
-    bool health_had_no_result; /* `health` returned no value, with no probe unknown */
-    bool error_reported;       /* an error in a script has been reported */
+    uint32_t read;              /* bit mask of the probes that any policy function read */
+    uint32_t read_by_health;    /* bit mask of the probes that `health` read */
+    uint32_t bare;              /* bit mask of the probes already reported as used as a boolean */
+    bool health_was_true;       /* `health` returned true at least once */
+    bool health_was_nil;        /* `health` returned nil and no reason, with no probe unknown */
+    struct baton_error mistake; /* the first mistake that makes the policy useless */
+    bool error_reported;        /* an error in a script has been reported */
     struct group *group;
     struct group_effects *fx;
 };
@@ -30,11 +30,10 @@ void lint_warn(struct lint *lint, struct host_location place, const char *format
 /* Warns of bad policy settings and unused probes. The policy's functions must have run before. */
 void lint_check_table(struct lint *lint);
 
-void lint_check_remediations(struct lint *lint);
+/* Returns true if it is a mistake that no function of the policy reads the probe. */
+bool lint_expects_read(const struct policy *policy, int probe);
 
-/* Warns of settings that look like misspellings of a `param.NAME` in the policy's text `source`,
- * because direct use of `param` is not validated. */
-void setting_check_spelling(struct lint *lint, const char *source);
+void lint_check_remediations(struct lint *lint);
 
 /* Warns of each duration that looks like milliseconds, at its line in policy or configuration. */
 void time_units_warn(struct lint *lint, const char *source);

@@ -17,17 +17,22 @@ static const char *format_seconds(int64_t ms, char text[32])
     return text;
 }
 
+bool lint_expects_read(const struct policy *policy, int probe)
+{
+    return policy->probe_place[probe].file == policy->file[1] &&
+           !policy->table.probe[probe].warn_only && !policy->table.rules.probe[probe].needed;
+}
+
 static void check_probe(struct lint *lint, int i)
 {
     const struct policy_probe *probe = &lint->policy->table.probe[i];
     const struct group_probe_rules *rules = &lint->policy->table.rules.probe[i];
     struct host_location place = lint->policy->probe_place[i];
-    bool in_policy_file = place.file == lint->policy->file[1];
     char timeout[32], every[32], fall[32];
 
     /* Scripted probes may have a timeout above their interval, as they may make several requests.
-     * So may the library's command probes, which have a long timeout on purpose. */
-    if (!probe->scripted && (probe->request.kind != WORLD_EXEC || in_policy_file) &&
+     * So may command probes, which have a long timeout on purpose. */
+    if (!probe->scripted && probe->request.kind != WORLD_EXEC &&
         probe->timeout_ms >= probe->every_ms &&
         !time_units_look_like_ms("timeout", probe->timeout_ms)) {
         lint_warn(
@@ -44,15 +49,11 @@ static void check_probe(struct lint *lint, int i)
             "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",
             rules->name);
     }
-    /* Don't report an unused built-in probe in peer mode, where some (the uplink) go unread. */
-    if (!in_policy_file && lint->policy->site->self != NULL) {
-        return;
-    }
-    if (((lint->read | lint->bare) >> i & 1) == 0) {
+    if (((lint->read | lint->bare) >> i & 1) == 0 && lint_expects_read(lint->policy, i)) {
         lint_warn(
             lint, place,
             "probe %s: neither health nor a guard or remediation ever reads it; use it in one of "
-            "them, or remove it",
+            "them, or set warn_only = true",
             rules->name);
     }
 }
@@ -93,6 +94,31 @@ static void check_floating_ip(struct lint *lint)
     }
 }
 
+/* Warns if the policy gives up the promise that a healthy standby takes over a service that is
+ * down. */
+static void check_failover(struct lint *lint)
+{
+    const struct policy_table *table = &lint->policy->table;
+    struct host_location place = LINT_AT_TABLE;
+    const char *why = "the policy has no transition Standby → FailingOver, so";
+
+    for (int i = 0; i < table->rules.n_transitions; i++) {
+        if (table->rules.transition[i].from == FSM_STANDBY &&
+            table->rules.transition[i].on == FSM_PROMOTE) {
+            if (table->rules.transition[i].only_waits) {
+                return;
+            }
+            place = (struct host_location){table->transition[i].file, table->transition[i].line};
+            why = "this guard can forbid a failover. While it does,";
+        }
+    }
+    lint_warn(
+        lint, place,
+        "%s Baton only restarts a failed service in place, and raises an alarm; "
+        "`baton failover` moves it",
+        why);
+}
+
 void lint_check_table(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
@@ -105,6 +131,7 @@ void lint_check_table(struct lint *lint)
             "or more");
     }
     check_floating_ip(lint);
+    check_failover(lint);
     for (i = 0; i < rules->n_probes; i++) {
         check_probe(lint, i);
     }

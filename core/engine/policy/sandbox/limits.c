@@ -5,33 +5,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STEP_MAX  500 /* most instructions between two calls of the count hook */
-#define STEP_SLOW 20  /* instructions between two calls of the count hook in a slow Lua call */
+#define STEP_MAX         500 /* most instructions between two calls of the count hook */
+#define ANSWER_BYTE_COST 16  /* instructions that a task may spend on each byte of an answer */
+#define CHURN_MAX        ((size_t)128 << 20) /* bytes that one call may allocate beyond the memory cap */
 
-/* One instruction can scan a whole string, at up to 7 ns a byte (Lua compares zero bytes one at a
- * time). So the count hook runs more often while long strings are allocated. */
-#define LONG_TEXT  ((size_t)4 << 10)
-#define STEP_BYTES ((size_t)256 << 10) /* most string bytes scanned between two hook calls */
+/* When a leak has used up the policy's memory, each function may still hold this fraction of it. */
+#define RESERVE_DIVISOR 16
 
-/* Some instructions are slow, such as comparing two 1 MB strings, so CPU time is limited too if it
- * can be measured. Measuring begins after CPU_CHECK_AFTER_MS by the cheaper clock. One sample
- * counts for at most SAMPLE_MAX_NS, because more means that the machine stalled. A large allocation
- * triggers a check at once.
- *
- * Exceeding a limit blocks the group, so a slow or busy machine must not cause it. Modules need
- * milliseconds for some calls, such as quoting long scripts, and have a much higher limit than the
- * code in the policy's own file. */
-#define CPU_CHECK_AFTER_MS 10
-#define SAMPLE_MAX_NS      (8 * 1000000)
-#define CPU_MAX_OWN_NS     (10 * 1000000)
-#define CPU_MAX_NS         (200 * 1000000)
-#define CPU_MAX_LOADING_NS ((int64_t)1000 * 1000000)
-#define LOADING_CHECK_STEP 256 /* instructions between two time checks during loading */
-#define LARGE_BLOCK        ((size_t)64 << 10)
-
-/* A policy that exceeded a limit is paused for this multiple of the time that it used. */
-#define BACKOFF_FACTOR 20
-#define BACKOFF_MAX_MS 1000
+/* Lua counts the comparison of two strings of a megabyte as one instruction, so an endless loop of
+ * them would hold the daemon for minutes. A watchdog ends a call that needs this much CPU time for
+ * each instruction of its budget, which is a hundred times the usual. */
+#define WATCHDOG_NS       2000
+#define WATCHDOG_AFTER_MS 100 /* CPU time is measured only in calls that take longer */
 
 static bool grow_origins(struct policy *policy)
 {
@@ -104,87 +89,46 @@ static bool is_table_too_large(lua_State *running, size_t wanted)
            *ar.what != 'C';
 }
 
-static void update_longest_string(struct host_limits *limits)
+/* The runtime has a share as large as the policy's, so that no leak can keep it from working. */
+static bool has_room(const struct host_limits *limits, size_t old, size_t wanted)
 {
-    limits->longest = 0;
-    for (int i = 0; i < limits->n_texts; i++) {
-        if (limits->text[i].size > limits->longest) {
-            limits->longest = limits->text[i].size;
-        }
-    }
+    size_t reserve = limits->account == HOST_LOADING ? 0
+                     : limits->account < HOST_HEALTH ? limits->memory_max
+                                                     : limits->memory_max / RESERVE_DIVISOR;
+
+    return (limits->memory - old + wanted <= limits->memory_max ||
+            limits->held[limits->account] + wanted <= reserve) &&
+           limits->churn + (wanted - old) <= limits->memory_max + CHURN_MAX;
 }
 
-static void track_long_string(struct host_limits *limits, const void *block, size_t size)
-{
-    if (limits->n_texts == limits->size_texts) {
-        limits->size_texts = limits->size_texts == 0 ? 8 : 2 * limits->size_texts;
-        limits->text =
-            memory_resize(limits->text, (size_t)limits->size_texts * sizeof limits->text[0]);
-    }
-    limits->text[limits->n_texts++] = (struct host_text){block, size};
-    limits->longest = size > limits->longest ? size : limits->longest;
-}
-
-static void untrack_long_string(struct host_limits *limits, const void *block)
-{
-    int i;
-
-    for (i = 0; i < limits->n_texts && limits->text[i].block != block; i++) {
-    }
-    if (i < limits->n_texts) {
-        limits->text[i] = limits->text[--limits->n_texts];
-        update_longest_string(limits);
-    }
-}
-
-static bool is_allocation_allowed(
-    struct host_limits *limits, bool is_string, size_t old, size_t wanted)
-{
-    limits->too_many_keys = false;
-    return limits->memory - old + wanted <= limits->memory_max &&
-           limits->churn + (wanted - old) <= limits->churn_max &&
-           (!is_string || wanted <= HOST_STRING_MAX);
-}
-
-static void on_count_hook(lua_State *L, lua_Debug *ar);
-
+/* One byte behind each block names the account that has allocated it. */
 void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
 {
     struct policy *policy = arg;
     struct host_limits *limits = &policy->limits;
     size_t old = block != NULL ? old_size : 0;
-    bool is_text = block == NULL && old_size == LUA_TSTRING;
-    void *made;
+    uint8_t *made = block;
 
-    if (new_size == 0) {
-        if (old >= LONG_TEXT && limits->n_texts > 0) {
-            untrack_long_string(limits, block);
-        }
-        memory_free(block);
-        limits->memory -= old;
-        return NULL;
-    }
     if (new_size > old) {
-        if (!is_allocation_allowed(limits, is_text, old, new_size)) {
-            return NULL;
-        }
-        if (block == NULL && old_size == 0 && is_table_too_large(policy->running, new_size)) {
-            limits->too_many_keys = true;
+        limits->too_many_keys =
+            block == NULL && old_size == 0 && is_table_too_large(policy->running, new_size);
+        if (limits->too_many_keys || !has_room(limits, old, new_size) ||
+            (block == NULL && old_size == LUA_TSTRING && new_size > HOST_STRING_MAX)) {
             return NULL;
         }
         limits->churn += new_size - old;
     }
-    made = memory_resize(block, new_size);
-    if (is_text && new_size >= LONG_TEXT) {
-        track_long_string(limits, made, new_size);
+    if (block != NULL) {
+        limits->held[made[old]] -= old;
     }
     limits->memory = limits->memory - old + new_size;
-    if ((new_size >= LARGE_BLOCK || (is_text && new_size >= LONG_TEXT)) &&
-        policy->running != NULL && !policy->loading) {
-        lua_sethook(
-            policy->running, on_count_hook, LUA_MASKCOUNT,
-            1); /* lua_sethook is safe in the allocator: it is even async-signal-safe */
+    if (new_size == 0) {
+        memory_free(block);
+        return NULL;
     }
+    made = memory_resize(block, new_size + 1);
+    made[new_size] = (uint8_t)limits->account;
+    limits->held[limits->account] += new_size;
     if (block == NULL && old_size == LUA_TTABLE) {
         record_origin(policy, made);
     }
@@ -229,59 +173,22 @@ static int abort_script(lua_State *L)
     return abort_coroutine(L);
 }
 
-/* Returns true if the innermost Lua function outside the prelude belongs to a module. [-0, +0] */
-static bool is_module_running(lua_State *L)
-{
-    const struct policy *policy = host_get_policy(L);
-    lua_Debug ar;
-
-    for (int level = 0; lua_getstack(L, level, &ar) && lua_getinfo(L, "S", &ar); level++) {
-        if (ar.source[0] == '@' && strcmp(ar.source + 1, policy->file[0]) != 0) {
-            return strcmp(ar.source + 1, policy->file[1]) != 0;
-        }
-    }
-    return false;
-}
-
-/* Marks the current Lua call as over its limit if it has used too much CPU time. [-0, +0] */
-static void check_cpu_time(lua_State *L)
+static void check_watchdog(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct host_limits *limits = &policy->limits;
-    int64_t now_ms = world_now_ms(policy->world), now_ns, sample_ns;
+    int64_t used_ns;
 
-    if (now_ms - limits->began_ms < CPU_CHECK_AFTER_MS || now_ms == limits->seen_ms) {
+    if (world_now_ms(policy->world) - limits->began_ms < WATCHDOG_AFTER_MS) {
         return;
     }
-    limits->seen_ms = now_ms;
-    if (!limits->slow) {
-        limits->slow = true;
-        limits->seen_ns = world_cpu_time_ns(policy->world);
-        return;
+    if (limits->slow_ns == 0) {
+        limits->slow_ns = world_cpu_time_ns(policy->world);
     }
-    now_ns = world_cpu_time_ns(policy->world);
-    sample_ns = now_ns - limits->seen_ns < SAMPLE_MAX_NS ? now_ns - limits->seen_ns : SAMPLE_MAX_NS;
-    limits->seen_ns = now_ns;
-    limits->slow_ns += sample_ns;
-    limits->own_ns += policy->loading || is_module_running(L) ? 0 : sample_ns;
-    if (limits->own_ns > CPU_MAX_OWN_NS ||
-        limits->slow_ns > (policy->loading ? CPU_MAX_LOADING_NS : CPU_MAX_NS)) {
-        mark_exceeded(
-            L, "the policy used up its budget of CPU time with few but slow instructions");
-    }
-}
-
-void limits_adjust_hook(lua_State *L)
-{
-    const struct host_limits *limits = &host_get_policy(L)->limits;
-    int step = limits->slow && limits->step > STEP_SLOW ? STEP_SLOW : limits->step;
-    int long_step = limits->longest > 0 ? (int)(STEP_BYTES / limits->longest) : step;
-
-    step = long_step < step ? long_step : step;
-    step = step < 1 ? 1 : step;
-
-    if (lua_gethookcount(L) != step) {
-        lua_sethook(L, on_count_hook, LUA_MASKCOUNT, step);
+    used_ns = world_cpu_time_ns(policy->world) - limits->slow_ns;
+    if (used_ns / WATCHDOG_NS > limits->granted &&
+        used_ns / WATCHDOG_NS > POLICY_INSTRUCTIONS_DEFAULT) {
+        mark_exceeded(L, "the policy used up its budget with few but very slow instructions");
     }
 }
 
@@ -296,10 +203,9 @@ static void on_count_hook(lua_State *L, lua_Debug *ar)
     }
     limits->left -= step;
     limits->instructions += step;
-    if (!policy->loading || limits->left % LOADING_CHECK_STEP == 0) {
-        check_cpu_time(L);
+    if (!policy->loading || limits->instructions % STEP_MAX == 0) {
+        check_watchdog(L);
     }
-    limits_adjust_hook(L);
     if (limits->left < 0 || limits->broken) {
         abort_script(L);
     }
@@ -324,11 +230,10 @@ void limits_reset_budget(struct policy *policy)
 {
     struct host_limits *limits = &policy->limits;
 
-    limits->left = limits->instructions_max;
+    limits->left = limits->granted = limits->instructions_max;
     limits->churn = 0;
     limits->broken = false;
-    limits->slow = false;
-    limits->slow_ns = limits->own_ns = 0;
+    limits->slow_ns = 0;
     limits->began_ms = world_now_ms(policy->world);
     limits->entries++;
 }
@@ -337,7 +242,6 @@ void limits_charge(lua_State *L, lua_Integer n)
 {
     struct host_limits *limits = &host_get_policy(L)->limits;
 
-    check_cpu_time(L);
     if (n > limits->left || limits->broken) {
         abort_script(L);
     }
@@ -356,16 +260,15 @@ void limits_charge_strings(lua_State *L)
     limits_charge(L, (lua_Integer)(len / LIMITS_BYTES));
 }
 
-int64_t limits_backoff_until_ms(const struct policy *policy)
+void limits_allow_answer(struct policy *policy, size_t len)
 {
-    const struct host_limits *limits = &policy->limits;
-    int64_t now_ms = world_now_ms(policy->world), took_ms = now_ms - limits->began_ms;
+    struct host_limits *limits = &policy->limits;
+    int64_t more = limits->instructions_max + (int64_t)len * ANSWER_BYTE_COST - limits->granted;
 
-    if (!limits->broken) {
-        return now_ms;
+    if (more > 0) {
+        limits->granted += more;
+        limits->left += more;
     }
-    return now_ms +
-           (took_ms < BACKOFF_MAX_MS / BACKOFF_FACTOR ? took_ms * BACKOFF_FACTOR : BACKOFF_MAX_MS);
 }
 
 void limits_format_memory_error(const struct host_limits *limits, char *text, size_t size)

@@ -4,7 +4,8 @@
 #include <lauxlib.h>
 #include <string.h>
 
-#define CHARGE_STEPS 256 /* matching steps are charged to the budget in batches of this size */
+#define STEPS_PER_INSTRUCTION 8
+#define CHARGE_STEPS          256 /* matching steps are charged to the budget in batches of this size */
 
 struct run {
     lua_State *L;
@@ -16,7 +17,7 @@ struct run {
 
 static void charge_steps(struct run *run)
 {
-    limits_charge(run->L, (lua_Integer)run->steps);
+    limits_charge(run->L, (lua_Integer)(run->steps / STEPS_PER_INSTRUCTION) + 1);
     run->steps = 0;
 }
 

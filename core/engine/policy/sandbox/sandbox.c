@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SCAN_COST  16  /* instructions charged for beginning to iterate over a table */
 #define CATCH_COST 200 /* instructions charged for a caught error: Lua scans the whole stack */
 
 /* ---- Errors ------------------------------------------------------------------------ */
@@ -212,13 +213,6 @@ static int iterate_pairs(lua_State *L)
     }
 }
 
-/* Estimates the cost of scanning a table's empty slots, which remain after keys are removed. Lua
- * does not expose their number, so the estimate uses the policy's total memory. */
-static lua_Integer estimate_scan_cost(lua_State *L)
-{
-    return (lua_Integer)(host_get_policy(L)->limits.memory / 16384);
-}
-
 static int base_pairs(lua_State *L)
 {
     lua_Integer count = 0, i = 0;
@@ -233,7 +227,7 @@ static int base_pairs(lua_State *L)
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
         count++;
     }
-    limits_charge(L, count + estimate_scan_cost(L));
+    limits_charge(L, count + SCAN_COST);
     keys = lua_newuserdatauv(L, (size_t)(count + 1) * sizeof *keys, 0);
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
         keys[i++] = make_key(L, -2);
@@ -258,7 +252,7 @@ static int base_next(lua_State *L)
 
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    limits_charge(L, estimate_scan_cost(L));
+    limits_charge(L, SCAN_COST);
     first = lua_isnil(L, 2);
     memset(&last, 0, sizeof last);
     memset(&best, 0, sizeof best);
@@ -473,6 +467,12 @@ static int core_raise(lua_State *L)
     return lua_error(L);
 }
 
+/* Implements core.raise_here(text): the same, with the location of the calling script. */
+static int core_raise_here(lua_State *L)
+{
+    return host_raise_error(L, "%s", luaL_checkstring(L, 1));
+}
+
 static int finish_call(lua_State *L, int status, lua_KContext context)
 {
     (void)status;
@@ -504,4 +504,6 @@ void sandbox_register_functions(lua_State *L)
     lua_setfield(L, -2, "deliberate");
     lua_pushcfunction(L, core_raise);
     lua_setfield(L, -2, "raise");
+    lua_pushcfunction(L, core_raise_here);
+    lua_setfield(L, -2, "raise_here");
 }

@@ -33,9 +33,10 @@ static int find_literal(lua_State *L, size_t start)
     const char *subject = lua_tolstring(L, 1, &len), *wanted = lua_tolstring(L, 2, &wanted_len);
     const char *found;
 
-    /* Adversarial input slows memmem down to tens of nanoseconds for each byte. */
-    limits_charge(L, (lua_Integer)(len - start + wanted_len) / 4);
     found = memmem(subject + start, len - start, wanted, wanted_len);
+    limits_charge(
+        L, (lua_Integer)((found != NULL ? (size_t)(found - subject) : len) - start + wanted_len) /
+               LIMITS_BYTES);
     if (found == NULL) {
         luaL_pushfail(L);
         return 1;

@@ -306,8 +306,7 @@ static bool parse_peer_state(
     }
     member->blocked = parse_enum(format_block_reason, words->blocked);
     if (member->blocked < 0) {
-        snprintf(why, size, "\"%.32s\" is not a reason for blocking a group", words->blocked);
-        return false;
+        member->blocked = GROUP_BLOCKED_FROZEN; /* A peer of another version has other reasons. */
     }
     member->running = (enum group_answer)running;
     member->healthy = (enum group_answer)healthy;

@@ -199,7 +199,7 @@ static void apply_clock_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int place = model_resolve_host(sim, fault->place);
     int node = place < SIM_NODE ? GROUP_NOBODY : place - SIM_NODE;
-    int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
+    int64_t ahead_ms = model_wall_ms(sim, node) - sim->wall_ms - sim->now_ms;
     double ppm = node == GROUP_NOBODY ? sim->drift_ppm : sim->node[node].drift_ppm;
     struct sim_node before;
 

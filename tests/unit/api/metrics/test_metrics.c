@@ -116,11 +116,11 @@ static void set_up(void)
                        .rules = {.n_probes = 2, .probe = {{.name = "smtp"}, {.name = "web"}}}};
     for (i = 0; i < NODES; i++) {
         snprintf(mail.node[i].name, GROUP_NAME_MAX, "server0%d", i + 1);
-        mail.node[i].health = mail.health[i];
-        mail.node[i].resource = mail.resource[i];
+        mail.node[i].health.probe = mail.health[i];
+        mail.node[i].status.resource = mail.resource[i];
     }
-    mail.node[0].state = FSM_ACTIVE;
-    mail.node[1].state = FSM_STANDBY;
+    mail.node[0].fsm.state = FSM_ACTIVE;
+    mail.node[1].fsm.state = FSM_STANDBY;
     metrics = metrics_new(&world);
     metrics_add_group(metrics, &mail);
 }
@@ -159,7 +159,7 @@ static void format_metrics(void)
 
 static void record_observation(int node, int probe, enum group_outcome outcome, int64_t latency_us)
 {
-    struct group_health *health = &mail.node[node].health[probe];
+    struct group_health *health = &mail.node[node].health.probe[probe];
 
     health->last = outcome;
     health->latency_us = latency_us;
@@ -225,21 +225,21 @@ TEST(reload_keeps_counters_of_probes_with_unchanged_names)
 TEST(the_outage_is_the_time_without_an_active_node)
 {
     mail.group.phase = GROUP_SETTLING; /* the service may be up during this phase */
-    mail.node[0].state = FSM_UNKNOWN;
+    mail.node[0].fsm.state = FSM_UNKNOWN;
     record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 5000;
     mail.group.phase = GROUP_RUNNING;
-    mail.node[0].state = FSM_ACTIVE;
+    mail.node[0].fsm.state = FSM_ACTIVE;
     record_notice(GROUP_NOTICE_ADOPTED);
     now_ms += 60000;
-    mail.node[0].state = FSM_DEGRADED;
+    mail.node[0].fsm.state = FSM_DEGRADED;
     record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 1250;
     format_metrics();
     ck_line("baton_outage_seconds_total{group=\"mail\"} 1.25");
     ck_line("baton_group_active{group=\"mail\"} 0");
     now_ms += 750;
-    mail.node[1].state = FSM_ACTIVE;
+    mail.node[1].fsm.state = FSM_ACTIVE;
     record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 9000;
     format_metrics();
@@ -281,7 +281,7 @@ TEST(gauges_show_current_states_and_block_reasons)
     ck_line("baton_controller_lease 0");
     ck_line("baton_group_epoch{group=\"mail\"} 8");
     ck_line("baton_group_blocked{group=\"mail\",reason=\"journal\"} 1");
-    ck_line("baton_group_blocked{group=\"mail\",reason=\"policy\"} 0");
+    ck_line("baton_group_blocked{group=\"mail\",reason=\"frozen\"} 0");
     ck_line("baton_node_state{group=\"mail\",node=\"server02\",state=\"Standby\"} 1");
     ck_line("baton_node_state{group=\"mail\",node=\"server02\",state=\"Active\"} 0");
     ck_line("baton_lua_seconds_total{group=\"mail\"} 0.0015");
@@ -307,8 +307,8 @@ TEST(stale_peer_state_is_not_shown_as_current)
     struct group_peers peers = {.self = 1};
 
     mail.group.peers = &peers;
-    mail.node[0].alive = true;
-    mail.node[0].state = FSM_ACTIVE;
+    mail.node[0].member.alive = true;
+    mail.node[0].fsm.state = FSM_ACTIVE;
     visibility = (struct controller_peer_visibility){.stale_ms = 30000, .service_unknown = true};
     format_metrics();
     ck_line("baton_peers_stale_seconds{group=\"mail\"} 30");
@@ -342,8 +342,8 @@ static void add_group(struct controller *to, const char *name)
     *to = mail;
     snprintf(to->group.name, sizeof to->group.name, "%s", name);
     to->group.node = to->node;
-    to->node[0].health = to->health[0];
-    to->node[1].health = to->health[1];
+    to->node[0].health.probe = to->health[0];
+    to->node[1].health.probe = to->health[1];
     metrics_add_group(metrics, to);
 }
 
@@ -394,7 +394,7 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.resource[0][0] = (struct group_resource){.status.state = GROUP_RESOURCE_STARTING,
                                                   .shown = GROUP_RESOURCE_STARTING,
                                                   .since_ms = now_ms - 45000};
-    mail.node[0].running = GROUP_YES;
+    mail.node[0].status.running = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;
     visibility.failsafe_owner = GROUP_NOBODY;

@@ -27,11 +27,12 @@ static const char mail_lua[] =
     "    ssh  = probe.tcp { port = 22, every = 1, timeout = 0.5, fall = 3, rise = 2 },\n"
     "    monitoring = param.alerts == 'observe' and probe.alert { expires = 60 } or nil,\n"
     "  },\n"
-    "  defaults = false, resources = { service, address }, status_deadline = 2,\n"
+    "  extends = false, resources = { service, address }, status_deadline = 2,\n"
     "  health = function(node)\n"
     "    while param.loops and node.smtp.failed do end\n"
-    "    if param.grows and node.smtp.failed then local t = {} while true do t[#t + 1] = "
-    "('x'):rep(1000) "
+    "    if param.grows and node.smtp.failed then local t, big = {}, ('x'):rep(99999) while true "
+    "do t[#t + 1] = "
+    "big "
     ".. #t end end\n"
     "    if param.alerts == 'observe' and node.monitoring.failed then\n"
     "      return false, node.monitoring.detail end\n"
@@ -142,7 +143,8 @@ static void on_record(void *arg, const struct controller *from, const struct gro
     (void)arg;
     if (record->kind == GROUP_REC_OBSERVED) {
         captured.observations++;
-        captured.stale += group->node[record->node].health[record->probe].seen_ms != sim->now_ms;
+        captured.stale +=
+            group->node[record->node].health.probe[record->probe].seen_ms != sim->now_ms;
     }
 }
 
@@ -205,8 +207,8 @@ static void start_with_server01_active(void)
     set_serving_at_start(0);
     start_controller();
     sim_run_until(sim, 10000);
-    ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
-    ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_STANDBY);
+    ck_assert_msg(controller_group(controller)->node[0].fsm.state == FSM_ACTIVE, "%s", sim->trace);
+    ck_assert_int_eq(controller_group(controller)->node[1].fsm.state, FSM_STANDBY);
     sim->trace_len = 0;
     sim->trace[0] = '\0';
 }
@@ -234,9 +236,9 @@ TEST(the_service_dies_and_the_standby_takes_over)
         "  13.01 probe: smtp ok → fail: connection refused\n"
         "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n"
         "  15.01 transition: server02 Standby → FailingOver: server01 unhealthy for 2 s: smtp "
-        "failed 3/3: connection refused\n"
+        "failed 3/3: connection refused (Standby → FailingOver, mail.lua:28)\n"
         "  15.01 failover: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
-        "failed 3/3: connection refused\n"
+        "failed 3/3: connection refused (Standby → FailingOver, mail.lua:28)\n"
         "  15.01 step: stop address on server01\n"
         "  15.11 step: stop address on server01: ok: address is stopped\n"
         "  15.11 step: stop service on server01\n"
@@ -378,7 +380,7 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     sim_run_until(sim, 180000);
     ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_NONE);
     ck_assert_str_eq(captured.blocked, "");
-    ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(controller_group(controller)->node[0].fsm.state, FSM_ACTIVE);
     tear_down();
 }
 
@@ -394,7 +396,7 @@ TEST(a_remediation_is_tried_before_the_owner_is_given_up)
     sim_run_until(sim, 20000);
     assert_traced("service on server01 begins: smtp failed, ssh works");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
-    ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(controller_group(controller)->node[0].fsm.state, FSM_ACTIVE);
     ck_assert(sim_node_ensure_resource(&sim->node[0], "service")->up);
     tear_down();
 }
@@ -447,13 +449,9 @@ TEST(only_a_start_waits_for_the_disk)
     tear_down();
 }
 
-/* Makes the policy exceed a limit just when a failover is needed. Asserts that the group is blocked
- * until a reload. */
+/* Makes the policy exceed a limit just when a failover is needed. The standby takes over anyway. */
 static void check_runaway_policy(const char *how, const char *what)
 {
-    struct baton_error error;
-    struct policy *good;
-
     set_up();
     params[0] = (struct world_pair){how, "true"};
     site.n_params = 1;
@@ -462,31 +460,19 @@ static void check_runaway_policy(const char *how, const char *what)
     sim_run_until(sim, 10000);
     kill_service(0);
     sim_run_until(sim, 30000);
-    assert_traced("blocked: ");
     assert_traced("mail.lua:");
     assert_traced(what);
-    ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_POLICY);
-    ck_assert_int_eq(controller_group(controller)->owner, 0);
-    ck_assert_msg(
-        sim_node_ensure_resource(&sim->node[0], "address")->up, "the node was touched\n%s",
-        sim->trace);
-    site.n_params = 0;
-    good = load_policy(mail_lua, &error);
-    ck_assert_msg(good != NULL, "%s", error.text);
-    ck_assert_int_eq(controller_reload_policy(controller, good, &error), BATON_OK);
-    assert_traced("restore done"); /* A broken policy does not leave the service down. */
-    kill_service(0);
-    sim_run_until(sim, 60000);
+    ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_NONE);
     ck_assert_msg(controller_group(controller)->owner == 1, "%s", sim->trace);
     tear_down();
 }
 
-TEST(endless_policy_blocks_its_group_until_a_reload)
+TEST(endless_policy_still_fails_over)
 {
     check_runaway_policy("loops", "instructions");
 }
 
-TEST(policy_that_exhausts_memory_blocks_its_group_until_a_reload)
+TEST(policy_that_exhausts_memory_still_fails_over)
 {
     check_runaway_policy("grows", "memory");
 }
@@ -515,15 +501,15 @@ TEST(resource_that_is_unknown_or_starting_puts_the_service_in_doubt)
     start_with_server01_active();
     node = &controller->group->node[0];
     controller->group->rules.probe[0].own = true;
-    node->resource[0].shown = GROUP_RESOURCE_UNKNOWN;
+    node->status.resource[0].shown = GROUP_RESOURCE_UNKNOWN;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
     ck_assert_ptr_nonnull(strstr(service.why, "On server01, the state of service is unknown"));
-    node->running = GROUP_UNSURE;
-    node->resource[0].shown = GROUP_RESOURCE_STARTING;
+    node->status.running = GROUP_UNSURE;
+    node->status.resource[0].shown = GROUP_RESOURCE_STARTING;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
-    node->resource[0].shown = GROUP_RESOURCE_RUNNING;
+    node->status.resource[0].shown = GROUP_RESOURCE_RUNNING;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_UP);
     tear_down();
@@ -606,10 +592,10 @@ TEST(a_policy_is_reloaded_without_losing_state)
     policy = load_policy(mail_lua, &error);
     ck_assert(policy != NULL);
     ck_assert_int_eq(controller_reload_policy(controller, policy, &error), BATON_OK);
-    ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(controller_group(controller)->node[0].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(controller_group(controller)->epoch, 1);
     sim_run_until(sim, 20000);
-    ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(controller_group(controller)->node[0].fsm.state, FSM_ACTIVE);
     ck_assert_msg(sim->trace_len == 0, "%s", sim->trace);
     tear_down();
 }
@@ -641,7 +627,7 @@ static enum group_outcome get_alert_probe_status(int node)
 
     for (i = 0; i < group->rules.n_probes; i++) {
         if (strcmp(group->rules.probe[i].name, "monitoring") == 0) {
-            return group->node[node].health[i].status;
+            return group->node[node].health.probe[i].status;
         }
     }
     ck_abort_msg("the policy has no probe \"monitoring\"");
@@ -674,7 +660,7 @@ TEST(alarm_acts_as_a_probe_result_until_it_expires)
     ck_assert_int_eq(get_alert_probe_status(1), GROUP_FAIL);
     ck_assert_int_eq(get_alert_probe_status(0), GROUP_UNKNOWN);
     ck_assert_str_eq(
-        controller_group(controller)->node[1].health_why,
+        controller_group(controller)->node[1].health.why,
         "down, says prometheus: MailDown: silent");
     policy = load_policy(mail_lua, &error);
     ck_assert_int_eq(controller_reload_policy(controller, policy, &error), BATON_OK);
@@ -768,7 +754,7 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
     set_serving_at_start(0);
     start_controller();
     sim_run_until(sim, 10000);
-    ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_STANDBY);
+    ck_assert_int_eq(controller_group(controller)->node[1].fsm.state, FSM_STANDBY);
     kill_service(0);
     sim_run_until(sim, 60000);
     assert_traced(
@@ -784,7 +770,7 @@ TEST(shadow_mode_reports_everything_and_changes_nothing)
     sim_refresh_availability(sim);
     sim_run_until(sim, 70000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
-    ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(controller_group(controller)->node[1].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(captured.acting, 0);
     tear_down();
 }

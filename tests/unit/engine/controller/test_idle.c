@@ -120,7 +120,7 @@ TEST_EACH(idle_group_writes_nothing, N_CONFIGS *N_STATES)
     "    n = n + 1\n"                                                                              \
     "    return node.name == 'server01', " reason "\n"                                             \
     "  end } },\n"                                                                                 \
-    "  defaults = false, resources = require('address').floating(),\n"                             \
+    "  extends = false, resources = require('address').floating(),\n"                              \
     "}\n"
 
 TEST(a_new_reason_is_published_and_a_new_number_is_not)
@@ -130,7 +130,7 @@ TEST(a_new_reason_is_published_and_a_new_number_is_not)
         "");
     assert_idle_from(110000);
     ck_assert_ptr_nonnull(
-        strstr(controller_group(run_get_controller(run, 0))->node[1].health_why, "timed out"));
+        strstr(controller_group(run_get_controller(run, 0))->node[1].health.why, "timed out"));
 }
 
 TEST(a_reason_that_never_stops_changing_is_published_a_few_times)

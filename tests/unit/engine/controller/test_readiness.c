@@ -150,10 +150,10 @@ TEST(facts_come_from_the_callback)
     fact_outcome = GROUP_FAIL;
     readiness_run_all(readiness, 1);
     fake_run_until_idle();
-    ck_assert_str_eq(results, "fence@0 fail, explored@0 fail, drill@0 fail");
+    ck_assert_str_eq(results, "fence@0 fail, drill@0 fail");
     ck_assert_str_eq(find_item("drill", GROUP_NOBODY)->advice, "do it");
     fact_outcome = GROUP_OK;
-    readiness_run_check(readiness, 2);
+    readiness_run_check(readiness, 1);
     fake_run_until_idle();
     ck_assert_str_eq(find_item("drill", GROUP_NOBODY)->advice, "");
 }

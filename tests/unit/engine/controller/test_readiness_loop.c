@@ -18,7 +18,7 @@ static const char *policy_lua =
     "    before_stop = function() sleep(30) end }\n"
     "local function asks(thing) return function(node)\n"
     "  return node:exec { command = { 'ask', thing }, query = thing .. '.up' } end end\n"
-    "return policy { defaults = false, resources = { service }, settle = 1,\n"
+    "return policy { extends = false, resources = { service }, settle = 1,\n"
     "  checks = { check { name = 'disk', title = 'the disk is there', run = asks 'disk', advice = "
     "'plug it in' },\n"
     "    check { name = 'fan', title = 'the fan turns', run = asks 'fan' } } }\n";
@@ -28,7 +28,7 @@ static struct controller *controller;
 static struct site site;
 static char notices[8192];
 static int facts; /* number of calls of on_fact */
-static bool unexplored;
+static bool unfenced;
 
 static struct policy *load_policy(void)
 {
@@ -66,7 +66,7 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_fact_r
 {
     (void)arg;
     facts++;
-    result->outcome = fact == READINESS_EXPLORED && unexplored ? GROUP_FAIL : GROUP_OK;
+    result->outcome = fact == READINESS_FENCE && unfenced ? GROUP_FAIL : GROUP_OK;
     snprintf(result->detail, sizeof result->detail, "fine");
 }
 
@@ -89,7 +89,7 @@ static void set_up(void)
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
     notices[0] = '\0';
     facts = 0;
-    unexplored = false;
+    unfenced = false;
 }
 
 static void start_controller(int64_t every_ms)
@@ -150,8 +150,8 @@ TEST(each_check_runs_soon_after_the_start)
     advance_time(4900);
     ck_assert_int_eq(get_summary().asked, 0);
     advance_time(10000);
-    ck_assert_int_eq(get_summary().count, 7);
-    ck_assert_int_eq(get_summary().ok, 7);
+    ck_assert_int_eq(get_summary().count, 6);
+    ck_assert_int_eq(get_summary().ok, 6);
     assert_notices(""); /* readiness at start-up causes no notice */
 }
 
@@ -165,7 +165,7 @@ TEST(each_check_repeats_within_the_period)
     facts = 0;
     advance_time(EVERY_MS);
     ck_assert_int_gt(readiness_get_item(controller_readiness(controller), 3)->at_ms, first_ms);
-    ck_assert_int_eq(facts, 2); /* one call per fact; the controller itself checks the drill */
+    ck_assert_int_eq(facts, 1); /* one call per fact; the controller itself checks the drill */
 }
 
 TEST(failure_at_the_start_is_reported_once)
@@ -175,7 +175,7 @@ TEST(failure_at_the_start_is_reported_once)
     start_controller(EVERY_MS);
     advance_time(15000);
     assert_notices(
-        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 5 of 7 passed\n");
+        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 4 of 6 passed\n");
     advance_time(EVERY_MS * 3);
     assert_notices("");
 }
@@ -187,17 +187,17 @@ TEST(change_is_reported_after_it_was_seen_twice)
     get_sim_resource(1, "disk")->up = false;
     advance_time(EVERY_MS + 20000);
     assert_notices(
-        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 6 of 7 passed\n");
+        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 5 of 6 passed\n");
     get_sim_resource(0, "fan")->up = false;
     advance_time(EVERY_MS + 20000);
     assert_notices(
-        "[unready] server01: check \"the fan turns\" failed: fan.up: no; 5 of 7 passed\n");
+        "[unready] server01: check \"the fan turns\" failed: fan.up: no; 4 of 6 passed\n");
     get_sim_resource(1, "disk")->up = true;
     advance_time(EVERY_MS + 20000);
     assert_notices(""); /* one check still fails */
     get_sim_resource(0, "fan")->up = true;
     advance_time(EVERY_MS + 20000);
-    assert_notices("[ready] server01: ready: all 7 checks passed\n");
+    assert_notices("[ready] server01: ready: all 6 checks passed\n");
 }
 
 static void inject_fault(enum sim_fault_kind kind)
@@ -213,20 +213,20 @@ TEST(failed_checks_are_repeated_when_the_server_is_back)
     start_controller(EVERY_MS * 10);
     advance_time(15000);
     inject_fault(SIM_CRASH);
-    for (int i = 0; i < 1000 && get_summary().ok > 5; i++) {
+    for (int i = 0; i < 1000 && get_summary().ok > 4; i++) {
         advance_time(1000);
     }
     advance_time(30000);
-    ck_assert_int_eq(get_summary().ok, 5);
+    ck_assert_int_eq(get_summary().ok, 4);
     inject_fault(SIM_RECOVER);
     advance_time(40000);
-    ck_assert_int_eq(get_summary().ok, 7);
+    ck_assert_int_eq(get_summary().ok, 6);
 }
 
 TEST(a_failed_check_of_the_group_is_repeated_when_a_server_is_back)
 {
     policy_lua =
-        "return policy { defaults = false, settle = 1, resources = { require('resource').new {\n"
+        "return policy { extends = false, settle = 1, resources = { require('resource').new {\n"
         "    kind = 'test', name = 'service', sim_name = 'service',\n"
         "    start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
         "  checks = { check { name = 'both', title = 'the standby answers', on = 'group',\n"
@@ -262,17 +262,17 @@ TEST(transient_failure_is_not_reported)
     assert_notices("");
 }
 
-TEST(new_explore_result_is_noticed_before_the_period_ends)
+TEST(new_fence_hook_is_noticed_before_the_period_ends)
 {
-    unexplored = true;
+    unfenced = true;
     start_controller(EVERY_MS * 10);
     advance_time(15000);
-    assert_notices("[unready] -: check \"the current policy was tested with baton explore\" "
-                   "failed: fine; 6 of 7 "
+    assert_notices("[unready] -: check \"the handling of an unreachable server is configured\" "
+                   "failed: fine; 5 of 6 "
                    "passed\n");
-    unexplored = false;
+    unfenced = false;
     advance_time(16000);
-    assert_notices("[ready] -: ready: all 7 checks passed\n");
+    assert_notices("[ready] -: ready: all 6 checks passed\n");
 }
 
 TEST(move_suspends_the_checks_and_counts_as_a_drill)
@@ -290,14 +290,14 @@ TEST(move_suspends_the_checks_and_counts_as_a_drill)
     at_ms = sim->now_ms;
     advance_time(25000);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
-    for (i = 0; i < 7; i++) {
+    for (i = 0; i < 6; i++) {
         ck_assert_int_le(readiness_get_item(controller_readiness(controller), i)->at_ms, at_ms);
     }
     advance_time(20000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
-    ck_assert_int_ge(readiness_get_item(controller_readiness(controller), 6)->at_ms, at_ms);
-    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 6)->name, "drill");
-    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 6)->detail, "0 h ago");
+    ck_assert_int_ge(readiness_get_item(controller_readiness(controller), 5)->at_ms, at_ms);
+    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 5)->name, "drill");
+    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 5)->detail, "0 h ago");
 }
 
 TEST(reload_restarts_the_checks)
@@ -310,12 +310,12 @@ TEST(reload_restarts_the_checks)
         controller_reload_policy(controller, load_policy(), &error) == BATON_OK, "%s", error.text);
     ck_assert_int_eq(get_summary().asked, 0);
     advance_time(15000);
-    ck_assert_int_eq(get_summary().ok, 7);
+    ck_assert_int_eq(get_summary().ok, 6);
     controller_set_readiness_period(controller, 0);
     ck_assert_ptr_null(controller_readiness(controller));
     controller_set_readiness_period(controller, EVERY_MS);
     advance_time(15000);
-    ck_assert_int_eq(get_summary().ok, 7);
+    ck_assert_int_eq(get_summary().ok, 6);
 }
 
 TEST(controller_can_be_freed_in_the_middle_of_a_round)
@@ -323,5 +323,5 @@ TEST(controller_can_be_freed_in_the_middle_of_a_round)
     start_controller(EVERY_MS);
     advance_time(6100);
     ck_assert_int_gt(get_summary().asked, 0);
-    ck_assert_int_lt(get_summary().asked, 7);
+    ck_assert_int_lt(get_summary().asked, 6);
 }

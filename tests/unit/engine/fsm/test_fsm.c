@@ -81,9 +81,9 @@ TEST(node_is_never_active_without_ownership)
 }
 
 /* Short names of the facts, in bit order. */
-static const char *const facts_short[FSM_FACTS] = {"owns-group", "idle",      "owner-gone",
-                                                   "preferred",  "reachable", "out",
-                                                   "verified",   "forced",    "back"};
+static const char *const facts_short[FSM_FACTS] = {
+    "owns-group", "idle",     "owner-gone", "preferred", "reachable",
+    "out",        "verified", "forced",     "back",      "planned"};
 
 static size_t add_facts(char *text, size_t size, size_t used, char sign, unsigned facts)
 {
@@ -99,35 +99,41 @@ static size_t add_facts(char *text, size_t size, size_t used, char sign, unsigne
 
 /* The expected transitions, with their required (+) and barring (-) facts. A change to the table
  * must be repeated here deliberately. */
-static const char golden[] = "10 Unknown healthy Standby -owns-group\n"
-                             "12 Unknown unhealthy Degraded -owns-group\n"
-                             "14 Unknown adopted Active +owns-group +verified\n"
-                             "16 Unknown adopted Degraded +owns-group -verified\n"
-                             "18 Unknown resumed FailingOver +owns-group -back\n"
-                             "20 Unknown resumed FailingBack +owns-group +back\n"
-                             "22 Unknown promote FailingOver +idle +owner-gone +forced\n"
-                             "30 Standby unhealthy Degraded\n"
-                             "32 Standby promote FailingOver +idle +owner-gone\n"
-                             "34 Standby reclaim FailingBack +idle +preferred +reachable\n"
-                             "40 Active unhealthy Degraded +owns-group\n"
-                             "42 Active released Standby +out -owns-group\n"
-                             "44 Active lost Degraded -owns-group\n"
-                             "50 Degraded healthy Standby -owns-group\n"
-                             "52 Degraded recovered Active +owns-group +verified\n"
-                             "54 Degraded released Degraded +out -owns-group\n"
-                             "56 Degraded lost Degraded -owns-group\n"
-                             "58 Degraded promote FailingOver +idle +owner-gone +forced\n"
-                             "60 FailingOver completed Active +owns-group +verified\n"
-                             "60 FailingBack completed Active +owns-group +verified\n"
-                             "62 FailingOver cancelled Standby -owns-group\n"
-                             "62 FailingBack cancelled Standby -owns-group\n"
-                             "66 FailingOver failed Degraded +owns-group\n"
-                             "66 FailingBack failed Degraded +owns-group\n"
-                             "68 FailingOver lost Degraded -owns-group\n"
-                             "68 FailingBack lost Degraded -owns-group\n"
-                             "70 Standby forgotten Unknown +idle\n"
-                             "70 Active forgotten Unknown +idle\n"
-                             "70 Degraded forgotten Unknown +idle\n";
+static const char golden[] =
+    "10 Unknown healthy Standby -owns-group\n"
+    "12 Unknown unhealthy Degraded -owns-group\n"
+    "14 Unknown adopted Active +owns-group +verified\n"
+    "16 Unknown adopted Degraded +owns-group -verified\n"
+    "18 Unknown resumed FailingOver +owns-group -back\n"
+    "20 Unknown resumed FailingBack +owns-group +back\n"
+    "22 Unknown promote FailingOver +idle +forced\n"
+    "30 Standby unhealthy Degraded\n"
+    "32 Standby promote FailingOver +idle +owner-gone -planned\n"
+    "33 Standby promote FailingOver +idle +planned\n"
+    "34 Standby reclaim FailingBack +idle +preferred +reachable -owns-group\n"
+    "36 Standby reclaim FailingBack +owns-group +idle\n"
+    "36 Degraded reclaim FailingBack +owns-group +idle\n"
+    "40 Active unhealthy Degraded +owns-group\n"
+    "42 Active released Standby +out -owns-group\n"
+    "44 Active lost Degraded -owns-group\n"
+    "50 Degraded healthy Standby -owns-group\n"
+    "52 Degraded recovered Active +owns-group +verified\n"
+    "54 Degraded released Degraded +out -owns-group\n"
+    "56 Degraded lost Degraded -owns-group\n"
+    "58 Degraded promote FailingOver +idle +forced\n"
+    "59 Unknown promote FailingOver +idle +owner-gone -forced\n"
+    "59 Degraded promote FailingOver +idle +owner-gone -forced\n"
+    "60 FailingOver completed Active +owns-group +verified\n"
+    "60 FailingBack completed Active +owns-group +verified\n"
+    "62 FailingOver cancelled Standby -owns-group\n"
+    "62 FailingBack cancelled Standby -owns-group\n"
+    "66 FailingOver failed Degraded +owns-group\n"
+    "66 FailingBack failed Degraded +owns-group\n"
+    "68 FailingOver lost Degraded -owns-group\n"
+    "68 FailingBack lost Degraded -owns-group\n"
+    "70 Standby forgotten Unknown +idle\n"
+    "70 Active forgotten Unknown +idle\n"
+    "70 Degraded forgotten Unknown +idle\n";
 
 TEST(table_matches_the_golden_list)
 {
@@ -203,7 +209,7 @@ TEST(a_refusal_names_states_and_what_is_missing)
     ck_assert_str_eq(error.text, "state Standby has no transition for the event \"completed\"");
 }
 
-TEST(policy_may_request_only_two_transitions)
+TEST(policy_may_request_only_three_transitions)
 {
     enum fsm_event event;
     struct baton_error error;
@@ -212,7 +218,9 @@ TEST(policy_may_request_only_two_transitions)
     for (from = 0; from < FSM_STATES; from++) {
         for (to = 0; to < FSM_STATES; to++) {
             enum baton_err err = fsm_find_event(from, to, &event, &error);
-            int allowed = from == FSM_STANDBY && (to == FSM_FAILING_OVER || to == FSM_FAILING_BACK);
+            int allowed =
+                (from == FSM_STANDBY && (to == FSM_FAILING_OVER || to == FSM_FAILING_BACK)) ||
+                (from == FSM_DEGRADED && to == FSM_FAILING_OVER);
 
             ck_assert_int_eq(err, allowed ? BATON_OK : BATON_REFUSED);
         }
@@ -221,7 +229,7 @@ TEST(policy_may_request_only_two_transitions)
     ck_assert_str_eq(
         error.text,
         "Active → FailingBack is not a transition of the state machine; a policy can ask for "
-        "Standby → FailingOver and Standby → FailingBack");
+        "Standby → FailingOver, Degraded → FailingOver and Standby → FailingBack");
 }
 
 TEST(state_names_round_trip)

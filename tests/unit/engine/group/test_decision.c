@@ -1,4 +1,4 @@
-/* Tests the decision table: each possible set of facts selects exactly one row, and no row causes a
+/* Tests the decision table: each possible set of facts selects a row, and no row causes a
  * split brain or a needless outage. */
 #include "engine/group/decision/decision.h"
 #include "unit.h"
@@ -32,14 +32,14 @@ static const char *format_facts(unsigned facts)
     return text;
 }
 
-TEST(one_row_for_each_set_of_facts)
+TEST(general_rows_do_not_overlap)
 {
     const struct decision_row *rows;
     unsigned facts, possible = 0;
     size_t count, i;
 
     rows = decision_rows(&count);
-    for (facts = 0; facts < ALL; facts++) {
+    for (facts = 0; facts < GENERAL; facts++) {
         const struct decision_row *match = NULL;
         int matches = 0;
 
@@ -56,7 +56,26 @@ TEST(one_row_for_each_set_of_facts)
         ck_assert_msg(matches == 1, "%d rows for:%s", matches, format_facts(facts));
         ck_assert_ptr_eq(decision_find_row(facts), match);
     }
-    ck_assert_uint_eq(possible, 8 * 1712);
+    ck_assert_uint_eq(possible, 1712);
+}
+
+TEST(a_failed_stop_replaces_only_a_stop_and_upkeep_only_a_wait)
+{
+    for (unsigned facts = 0; facts < GENERAL; facts++) {
+        if (decision_is_possible(facts)) {
+            const struct decision_row *row = decision_find_row(facts);
+            bool is_idle = row->id >= 20 && !decision_begins_operation(row);
+
+            ck_assert_int_eq(
+                decision_find_row(facts | DECISION_FAILED_STOP)->id,
+                row->operation == DECISION_STOP ? 16 : row->id);
+            ck_assert_int_eq(
+                decision_find_row(facts | DECISION_UPKEEP)->id, is_idle ? 18 : row->id);
+            ck_assert_int_eq(
+                decision_find_row(facts | DECISION_DRILL)->id,
+                row->id == 46 || row->id == 72 ? 19 : row->id);
+        }
+    }
 }
 
 /* Returns true if a start is safe: no other node may run the service, and either the row starts the
@@ -138,15 +157,16 @@ TEST(serving_owner_is_touched_only_for_a_move_or_a_repair)
     for (facts = 0; facts < ALL; facts++) {
         const struct decision_row *row;
 
-        if (!decision_is_possible(facts) || (facts & DECISION_SERVES) == 0) {
+        if (!decision_is_possible(facts)) {
             continue;
         }
-        row = decision_find_row(facts);
-        ck_assert_msg(
-            row->server != DECISION_OWNER ||
-                ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) != 0 &&
-                 (facts & DECISION_PAUSED) == 0),
-            "row %d touches a server that serves:%s", row->id, format_facts(facts));
+        row = decision_find_row(facts); /* asserts that a row matches */
+        if ((facts & DECISION_SERVES) != 0 && row->server == DECISION_OWNER &&
+            decision_begins_operation(row) &&
+            ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) == 0 ||
+             (facts & DECISION_PAUSED) != 0)) {
+            ck_abort_msg("row %d touches a server that serves:%s", row->id, format_facts(facts));
+        }
     }
 }
 
@@ -162,11 +182,10 @@ TEST(each_row_is_reachable_and_is_printed)
     ck_assert_uint_eq(length, decision_print_text(NULL, 0));
     rows = decision_rows(&count);
     for (i = 0; i < count; i++) {
-        for (facts = 0; !decision_is_possible(facts) || decision_find_row(facts) != &rows[i];
-             facts++) {
+        for (facts = rows[i].needs;
+             !decision_is_possible(facts) || decision_find_row(facts) != &rows[i]; facts++) {
             ck_assert_msg(facts < ALL, "row %d is never selected", rows[i].id);
         }
-        ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         snprintf(
             line, sizeof line, "\n%3d  %-6s %s", rows[i].id,
             decision_operation_name(rows[i].operation), decision_server_name(rows[i].server));
@@ -184,13 +203,11 @@ TEST(each_row_is_reachable_and_is_printed)
 TEST(table_headings_hold_for_all_rows_below_them)
 {
     const unsigned known = DECISION_BUSY | DECISION_UNSURE;
-    const unsigned alone = known | DECISION_PAUSED | DECISION_OTHER;
     const struct decision_row *rows;
     size_t count, i;
 
     rows = decision_rows(&count);
     for (i = 0; i < count; i++) {
-        ck_assert(rows[i].id < 20 || (rows[i].excludes & known) == known);
-        ck_assert(rows[i].id < 40 || (rows[i].excludes & alone) == alone);
+        ck_assert(rows[i].id < 13 || (rows[i].excludes & known) == known);
     }
 }

@@ -28,7 +28,7 @@ static void require_share_only_on(int node)
 
     s.group->rules.probe[0].needed = true;
     for (i = 0; i < s.group->n_nodes; i++) {
-        s.group->node[i].health[0].status = i == node ? GROUP_OK : GROUP_FAIL;
+        s.group->node[i].health.probe[0].status = i == node ? GROUP_OK : GROUP_FAIL;
     }
 }
 
@@ -99,8 +99,8 @@ TEST(next_node_starts_if_the_preferred_node_is_unhealthy)
     fixture_boot(&s);
     fixture_advance(&s, 12000);
     ck_assert_int_eq(s.group->owner, 1);
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
-    ck_assert_int_eq(s.group->node[0].state, FSM_DEGRADED);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_DEGRADED);
     ck_traced("server01 Unknown → Degraded: smtp failed 3/3");
     fixture_end(&s);
 }
@@ -172,8 +172,8 @@ TEST(status_response_from_before_a_suspend_is_discarded)
     start_during_suspend(1);
     fixture_advance(&s, 50);
     ck_assert(!s.check[1].busy || s.check[1].began_ms == s.now_ms); /* the response has arrived */
-    ck_assert_int_eq(s.group->node[1].running, GROUP_UNSURE);
-    ck_assert_str_eq(s.group->node[1].status_why, "the response to the status check came too late");
+    ck_assert_int_eq(s.group->node[1].status.running, GROUP_UNSURE);
+    ck_assert_str_eq(s.group->node[1].status.why, "the response to the status check came too late");
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
     fixture_end(&s);
@@ -193,7 +193,7 @@ TEST(split_brain_is_resolved_in_favour_of_the_recorded_owner)
               "recorded owner");
     ck_traced("[unexpected-instance] server01 runs an unexpected instance");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_running(&s, 1));
-    ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_STANDBY);
     s.split_brains = 0; /* the split brain predates Baton */
     fixture_end(&s);
 }
@@ -426,8 +426,8 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
     fixture_advance(&s, 2000);
     fixture_expect(
         &s, "server01 Active → Degraded: smtp failed 3/3: connection refused\n"
-            "server02 Standby → FailingOver: server01 unhealthy for 6 s\n"
-            "[failover] failover begins: server01 → server02: server01 unhealthy for 6 s\n"
+            "server02 Standby → FailingOver: server01 unhealthy for 6 s (guard)\n"
+            "[failover] failover begins: server01 → server02: server01 unhealthy for 6 s (guard)\n"
             "  stop address on server01\n"
             "  stop mail on server01\n"
             "  status on server01\n"
@@ -485,8 +485,8 @@ static void fail_owner_heartbeat(void)
 {
     s.group->rules.n_fences = 1;
     s.group->rules.probe[0].heartbeat = true;
-    s.group->node[0].health[0].status = GROUP_FAIL;
-    s.group->node[0].health[0].since_ms = s.now_ms;
+    s.group->node[0].health.probe[0].status = GROUP_FAIL;
+    s.group->node[0].health.probe[0].since_ms = s.now_ms;
     s.steps_in_trace = true;
     mark_owner_unhealthy("alive failed 3/3");
 }
@@ -504,6 +504,7 @@ TEST(unhealthy_node_takes_over_if_no_other_node_can_serve)
         fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not healthy: imap failed");
     fixture_advance(&s, 30 * 1000);
+    s.last_resort = true;
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_OK);
     fixture_advance(&s, 10 * 1000);
     ck_assert_msg(fixture_is_running(&s, 1), "%s", s.trace);
@@ -544,7 +545,7 @@ TEST(a_server_in_maintenance_is_no_target)
         fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not in maintenance");
     fixture_advance(&s, 10 * 1000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_STANDBY);
     fixture_end(&s);
 }
 
@@ -555,13 +556,13 @@ TEST(maintenance_of_the_owner_begins_when_another_server_serves)
     fixture_set_up_active(&s, 2);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
-    ck_assert_str_eq(s.group->node[0].maintenance, "");
+    ck_assert_str_eq(s.group->node[0].maintenance.why, "");
     fixture_advance(&s, 5000);
     ck_assert(fixture_is_running(&s, 1));
-    ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
+    ck_assert_str_eq(s.group->node[0].maintenance.why, "maintenance by root: disks");
     fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "this one, too", &error);
     ck_assert_str_eq(error.text, "no node is healthy to take over");
-    ck_assert_str_eq(s.group->node[1].maintenance, "");
+    ck_assert_str_eq(s.group->node[1].maintenance.why, "");
     fixture_end(&s);
 }
 
@@ -572,7 +573,7 @@ TEST(a_maintenance_that_has_not_begun_can_be_ended)
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTAINED, 0, false, NULL, NULL), BATON_OK);
     fixture_advance(&s, 30000);
     ck_assert(fixture_is_running(&s, 1));
-    ck_assert_str_eq(s.group->node[0].maintenance, "");
+    ck_assert_str_eq(s.group->node[0].maintenance.why, "");
     fixture_end(&s);
 }
 
@@ -584,7 +585,7 @@ TEST(requested_maintenance_survives_a_restart_during_the_move)
     fixture_boot(&s);
     fixture_advance(&s, 30000);
     ck_assert(fixture_is_running(&s, 1));
-    ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
+    ck_assert_str_eq(s.group->node[0].maintenance.why, "maintenance by root: disks");
     fixture_end(&s);
 }
 
@@ -598,7 +599,7 @@ TEST(maintenance_does_not_begin_if_no_other_node_takes_over)
         fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
     fixture_advance(&s, 20000);
     ck_traced("[noted] the maintenance of server01 has not begun: no other server could take over");
-    ck_assert_str_eq(s.group->node[0].maintenance, "");
+    ck_assert_str_eq(s.group->node[0].maintenance.why, "");
     ck_assert(fixture_is_running(&s, 0));
     fixture_end(&s);
 }
@@ -809,7 +810,7 @@ TEST(probe_results_are_reset_when_a_serving_owner_is_reachable_again)
     struct baton_error error;
 
     fixture_set_up_active(&s, 2);
-    smtp = &s.group->node[0].health[0];
+    smtp = &s.group->node[0].health.probe[0];
     smtp->status = smtp->last = GROUP_FAIL;
     s.node[0].up = false;
     mark_owner_unhealthy("smtp failed 3/3: no answer");
@@ -888,13 +889,13 @@ TEST(failed_start_is_retried_after_a_backoff)
     fixture_set_health(&s, 1, GROUP_YES, "all well");
     fixture_run_until(&s, s.group->move.kind == GROUP_MOVE_NONE);
     ck_assert(fixture_is_stopped(&s, 1));
-    ck_assert_int_le(group_next_wakeup_ms(s.group), s.group->node[1].start_backoff_ms);
+    ck_assert_int_le(group_next_wakeup_ms(s.group), s.group->node[1].failures.start_backoff_ms);
     s.node[1].start_fails = false;
     fixture_advance(&s, 25000);
     ck_assert_int_eq(s.group->owner, 1);
-    ck_assert_int_gt(s.group->node[1].start_fails, 0);
+    ck_assert_int_gt(s.group->node[1].failures.starts, 0);
     fixture_advance(&s, 60000); /* the node has served for a minute */
-    ck_assert_int_eq(s.group->node[1].start_fails, 0);
+    ck_assert_int_eq(s.group->node[1].failures.starts, 0);
     ck_assert_int_eq(group_start_backoff_ms(1), 5000);
     ck_assert_int_eq(group_start_backoff_ms(3), 20000);
     ck_assert_int_eq(group_start_backoff_ms(32), 120000);
@@ -1032,12 +1033,12 @@ TEST(damping_does_not_apply_to_an_owner_that_does_not_serve)
 
         fixture_set_health(&s, 1 - from, GROUP_YES, "well");
         fixture_advance(&s, 61000); /* a minute of service resets the failure count */
-        s.group->node[from].health[0].status = GROUP_FAIL;
+        s.group->node[from].health.probe[0].status = GROUP_FAIL;
         fixture_set_health(&s, from, GROUP_NO, "smtp failed 3/3");
         ck_assert_int_eq(fixture_propose(&s, 1 - from, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
         fixture_advance(&s, 5000);
         ck_assert_int_eq(s.group->owner, 1 - from);
-        s.group->node[from].health[0].status = GROUP_OK;
+        s.group->node[from].health.probe[0].status = GROUP_OK;
     }
     fixture_end(&s);
 }
@@ -1055,7 +1056,7 @@ TEST(moves_become_rarer_if_the_next_node_fails_too)
         int owner = s.group->owner;
 
         if (owner != GROUP_NOBODY && s.group->move.kind == GROUP_MOVE_NONE) {
-            s.group->node[owner].health[0].status = GROUP_FAIL;
+            s.group->node[owner].health.probe[0].status = GROUP_FAIL;
             fixture_set_health(&s, 1 - owner, GROUP_YES, "well");
             fixture_set_health(&s, owner, GROUP_NO, "smtp failed 3/3");
             fixture_propose(&s, 1 - owner, FSM_PROMOTE, "unhealthy", &error);
@@ -1096,7 +1097,7 @@ static void set_up_with_server02_active(void)
     ck_assert_int_eq(s.group->owner, 1);
     fixture_set_health(&s, 0, GROUP_YES, "well again");
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_STANDBY);
     s.trace[0] = '\0';
 }
 
@@ -1110,8 +1111,8 @@ TEST(failback_runs_the_hooks_and_then_its_steps_in_order)
         fixture_propose(&s, 0, FSM_RECLAIM, "server01 healthy for 600 s", &error), BATON_OK);
     fixture_advance(&s, 3000);
     fixture_expect(
-        &s, "server01 Standby → FailingBack: server01 healthy for 600 s\n"
-            "[failback] failback begins: server02 → server01: server01 healthy for 600 s\n"
+        &s, "server01 Standby → FailingBack: server01 healthy for 600 s (guard)\n"
+            "[failback] failback begins: server02 → server01: server01 healthy for 600 s (guard)\n"
             "  before-move on server01\n"
             "  stop address on server02\n"
             "  stop mail on server02\n"
@@ -1137,7 +1138,7 @@ TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
               "running");
     ck_traced("server01 FailingBack → Standby");
     ck_assert(fixture_is_running(&s, 1));
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "the last planned move failed") != NULL);
     s.veto = false;
@@ -1156,7 +1157,7 @@ TEST(failback_is_cancelled_if_the_owner_does_not_stop)
     fixture_advance(&s, 5000);
     ck_traced("failback to server01 cancelled: it serves");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_running(&s, 1));
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
@@ -1186,7 +1187,7 @@ TEST(failback_is_refused_while_an_unreachable_third_node_may_serve)
     fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
     fixture_advance(&s, 3000);
     fixture_set_health(&s, 0, GROUP_YES, "well again");
-    s.group->node[2].belief = GROUP_MAY_RUN;
+    s.group->node[2].status.belief = GROUP_MAY_RUN;
     s.node[2].up = false;
     fixture_advance(&s, 3000);
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
@@ -1260,7 +1261,7 @@ TEST(move_can_be_forced_to_a_node_of_unknown_health)
     s.node[1].verdict_why = "smtp is unknown";
     fixture_boot(&s);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_UNKNOWN);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_UNKNOWN);
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_OK);
     ck_traced("server02 Unknown → FailingOver: failover by root: now");
     fixture_advance(&s, 3000);
@@ -1276,12 +1277,12 @@ TEST(probe_failures_during_a_start_are_discarded)
 
     fixture_set_up_active(&s, 2);
     s.step_ms = 400;
-    queue = &s.group->node[1].health[1];
+    queue = &s.group->node[1].health.probe[1];
     fixture_command(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error);
     for (int i = 0; i < 100 && s.group->owner != 1; i++) {
         fixture_advance(&s, 100);
     }
-    ck_assert_int_eq(s.group->node[1].state, FSM_FAILING_OVER);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_FAILING_OVER);
     ev = (struct group_event){.kind = GROUP_EV_OBSERVED, .now_ms = s.now_ms};
     ev.u.observed.node = 1;
     ev.u.observed.probe = 1;
@@ -1291,9 +1292,9 @@ TEST(probe_failures_during_a_start_are_discarded)
     ck_assert_int_eq(queue->status, GROUP_FAIL);
     fixture_set_health(&s, 1, GROUP_NO, "queue failed 1/1");
     fixture_advance(&s, 5000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(queue->status, GROUP_UNKNOWN);
-    ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
+    ck_assert_int_eq(s.group->node[1].health.verdict, GROUP_UNSURE);
     fixture_set_health(&s, 1, GROUP_NO, "queue failed 1/1"); /* a failure after the start counts */
     ck_traced("server02 Active → Degraded: queue failed 1/1");
     fixture_end(&s);
@@ -1308,7 +1309,7 @@ TEST(probe_failures_of_a_standby_are_reset_by_its_start)
 
     fixture_set_up_active(&s, 2);
     s.step_ms = 400;
-    smtp = &s.group->node[1].health[0];
+    smtp = &s.group->node[1].health.probe[0];
     smtp->status = smtp->last = GROUP_FAIL;
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(
@@ -1321,8 +1322,8 @@ TEST(probe_failures_of_a_standby_are_reset_by_its_start)
     ck_traced("server02 FailingOver → Active: failover done");
     ck_assert_msg(!trace_contains("server02 Active → Degraded"), "%s", s.trace);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
-    ck_assert_str_eq(s.group->node[1].health_why, "just started");
+    ck_assert_int_eq(s.group->node[1].health.verdict, GROUP_UNSURE);
+    ck_assert_str_eq(s.group->node[1].health.why, "just started");
     fixture_end(&s);
 }
 
@@ -1333,7 +1334,7 @@ TEST(failure_of_a_probe_for_all_nodes_counts_during_a_start)
 
     fixture_set_up_active(&s, 2);
     s.step_ms = 400;
-    share = &s.group->node[1].health[0];
+    share = &s.group->node[1].health.probe[0];
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy for 6 s", &error), BATON_OK);
@@ -1355,14 +1356,14 @@ TEST(forced_move_keeps_the_probe_failures_of_the_target)
     struct group_health *smtp;
 
     fixture_set_up_active(&s, 2);
-    smtp = &s.group->node[1].health[0];
+    smtp = &s.group->node[1].health.probe[0];
     smtp->status = smtp->last = GROUP_FAIL;
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3");
     fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
-    ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_DEGRADED);
     ck_assert_int_eq(s.group->forced, 1);
     fixture_end(&s);
 }
@@ -1376,13 +1377,13 @@ TEST(forced_node_stays_active_until_another_probe_fails)
     fixture_set_health(&s, 1, GROUP_NO, "share failed 3/3");
     fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_DEGRADED);
     ck_assert_int_eq(
         fixture_propose(&s, 0, FSM_PROMOTE, "server02 unhealthy for 120 s", &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 serves after a forced failover: the service stays there until that "
                     "node is healthy, another probe fails there, or an operator moves it");
-    smtp = &s.group->node[1].health[0];
+    smtp = &s.group->node[1].health.probe[0];
     smtp->status = smtp->last = GROUP_FAIL; /* a new failure since the forced move */
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "smtp failed", &error), BATON_OK);
     fixture_advance(&s, 3000);
@@ -1397,7 +1398,7 @@ static void force_move_to_server02(void)
     struct baton_error error;
 
     fixture_set_up_active(&s, 2);
-    s.group->node[1].health[0].status = s.group->node[1].health[0].last = GROUP_FAIL;
+    s.group->node[1].health.probe[0].status = s.group->node[1].health.probe[0].last = GROUP_FAIL;
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3");
     fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
     fixture_advance(&s, 3000);
@@ -1407,9 +1408,9 @@ static void force_move_to_server02(void)
 static void assert_forced_node_is_kept(void)
 {
     struct baton_error error;
-    struct group_health *queue = &s.group->node[1].health[1];
+    struct group_health *queue = &s.group->node[1].health.probe[1];
 
-    s.group->node[1].health[0].status = s.group->node[1].health[0].last = GROUP_FAIL;
+    s.group->node[1].health.probe[0].status = s.group->node[1].health.probe[0].last = GROUP_FAIL;
     queue->status = queue->last = GROUP_OK;
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
@@ -1493,7 +1494,7 @@ TEST(move_to_an_unreachable_node_is_refused_even_with_force)
     s.node[1].up = false; /* the probes pass, but ssh is down from the start */
     fixture_boot(&s);
     fixture_advance(&s, 12000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_UNKNOWN);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_UNKNOWN);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 can't be reached: ssh: no answer");
@@ -1583,7 +1584,7 @@ TEST(node_that_served_last_in_a_pause_becomes_owner_once_it_is_reachable)
     s.node[1].up = true;
     fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->owner, 1);
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
@@ -1628,7 +1629,7 @@ TEST(manual_move_is_kept_if_both_nodes_are_unreachable_at_resume)
     s.node[0].up = true;
     fixture_advance(&s, 10000);
     ck_assert(fixture_is_running(&s, 1) && fixture_is_stopped(&s, 0));
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
@@ -1747,6 +1748,20 @@ TEST(unstoppable_unexpected_instance_blocks_the_group)
     fixture_end(&s);
 }
 
+TEST(the_last_resort_does_not_apply_while_the_owner_serves)
+{
+    fixture_set_up_active(&s, 2);
+    s.last_resort = true;
+    fixture_set_health(&s, 1, GROUP_NO, "imap failed");
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "always", NULL), BATON_REFUSED);
+    fixture_set_health(&s, 0, GROUP_NO, "slow");
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "always", NULL), BATON_REFUSED);
+    s.group->rules.probe[0].own = true;
+    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 3);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "always", NULL), BATON_OK);
+    fixture_end(&s);
+}
+
 TEST(stopped_owner_is_restarted_in_place)
 {
     fixture_set_up_active(&s, 2);
@@ -1772,7 +1787,7 @@ TEST(restored_owner_is_healthy_at_once_and_keeps_the_group)
     fixture_set_running(&s, 0, false); /* somebody removed the address */
     fixture_run_until(&s, s.group->move.kind == GROUP_MOVE_RESTORE);
     fixture_run_until(&s, s.group->move.kind != GROUP_MOVE_RESTORE);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy for 0 s", &error), BATON_REFUSED);
     fixture_end(&s);
@@ -1878,14 +1893,14 @@ TEST(restore_resets_earlier_probe_failures)
     fixture_set_up_active(&s, 2);
     n = &s.group->node[0];
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, s.rules.probe[0].fall);
-    ck_assert_int_eq(n->health[0].status, GROUP_FAIL);
+    ck_assert_int_eq(n->health.probe[0].status, GROUP_FAIL);
     mark_owner_unhealthy("smtp failed 3/3");
     fixture_set_running(&s, 0, false);
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3");
     fixture_advance(&s, 35000);
     ck_assert(fixture_is_running(&s, 0));
-    ck_assert_int_eq(n->health[0].status, GROUP_UNKNOWN);
-    ck_assert_int_eq(n->healthy, GROUP_UNSURE);
+    ck_assert_int_eq(n->health.probe[0].status, GROUP_UNKNOWN);
+    ck_assert_int_eq(n->health.ok, GROUP_UNSURE);
     fixture_end(&s);
 }
 
@@ -1894,7 +1909,7 @@ TEST(rise_and_fall_count_consecutive_results_and_unknown_is_no_failure)
     const struct group_health *smtp;
 
     fixture_set_up_active(&s, 2);
-    smtp = &s.group->node[0].health[0];
+    smtp = &s.group->node[0].health.probe[0];
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     fixture_report_probe(&s, 0, 0, GROUP_OK, 1);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
@@ -1924,10 +1939,10 @@ TEST(probe_fails_at_once_after_waiting_for_its_whole_patience)
     ev.u.observed.detail = "no greeting";
     ev.u.observed.latency_us = 29999999;
     fixture_send_event(&s, &ev, NULL);
-    ck_assert_int_eq(s.group->node[0].health[0].status, GROUP_OK);
+    ck_assert_int_eq(s.group->node[0].health.probe[0].status, GROUP_OK);
     ev.u.observed.latency_us = 30000000;
     fixture_send_event(&s, &ev, NULL);
-    ck_assert_int_eq(s.group->node[0].health[0].status, GROUP_FAIL);
+    ck_assert_int_eq(s.group->node[0].health.probe[0].status, GROUP_FAIL);
     fixture_end(&s);
 }
 
@@ -1937,7 +1952,7 @@ TEST(heartbeat_that_never_passed_is_unknown)
 
     fixture_set_up_active(&s, 2);
     s.group->rules.probe[0].heartbeat = true;
-    alive = &s.group->node[0].health[0];
+    alive = &s.group->node[0].health.probe[0];
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, 6);
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
     fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
@@ -1955,7 +1970,7 @@ TEST(missed_heartbeat_is_ignored_while_the_node_answers_other_probes)
     fixture_set_up_active(&s, 2);
     s.group->rules.probe[0].heartbeat = true;
     s.group->rules.probe[1].answers = true;
-    alive = &s.group->node[0].health[0];
+    alive = &s.group->node[0].health.probe[0];
     fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
     fixture_report_probe(&s, 0, 1, GROUP_OK, 1); /* precedes the first miss, so it proves nothing */
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, 3);
@@ -1981,7 +1996,7 @@ TEST(probe_results_from_before_a_suspend_are_discarded)
 
     fixture_set_up_active(&s, 2);
     s.group->rules.probe[1].external = true;
-    s.group->node[0].health[1].status = GROUP_OK;
+    s.group->node[0].health.probe[1].status = GROUP_OK;
     server01 = &s.group->node[0];
     fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, 2);
@@ -1991,13 +2006,13 @@ TEST(probe_results_from_before_a_suspend_are_discarded)
     ck_traced(
         "[stale] this machine was suspended for 12 s: its probe results are out of date, so all "
         "servers are probed again");
-    ck_assert_int_eq(server01->healthy, GROUP_UNSURE);
-    ck_assert_int_eq(s.group->node[1].healthy, GROUP_UNSURE);
+    ck_assert_int_eq(server01->health.ok, GROUP_UNSURE);
+    ck_assert_int_eq(s.group->node[1].health.ok, GROUP_UNSURE);
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, 1);
-    ck_assert_int_eq(server01->health[0].status, GROUP_UNKNOWN);
-    ck_assert_int_eq(server01->health[0].run, 1);
-    ck_assert_int_eq(server01->health[1].status, GROUP_OK); /* an external result is kept */
-    ck_assert_int_eq(server01->state, FSM_ACTIVE);
+    ck_assert_int_eq(server01->health.probe[0].status, GROUP_UNKNOWN);
+    ck_assert_int_eq(server01->health.probe[0].run, 1);
+    ck_assert_int_eq(server01->health.probe[1].status, GROUP_OK); /* an external result is kept */
+    ck_assert_int_eq(server01->fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
@@ -2045,13 +2060,15 @@ TEST(owner_probe_is_inactive_on_other_nodes_and_is_reset_by_a_move)
     struct baton_error error;
 
     fixture_set_up_active(&s, 2);
-    ck_assert(!s.group->node[0].health[1].resting && s.group->node[1].health[1].resting);
-    s.group->node[0].health[1].status = GROUP_FAIL;
+    ck_assert(
+        !s.group->node[0].health.probe[1].resting && s.group->node[1].health.probe[1].resting);
+    s.group->node[0].health.probe[1].status = GROUP_FAIL;
     mark_owner_unhealthy("queue failed 1/1");
     fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error);
     fixture_advance(&s, 3000);
-    ck_assert(s.group->node[0].health[1].resting && !s.group->node[1].health[1].resting);
-    ck_assert_int_eq(s.group->node[0].health[1].status, GROUP_UNKNOWN);
+    ck_assert(
+        s.group->node[0].health.probe[1].resting && !s.group->node[1].health.probe[1].resting);
+    ck_assert_int_eq(s.group->node[0].health.probe[1].status, GROUP_UNKNOWN);
     fixture_end(&s);
 }
 
@@ -2060,7 +2077,7 @@ TEST(owner_probe_stays_inactive_on_a_standby_that_is_confirmed_stopped)
     fixture_set_up_active(&s, 2);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is off", NULL), BATON_OK);
-    ck_assert(s.group->node[1].health[1].resting);
+    ck_assert(s.group->node[1].health.probe[1].resting);
     fixture_end(&s);
 }
 
@@ -2099,7 +2116,7 @@ TEST(full_journal_disk_cancels_a_failover_before_its_first_step)
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
     ck_traced("failover to server02 cancelled: the journal can't be written");
     ck_assert(fixture_is_running(&s, 0));
-    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_STANDBY);
     fixture_end(&s);
 }
 
@@ -2111,7 +2128,7 @@ static void keep_proposing_server02(int rounds)
 
     for (i = 0; i < rounds; i++) {
         fixture_advance(&s, 500);
-        if (s.group->node[1].state == FSM_STANDBY && s.group->owner != 1) {
+        if (s.group->node[1].fsm.state == FSM_STANDBY && s.group->owner != 1) {
             fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
         }
     }
@@ -2139,7 +2156,7 @@ TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
         keep_proposing_server02(60);
         ck_assert_msg(
             fixture_is_running(&s, 1) && fixture_is_stopped(&s, 0) && s.group->owner == 1 &&
-                s.group->node[1].state == FSM_ACTIVE,
+                s.group->node[1].fsm.state == FSM_ACTIVE,
             "killed at record %lld: server01 %d, server02 %d, active node %d\n%s",
             (long long)kill_at, fixture_is_running(&s, 0), fixture_is_running(&s, 1),
             s.group->owner, s.trace);
@@ -2164,7 +2181,7 @@ static void assert_one_node_takes_over(int64_t ms)
     }
     ck_assert_int_eq(s.split_brains, 0);
     ck_assert_int_eq(fixture_is_running(&s, 0) + fixture_is_running(&s, 1), 1);
-    ck_assert_int_eq(s.group->node[s.group->owner].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[s.group->owner].fsm.state, FSM_ACTIVE);
 }
 
 /* The start was sent but never answered. It could still take effect while another node serves. */
@@ -2297,7 +2314,7 @@ TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
     struct baton_error error;
 
     fixture_set_up_active(&s, 2);
-    s.group->node[1].state = FSM_ACTIVE; /* simulates a bug */
+    s.group->node[1].fsm.state = FSM_ACTIVE; /* simulates a bug */
     fixture_advance(&s, 2000);
     ck_traced("[blocked] invariant 1 is broken: an Active node must own the group");
     mark_owner_unhealthy("smtp failed 3/3");
@@ -2314,9 +2331,9 @@ TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
     struct group_event written = {.kind = GROUP_EV_RECORDED};
 
     fixture_set_up_active(&s, 2);
-    s.group->node[1].state = FSM_ACTIVE; /* simulates a bug */
+    s.group->node[1].fsm.state = FSM_ACTIVE; /* simulates a bug */
     fixture_advance(&s, 2000);
-    s.group->node[1].state = FSM_STANDBY; /* the invariant holds again */
+    s.group->node[1].fsm.state = FSM_STANDBY; /* the invariant holds again */
     failed.u.recorded.why = "no space left on device";
     written.u.recorded.seq = s.group->seq;
     fixture_send_event(&s, &failed, NULL);
@@ -2488,7 +2505,7 @@ TEST(move_discarded_by_resume_is_closed_in_the_journal)
     fixture_advance(&s, 1000);
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     fixture_advance(&s, 15000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_NONE);
     fixture_end(&s);
 }
@@ -2509,20 +2526,11 @@ TEST(grant_with_a_decreasing_epoch_freezes_the_group)
 
 TEST(block_is_reported_once_even_if_its_reason_text_changes)
 {
-    static const char *const lines[] = {"mail.lua:7: no such host", "mail.lua:9: no field"};
     static const char *const status_errors[] = {
         "ssh: no route to host", "ssh: connection timed out"};
-    struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
+    struct group_event ev;
     int i;
 
-    fixture_set_up_active(&s, 2);
-    for (i = 0; i < 10; i++) {
-        ev.u.policy_broken.why = lines[i % 2];
-        fixture_send_event(&s, &ev, NULL);
-    }
-    ck_assert_int_eq(fixture_count_in_trace(&s, "[blocked]"), 1);
-    ck_assert_str_eq(s.group->blocked_why, lines[1]);
-    fixture_end(&s);
     fixture_begin(&s, 2);
     s.node[1].up = false;
     fixture_boot(&s);
@@ -2562,20 +2570,12 @@ TEST(advice_in_a_block_reason_is_never_truncated)
     fixture_end(&s);
 }
 
-TEST(broken_policy_blocks_the_group_until_a_reload)
+TEST(a_reload_waits_for_the_end_of_a_move)
 {
-    struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
     struct baton_error error;
 
     fixture_set_up_active(&s, 2);
-    ev.u.policy_broken.why = "mail.lua:7: 1000000 instructions are used up";
-    fixture_send_event(&s, &ev, NULL);
-    ck_traced("[blocked] mail.lua:7: 1000000 instructions are used up");
-    ck_assert_int_eq(
-        fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
-    ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_OK);
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
-    ck_traced("[resumed] the group is no longer blocked (policy): another policy was loaded");
     fixture_advance(&s, 50);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "group mail: a move is under way: reload when it has ended");

@@ -10,7 +10,7 @@ static struct group_fixture s;
 /* Asserts the belief about node `i`, both in the group and in the journal. */
 #define ck_belief(i, expected)                                                                     \
     do {                                                                                           \
-        ck_assert_int_eq(s.group->node[i].belief, expected);                                       \
+        ck_assert_int_eq(s.group->node[i].status.belief, expected);                                \
         ck_assert_int_eq(s.memory.belief[i], expected);                                            \
     } while (0)
 
@@ -148,7 +148,7 @@ TEST(a_reboot_before_a_start_is_no_evidence_after_it)
     s.node[1].stop_fails = true;
     run_command(GROUP_CMD_FAILOVER, 1);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[1].running, GROUP_NO);
+    ck_assert_int_eq(s.group->node[1].status.running, GROUP_NO);
     ck_belief(1, GROUP_MAY_RUN);
 }
 
@@ -220,7 +220,7 @@ TEST(a_finished_stop_step_does_not_make_the_proof_of_a_shutdown_stale)
     fixture_set_running(&s, 0, false);
     s.node[0].dirty = false;
     report_stopped(0, began_ms, false);
-    ck_assert_int_eq(s.group->node[0].running, GROUP_YES);
+    ck_assert_int_eq(s.group->node[0].status.running, GROUP_YES);
     report_stopped(0, began_ms, true);
     ck_belief(0, GROUP_CLEAR);
 }
@@ -233,7 +233,7 @@ TEST(a_finished_start_step_makes_the_proof_of_a_shutdown_stale)
     run_command(GROUP_CMD_FAILOVER, 1);
     fixture_run_until(&s, s.group->owner == 1 && s.group->operation.row == NULL);
     report_stopped(1, began_ms, true);
-    ck_assert_int_eq(s.group->node[1].running, GROUP_YES);
+    ck_assert_int_eq(s.group->node[1].status.running, GROUP_YES);
     ck_belief(1, GROUP_MAY_RUN);
 }
 
@@ -340,14 +340,14 @@ TEST_EACH(an_older_status_replaces_neither_a_newer_one_nor_the_result_of_a_step,
         run_command(GROUP_CMD_FAILOVER, 1);
     }
     fixture_run_until(&s, !s.check[0].busy);
-    ck_assert_int_eq(s.group->node[0].resource[1].status.state, GROUP_RESOURCE_STOPPED);
+    ck_assert_int_eq(s.group->node[0].status.resource[1].status.state, GROUP_RESOURCE_STOPPED);
 }
 
 TEST(unreachable_nodes_and_a_restart_change_no_belief)
 {
     s.node[0].up = s.node[1].up = false;
     fixture_advance(&s, 60000);
-    ck_assert_int_eq(s.group->node[0].resource[0].status.state, GROUP_RESOURCE_RUNNING);
+    ck_assert_int_eq(s.group->node[0].status.resource[0].status.state, GROUP_RESOURCE_RUNNING);
     fixture_boot(&s);
     fixture_advance(&s, 60000);
     ck_belief(0, GROUP_MAY_RUN);

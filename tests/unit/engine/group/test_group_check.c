@@ -84,14 +84,14 @@ TEST(owner_in_standby_breaks_an_invariant)
 {
     add_run_effect(GROUP_STEP_STOP, 1);
     add_record_effect(GROUP_REC_NOTE, 1);
-    s.group->node[0].state = FSM_STANDBY;
+    s.group->node[0].fsm.state = FSM_STANDBY;
     assert_invariant_broken(1, "a Standby node must not own the group");
     ck_assert_int_eq(fx.effect[0].kind, GROUP_DO_RECORD); /* the journal record is kept */
 }
 
 TEST(takeover_without_a_move_breaks_an_invariant)
 {
-    s.group->node[1].state = FSM_FAILING_OVER;
+    s.group->node[1].fsm.state = FSM_FAILING_OVER;
     assert_invariant_broken(4, "a node may take over only while a move to it is in progress");
 }
 
@@ -132,7 +132,7 @@ TEST_EACH(grant_of_the_same_epoch_breaks_an_invariant_also_after_a_restart, 2)
 
 TEST_EACH(start_on_a_clear_node_or_beside_an_unclear_one_breaks_an_invariant, 2)
 {
-    s.group->node[_i].belief = _i == 0 ? GROUP_CLEAR : GROUP_MAY_RUN;
+    s.group->node[_i].status.belief = _i == 0 ? GROUP_CLEAR : GROUP_MAY_RUN;
     add_run_effect(GROUP_STEP_START, 0);
     assert_invariant_broken(
         1, "a start requires that its node, and no other, is marked as possibly running");
@@ -155,11 +155,19 @@ TEST(grant_in_shadow_mode_breaks_an_invariant)
 
 /* ---- edge cases ---- */
 
-TEST(undefined_transition_is_ignored)
+TEST(move_that_starts_on_a_node_in_another_state_breaks_an_invariant)
 {
-    node_apply_transition(s.group, &fx, 1, FSM_COMPLETED, 0, "a bug");
-    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
-    ck_assert_int_eq(fx.count, 0);
+    s.group->intent = (struct group_intent){.kind = GROUP_MOVE_FAILOVER};
+    fx.effect[fx.count++] = (struct group_effect){
+        GROUP_DO_RUN, .u.run = {.ref.epoch = s.group->epoch, .kind = GROUP_STEP_START}};
+    assert_invariant_broken(9, "a move may start the service only on a node that is taking over");
+}
+
+TEST(event_without_a_row_breaks_an_invariant)
+{
+    node_apply_transition(s.group, &fx, 1, FSM_COMPLETED, "a bug");
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_STANDBY);
+    assert_invariant_broken(9, "state Standby has no transition for the event \"completed\"");
 }
 
 TEST(broken_invariant_at_startup_starts_nothing)
@@ -169,8 +177,8 @@ TEST(broken_invariant_at_startup_starts_nothing)
     s.node[0].verdict = GROUP_UNSURE;
     fixture_boot(&s);
     fixture_advance(&s, 9000);
-    s.group->node[1].state = FSM_FAILING_BACK;
-    s.group->node[0].verdict = s.group->node[0].healthy = GROUP_YES;
+    s.group->node[1].fsm.state = FSM_FAILING_BACK;
+    s.group->node[0].health.verdict = s.group->node[0].health.ok = GROUP_YES;
     decide_run(s.group, &fx);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
     fixture_advance(&s, 2000);
@@ -200,8 +208,8 @@ TEST(no_grant_while_a_third_node_is_not_clear)
     fixture_set_health(&s, 0, GROUP_NO, "smtp failed 3/3");
     fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
     s.status_every_ms = 3600000;
-    s.group->node[2].belief = GROUP_MAY_RUN;
-    s.group->node[2].running = GROUP_UNSURE;
+    s.group->node[2].status.belief = GROUP_MAY_RUN;
+    s.group->node[2].status.running = GROUP_UNSURE;
     fixture_advance(&s, 5000);
     ck_assert(strstr(s.trace, "server03 is not confirmed stopped") != NULL);
     ck_assert_int_ne(s.group->owner, 1);
@@ -403,8 +411,8 @@ TEST(new_group_has_evaluated_the_health_of_no_node)
     struct group *g;
 
     g = group_new(&two);
-    ck_assert(g->wall_ms == 900 && g->node[1].state_since_ms == 70);
-    ck_assert_str_eq(g->node[1].health_why, "health not evaluated yet");
-    ck_assert_str_eq(g->node[1].verdict_why, "health not evaluated yet");
+    ck_assert(g->wall_ms == 900 && g->node[1].fsm.since_ms == 70);
+    ck_assert_str_eq(g->node[1].health.why, "health not evaluated yet");
+    ck_assert_str_eq(g->node[1].health.verdict_why, "health not evaluated yet");
     group_free(g);
 }

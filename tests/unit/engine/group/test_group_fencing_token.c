@@ -29,7 +29,7 @@ static void set_up_with_tokens(void)
     report_token(0, GROUP_OK, 0, 0);
     report_token(1, GROUP_OK, 0, 0);
     fixture_advance(&s, 10000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     s.trace[0] = '\0';
 }
 
@@ -45,7 +45,7 @@ TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
         /* the next start of batond has another endpoint */
         s.group, 0, &(struct site){.node[0].endpoint_hash = 4711});
     s.memory.has_token[0] = true;
-    s.memory.token_endpoint[0] = s.group->node[0].endpoint;
+    s.memory.token_endpoint[0] = s.group->node[0].identity.endpoint;
     fixture_boot(&s);
     report_token(0, GROUP_UNKNOWN, 1, 0);
     ck_assert_ptr_nonnull(strstr(
@@ -77,7 +77,7 @@ TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
 {
     restart_in_new_directory(0);
     ck_assert_ptr_null(strstr(s.trace, "another machine"));
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     report_token(0, GROUP_OK, 1, 1);
     fixture_advance(&s, 1000);
     fixture_boot(&s);
@@ -108,11 +108,11 @@ TEST(node_that_cannot_store_its_token_is_the_last_choice)
         &(struct group_event){.kind = GROUP_EV_VERDICT,
                               .u.verdict = {.node = 0, .healthy = GROUP_NO, .why = "smtp failed"}},
         NULL);
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 could not store its fencing token, so server03 is preferred");
     report_token(2, GROUP_UNKNOWN, 1, 0);
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
+    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, &error), BATON_OK);
     fixture_end(&s);
 }
 
@@ -126,7 +126,7 @@ TEST(decisions_wait_for_all_tokens_or_the_end_of_the_settling_time)
     fixture_advance(&s, s.rules.settle_ms - 100);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
@@ -159,10 +159,8 @@ TEST(second_controller_is_reported_only_once)
     fixture_end(&s);
 }
 
-TEST(epoch_block_outlasts_a_full_disk_and_a_broken_policy)
+TEST(epoch_block_outlasts_a_full_disk_and_a_reload)
 {
-    struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
-
     set_up_with_tokens();
     report_token(1, GROUP_FAIL, 1, 9);
     s.journal_full = true;
@@ -172,8 +170,6 @@ TEST(epoch_block_outlasts_a_full_disk_and_a_broken_policy)
     s.journal_full = false;
     fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
-    ev.u.policy_broken.why = "mail.lua:7: no field";
-    fixture_send_event(&s, &ev, NULL);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
@@ -195,7 +191,7 @@ TEST(token_conflict_halts_a_move_without_a_start_or_stop)
     ck_assert_ptr_null(strstr(s.trace, "  start"));
     ck_assert_ptr_null(strstr(s.trace, "  stop"));
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
-    ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_DEGRADED);
     fixture_end(&s);
 }
 
@@ -221,7 +217,7 @@ TEST(resume_after_an_epoch_block_grants_the_highest_epoch)
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_uint_eq(s.group->token, 0);
     fixture_advance(&s, 10000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     ck_assert_int_eq(s.group->epoch, 10);
     ck_assert_uint_eq(s.group->token, 0xabc);
     ck_assert_int_eq(s.group->grant_seq, s.last[GROUP_REC_GRANT].seq);
@@ -275,7 +271,7 @@ TEST(machine_without_the_expected_token_is_treated_as_replaced)
     report_token(0, GROUP_OK, 0, 0);
     report_token(1, GROUP_OK, 0, 1);
     fixture_advance(&s, 20000);
-    ck_assert(!s.group->node[0].stranger);
+    ck_assert(!s.group->node[0].identity.stranger);
     fixture_end(&s);
 }
 
@@ -291,7 +287,7 @@ TEST(old_machine_is_trusted_again_when_its_token_reappears)
         s.trace,
         "[ready] server01: the original machine, identified by its fencing token, answers again"));
     ck_assert_int_eq(s.group->owner, 0);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     ck_assert(group_is_node_reachable(s.group, 0));
     fixture_end(&s);
 }
@@ -305,8 +301,8 @@ TEST(replaced_standby_is_reported_at_once_and_not_started)
     ck_assert_ptr_nonnull(
         strstr(s.trace, "[unready] server02: the server's fencing token is not found"));
     fixture_advance(&s, 5000);
-    ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_DEGRADED);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
     fixture_end(&s);
 }
 

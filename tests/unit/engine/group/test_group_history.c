@@ -50,17 +50,17 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 TEST(node_reports_the_time_and_reason_of_its_state)
 {
     struct group_event ev = {GROUP_EV_OBSERVED, .u.observed = {0, 1, GROUP_FAIL, 700, 1.5, "full"}};
-    const struct group_health *queue = &get_node(0)->health[1];
+    const struct group_health *queue = &get_node(0)->health.probe[1];
 
     fixture_send_event(&s, &ev, NULL);
     ck_assert(queue->latency_us == 700 && queue->value == 1.5 && queue->since_ms == s.now_ms);
     ck_assert_str_eq(queue->detail, "full");
     fixture_set_health(&s, 0, GROUP_NO, "slow");
-    ck_assert(get_node(0)->state_since_ms == s.now_ms && get_node(0)->health_since_ms == s.now_ms);
-    ck_assert_str_eq(get_node(0)->state_why, "slow");
+    ck_assert(get_node(0)->fsm.since_ms == s.now_ms && get_node(0)->health.since_ms == s.now_ms);
+    ck_assert_str_eq(get_node(0)->fsm.why, "slow");
     fixture_send_event(&s, &(struct group_event){.kind = GROUP_EV_AWOKE}, NULL);
     ck_assert_int_eq(queue->since_ms, s.now_ms);
-    ck_contains(get_node(0)->health_why, "this machine was suspended");
+    ck_contains(get_node(0)->health.why, "this machine was suspended");
 }
 
 TEST(a_move_shows_its_steps_and_a_resource_the_error_of_its_start)
@@ -76,7 +76,7 @@ TEST(a_move_shows_its_steps_and_a_resource_the_error_of_its_start)
     ck_assert(move->steps[3].kind == GROUP_STEP_GRANT && move->steps[3].status == GROUP_STEP_DONE);
     s.status_check_ms = 1000;
     fixture_run_until(&s, fixture_count_in_trace(&s, "[failed]") > 0);
-    ck_contains(get_node(1)->resource[0].status.detail, "it would not start");
+    ck_contains(get_node(1)->status.resource[0].status.detail, "it would not start");
 }
 
 TEST(the_effects_of_a_failed_move_can_be_read_before_the_next_move_begins)
@@ -106,7 +106,7 @@ TEST(a_move_keeps_its_number_over_a_restart_and_the_next_has_a_new_one)
 
 TEST(reason_of_a_pause_or_block_is_shown_while_it_lasts)
 {
-    struct group_event broken = {GROUP_EV_POLICY_BROKEN, .u.policy_broken.why = "a bug"};
+    struct group_event broken = {GROUP_EV_UNRECORDED, .u.recorded.why = "no space"};
 
     run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
     fixture_boot(&s);
@@ -114,12 +114,13 @@ TEST(reason_of_a_pause_or_block_is_shown_while_it_lasts)
     run_command(GROUP_CMD_RESUME, GROUP_NOBODY);
     ck_assert_str_eq(s.group->paused_why, "");
     for (int i = 0; i < 2; i++) {
+        s.journal_full = true;
         fixture_send_event(&s, &broken, NULL);
         fixture_advance(&s, 4000);
         ck_assert(
-            s.group->blocked == GROUP_BLOCKED_POLICY &&
+            s.group->blocked == GROUP_BLOCKED_JOURNAL &&
             s.group->blocked_since_ms == s.now_ms - 4000);
-        group_set_rules(s.group, &s.rules, NULL);
+        s.journal_full = false;
         fixture_advance(&s, 4000);
         ck_assert_str_eq(s.group->blocked_why, "");
     }
@@ -243,11 +244,11 @@ TEST_EACH(only_a_service_that_dies_within_a_minute_of_a_move_has_failed_to_start
     fixture_advance(&s, 1000);
     fail_over(0);
     fixture_advance(&s, _i == 1 ? 63000 : 1000);
-    ck_assert_int_eq(get_node(0)->given_up, _i != 1);
+    ck_assert_int_eq(get_node(0)->failures.given_up, _i != 1);
     fixture_set_running(&s, 0, false);
     s.node[0].boots += _i == 2;
     fixture_run_until(&s, fixture_is_running(&s, 0));
-    ck_assert_int_eq(get_node(0)->start_fails, _i == 0);
+    ck_assert_int_eq(get_node(0)->failures.starts, _i == 0);
 }
 
 static int64_t measure_fence_delay(void)
@@ -346,7 +347,7 @@ TEST_EACH(maintenance_ends_on_time_or_causes_reminders_if_it_has_no_end, 2)
     begin_maintenance_until(s.now_ms + HOUR_MS);
     begin_maintenance_until(s.now_ms + 5 * HOUR_MS);
     let_time_pass(5 * HOUR_MS - 50, _i);
-    ck_assert_str_ne(get_node(1)->maintenance, "");
+    ck_assert_str_ne(get_node(1)->maintenance.why, "");
     advance_clock(50);
     ck_traced("[maintenance-end] server02");
     ck_assert_str_eq(s.memory.maintenance[1], "");
@@ -370,5 +371,5 @@ TEST_EACH(the_maintenance_of_the_active_node_begins_once_and_only_after_the_move
     fixture_boot(&s);
     fixture_advance(&s, 20000);
     ck_assert_int_eq(fixture_count_in_trace(&s, "[maintenance]"), _i);
-    ck_assert_int_eq(get_node(0)->maintenance[0] != '\0', _i);
+    ck_assert_int_eq(get_node(0)->maintenance.why[0] != '\0', _i);
 }

@@ -86,7 +86,7 @@ static void start_group(int owner)
     report_peer(0, &standby);
     report_peer(2, &standby);
     fixture_advance(&s, 20000);
-    ck_assert_int_eq(s.group->node[SELF].state, owner == SELF ? FSM_ACTIVE : FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[SELF].fsm.state, owner == SELF ? FSM_ACTIVE : FSM_STANDBY);
     s.trace[0] = '\0';
 }
 
@@ -316,7 +316,7 @@ TEST(backoff_doubles_for_a_target_that_refuses_the_move)
     for (int i = 0; i < 2; i++) {
         fixture_run_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
         fixture_advance(&s, 100);
-        ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+        ck_assert_int_eq(group_check_takeover(s.group, 0, FIXTURE_FAILOVER, &error), BATON_REFUSED);
         ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
     }
     run_command(GROUP_CMD_FAILOVER, GROUP_NOBODY);
@@ -331,7 +331,7 @@ TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
     fixture_advance(&s, 2000);
     ck_contains(s.steps, "grant 1, start mail 2, start address 2");
     fixture_set_health(&s, SELF, GROUP_NO, "slow");
-    ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 0, FIXTURE_FAILOVER, NULL), BATON_REFUSED);
 }
 
 TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
@@ -405,15 +405,17 @@ TEST(a_peers_report_is_shown_with_the_time_of_each_change)
     fixture_advance(&s, 1000);
     report_peer(0, &member);
     ck_assert_int_eq(s.group->peers->reported_wall_ms[0], 77);
-    ck_assert(n->state_since_ms == changed_ms && n->health_since_ms == changed_ms);
-    ck_assert_str_eq(n->state_why, "state");
-    ck_assert_str_eq(n->health_why, "health");
-    ck_assert_str_eq(n->verdict_why, "health");
-    ck_assert_int_eq(n->resource[0].status.state, GROUP_RESOURCE_FAILED);
-    ck_assert(n->health->since_ms == changed_ms && n->health->seen_ms == changed_ms);
-    ck_assert(n->health->resting && n->health->latency_us == 500 && n->health->value == 2.5);
+    ck_assert(n->fsm.since_ms == changed_ms && n->health.since_ms == changed_ms);
+    ck_assert_str_eq(n->fsm.why, "state");
+    ck_assert_str_eq(n->health.why, "health");
+    ck_assert_str_eq(n->health.verdict_why, "health");
+    ck_assert_int_eq(n->status.resource[0].status.state, GROUP_RESOURCE_FAILED);
+    ck_assert(n->health.probe->since_ms == changed_ms && n->health.probe->seen_ms == changed_ms);
+    ck_assert(
+        n->health.probe->resting && n->health.probe->latency_us == 500 &&
+        n->health.probe->value == 2.5);
     report_peer(0, NULL);
-    ck_assert(n->health->status == GROUP_UNKNOWN && n->health->since_ms == s.now_ms);
+    ck_assert(n->health.probe->status == GROUP_UNKNOWN && n->health.probe->since_ms == s.now_ms);
 }
 
 TEST(a_peer_that_serves_without_the_lease_has_ten_seconds_and_is_reported_once)
@@ -457,7 +459,7 @@ TEST_EACH(possibly_owned_service_keeps_running_while_waiting_for_the_store, 3)
     fixture_check_status(&s, SELF);
     ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
     ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
-    ck_assert_int_eq(group_check_takeover(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover(s.group, 0, FIXTURE_FAILOVER, &error), BATON_REFUSED);
     ck_contains(error.text, "etcd has not answered yet");
     report_lease(0, false);
     ck_assert_int_eq(measure_step_delay(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
@@ -613,7 +615,7 @@ TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
     struct group_rules longer;
 
     start_group(0);
-    member.belief_scope = s.group->node[SELF].belief_scope;
+    member.belief_scope = s.group->node[SELF].status.belief_scope;
     report_peer(2, &member);
     ck_assert(group_node_is_clear(&s.group->node[2]));
     longer = s.rules;

@@ -12,6 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define FAILOVER 0 /* the transitions of mail_policy.h */
+#define FAILBACK 1
+
 static struct site site;
 static struct sim_peers peers;
 static struct scenario *scenario;
@@ -127,7 +130,7 @@ static void start_with_server02_active(void)
     start_with_server01_active("at(21, failover { to = 'server02' })");
     run_until_ms(24000);
     ck_assert(is_serving(1));
-    ck_assert_int_eq(group_of(0)->node[0].state, FSM_STANDBY);
+    ck_assert_int_eq(group_of(0)->node[0].fsm.state, FSM_STANDBY);
     /* an operator's move is not counted */
     ck_assert_int_eq(group_of(0)->n_moves + group_of(1)->n_moves, 0);
 }
@@ -248,7 +251,7 @@ TEST(single_failing_probe_diverts_clients_only_if_it_is_an_owner_probe)
     ck_assert_int_ge(g->rules.n_probes, 2);
     g->rules.probe[0].own = g->rules.probe[1].own = true;
     g->rules.probe[0].on = g->rules.probe[1].on = GROUP_ON_ALL;
-    g->node[0].health[0].status = GROUP_FAIL;
+    g->node[0].health.probe[0].status = GROUP_FAIL;
     ck_assert(is_routed_to(0));
     g->rules.probe[0].on = GROUP_ON_OWNER;
     ck_assert(!is_routed_to(0));
@@ -328,7 +331,7 @@ TEST(lease_of_an_unknown_node_is_not_taken)
     start_with_server01_active("");
     feed_store_snapshot(1, 2, GROUP_UNKNOWN_OWNER, false);
     ck_refused(
-        group_check_takeover(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_takeover(group_of(1), 1, FAILOVER, &error),
         "the group is owned by a node that is not in this configuration: its own batond decides");
 }
 
@@ -349,8 +352,7 @@ TEST(command_for_another_batond_is_refused_with_its_name)
 {
     start_with_server02_active();
     ck_refused(
-        group_check_takeover(group_of(0), 0, FSM_RECLAIM, &error),
-        "server02 owns the group: its own");
+        group_check_takeover(group_of(0), 0, FAILBACK, &error), "server02 owns the group: its own");
     ck_refused(
         run_command(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
     ck_refused(
@@ -400,8 +402,8 @@ TEST(node_with_a_different_configuration_is_degraded_with_a_reason)
     event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
     event.u.proven.difference = "its configuration differs from server01's";
     feed_event(1, event);
-    ck_assert_int_eq(group_of(1)->node[1].state, FSM_DEGRADED);
-    ck_assert_str_eq(group_of(1)->node[1].health_why, event.u.proven.difference);
+    ck_assert_int_eq(group_of(1)->node[1].fsm.state, FSM_DEGRADED);
+    ck_assert_str_eq(group_of(1)->node[1].health.why, event.u.proven.difference);
 }
 
 TEST(node_with_a_different_configuration_refuses_a_free_lease)
@@ -446,7 +448,7 @@ TEST(probe_results_of_a_peer_are_shown)
     member.probe[0].run = 4;
     feed_event(
         0, (struct group_event){GROUP_EV_MEMBER, .u.member = {.node = 1, .member = &member}});
-    health = &group_of(0)->node[1].health[0];
+    health = &group_of(0)->node[1].health.probe[0];
     ck_assert_int_eq(health->status, GROUP_FAIL);
     ck_assert_int_eq(health->run, 4);
     ck_assert_str_eq(health->detail, "no answer within 2 s");
@@ -454,8 +456,7 @@ TEST(probe_results_of_a_peer_are_shown)
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_refused(
-        group_check_takeover(group_of(0), 1, FSM_PROMOTE, &error),
-        "server02 is skipped as a target");
+        group_check_takeover(group_of(0), 1, FAILOVER, &error), "server02 is skipped as a target");
 }
 
 /* ---- Consent ---- */
@@ -477,7 +478,7 @@ TEST(consent_delays_taking_a_free_lease)
     ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
     run_until_ms(35500);
     ck_refused(
-        group_check_takeover(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_takeover(group_of(1), 1, FAILOVER, &error),
         "server02 waits 1 s more, because another node may still own the group");
     run_until_ms(38500);
     ck_assert(is_serving(1));
@@ -503,7 +504,7 @@ TEST(no_consent_from_a_node_that_may_serve_or_whose_journal_lags)
     group_of(1)->seq++;
     ck_refused(request_consent(1, 0, 1), "server02 has journal records that are not on disk yet");
     group_of(1)->seq--;
-    group_of(1)->node[1].belief = GROUP_MAY_RUN;
+    group_of(1)->node[1].status.belief = GROUP_MAY_RUN;
     ck_refused(request_consent(1, 0, 1), "server02 is not confirmed stopped");
 }
 
@@ -607,7 +608,10 @@ TEST(grant_is_not_requested_after_the_lease_or_ownership_is_lost)
 
     start_with_server01_active("at(21, crash 'server01')");
     until(group_is_busy(group_of(1)));
-    group_of(1)->peers->lease_ms = now_ms();
+    while (group_of(1)->operation.step.status == GROUP_STEP_RECORDING) {
+        group_of(1)->peers->lease_ms = now_ms(); /* also after a renewal */
+        step_until(200000);
+    }
     run_until_ms(now_ms() + 100);
     ck_logged(1, "step skipped: the owner or the etcd lease has changed");
     run_until_pass_requested();
@@ -694,14 +698,14 @@ TEST(owner_whose_journal_hangs_gives_up_a_dead_service)
     /* The lease may expire only once the node is seen stopped: a guardian whose stop reports
      * success keeps feeding the watchdog. */
     group_of(0)->peers->watchdog = true;
-    group_of(0)->node[0].belief = GROUP_MAY_RUN;
+    group_of(0)->node[0].status.belief = GROUP_MAY_RUN;
     ck_assert(!group_should_drop_lease(group_of(0)));
 }
 
 TEST(frozen_group_still_stops_before_its_lease_expires)
 {
     start_with_server01_active("at(22, cut('server01', 'store'))");
-    group_of(0)->node[0].state = FSM_STANDBY; /* simulates a bug */
+    group_of(0)->node[0].fsm.state = FSM_STANDBY; /* simulates a bug */
     run_until_ms(21900);
     ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_FROZEN);
     ck_assert(is_serving(0));

@@ -54,8 +54,9 @@ static void abort_with_trace(const char *what)
 
         fixture_trace(
             &s, "%s %s: serves %d, seen %s %d times, healthy %s, clear %d\n", n->name,
-            fsm_state_name(n->state), fixture_is_running(&s, i), group_answer_name(n->running),
-            n->status_run, group_answer_name(n->healthy), group_node_is_clear(n));
+            fsm_state_name(n->fsm.state), fixture_is_running(&s, i),
+            group_answer_name(n->status.running), n->status.run, group_answer_name(n->health.ok),
+            group_node_is_clear(n));
     }
     puts(s.trace); /* the trace is too long for a Check message */
     fflush(stdout);
@@ -69,7 +70,8 @@ static void check_safety(void)
     int i, taking = 0;
 
     for (i = 0; i < g->n_nodes; i++) {
-        taking += g->node[i].state == FSM_FAILING_OVER || g->node[i].state == FSM_FAILING_BACK;
+        taking +=
+            g->node[i].fsm.state == FSM_FAILING_OVER || g->node[i].fsm.state == FSM_FAILING_BACK;
     }
     if (taking > 1) {
         abort_with_trace("two nodes take over at once");
@@ -343,11 +345,11 @@ static void act_as_policy(void)
     const struct group *g = s.group;
     int i;
 
-    if (g->owner != GROUP_NOBODY && g->node[g->owner].healthy != GROUP_NO) {
+    if (g->owner != GROUP_NOBODY && g->node[g->owner].health.ok != GROUP_NO) {
         return;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].state == FSM_STANDBY && g->node[i].healthy == GROUP_YES) {
+        if (g->node[i].fsm.state == FSM_STANDBY && g->node[i].health.ok == GROUP_YES) {
             fixture_propose(&s, i, FSM_PROMOTE, "the active node is not healthy", NULL);
             return;
         }
@@ -363,7 +365,7 @@ static bool has_recovered(void)
         running += !fixture_is_stopped(&s, i);
     }
     return running == 1 && g->owner != GROUP_NOBODY && fixture_is_running(&s, g->owner) &&
-           g->node[g->owner].state == FSM_ACTIVE && g->blocked == GROUP_BLOCKED_NONE &&
+           g->node[g->owner].fsm.state == FSM_ACTIVE && g->blocked == GROUP_BLOCKED_NONE &&
            !g->paused && !group_is_busy(g);
 }
 

@@ -58,7 +58,7 @@ static int64_t await_timeout_ms(enum group_step_kind kind)
 
 static const struct group_resource *get_resource(int node, int i)
 {
-    return &s.group->node[node].resource[i];
+    return &s.group->node[node].status.resource[i];
 }
 
 static void set_requirement(enum group_outcome first, enum group_outcome second)
@@ -113,8 +113,8 @@ TEST(a_foreign_listener_is_named_and_blocks_a_start_but_causes_no_kill_or_fence)
     fixture_expect_steps(&s, "");
     s.node[0].listener = NULL;
     fixture_advance(&s, 10000);
-    ck_assert(s.group->owner >= 0 && s.group->node[s.group->owner].whole);
-    ck_assert_int_eq(s.group->node[s.group->owner].running, GROUP_YES);
+    ck_assert(s.group->owner >= 0 && s.group->node[s.group->owner].status.whole);
+    ck_assert_int_eq(s.group->node[s.group->owner].status.running, GROUP_YES);
 }
 
 TEST(a_listener_that_survives_the_stop_list_blocks_until_its_node_is_confirmed_off)
@@ -254,9 +254,9 @@ TEST(a_failed_kill_halts_the_list_and_the_fence_follows)
 TEST(an_earlier_failed_stop_on_another_node_does_not_interrupt_a_fence)
 {
     s.group->rules.n_fences = 1;
-    s.group->node[0].stop_fails = s.group->node[1].stop_fails = 1;
-    s.group->node[0].stop_failed_ms = s.now_ms;
-    s.group->node[1].stop_failed_ms = s.now_ms - 60000;
+    s.group->node[0].failures.stops = s.group->node[1].failures.stops = 1;
+    s.group->node[0].failures.stop_failed_ms = s.now_ms;
+    s.group->node[1].failures.stop_failed_ms = s.now_ms - 60000;
     fixture_set_running(&s, 1, true);
     fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
     fixture_set_running(&s, 0, false);
@@ -310,7 +310,7 @@ TEST(stop_counts_as_failed_only_after_the_second_lost_response)
     fixture_check_status(&s, 1);
     for (int i = 0; i < 2; i++) {
         fixture_advance(&s, 100);
-        ck_assert_int_eq(s.group->node[1].stop_fails, i);
+        ck_assert_int_eq(s.group->node[1].failures.stops, i);
     }
 }
 
@@ -337,7 +337,7 @@ TEST(crash_loop_uses_up_the_restarts_and_is_not_treated_as_a_probe_failure)
     s.node[0].resource[WEB] =
         (struct fixture_resource){GROUP_RESOURCE_FAILED, .restarts = 3, .by_probe = true};
     fixture_check_status(&s, 0);
-    ck_assert(!s.group->node[0].whole);
+    ck_assert(!s.group->node[0].status.whole);
     ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
     ck_contains(error.text, "repair was tried 2 times");
     fixture_advance(&s, 20000);
@@ -380,7 +380,8 @@ static const struct {
     {{FAILED, UP, UP}, RESTART_ALL},
     {{DOWN, UP, UP}, RESTART_ALL},
     {{UP, DOWN, FAILED}, "status 1, start address 1"},
-    {{UP, UP, UP}, "status 1"},
+    {{UP, UP, UP},
+     "status 1, stop web 1, stop address 1, stop db 1, start db 1, start address 1, start web 1"},
 };
 
 TEST_EACH(
@@ -409,7 +410,7 @@ TEST(a_failing_probe_is_left_to_the_policy)
     fixture_expect_steps(&s, "");
     fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
     fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
-    ck_assert(!s.group->node[0].whole);
+    ck_assert(!s.group->node[0].status.whole);
     fixture_expect_steps(&s, "status 1, stop web 1, start web 1");
 }
 
@@ -468,8 +469,9 @@ TEST(a_failed_requirement_bars_a_start_and_a_restart_but_not_its_own_remediation
     ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_MOUNT, NULL), BATON_OK);
 }
 
-TEST_EACH(nothing_is_stopped_or_fenced_until_two_minutes_after_a_requirement_failed_everywhere, 2)
+TEST_EACH(nothing_is_stopped_or_fenced_during_a_recovery, 2)
 {
+    s.recovery_ms = s.now_ms + 120000;
     s.group->rules.n_fences = 1;
     set_requirement(GROUP_FAIL, GROUP_FAIL);
     fixture_report_probe(&s, 1, 0, GROUP_OK, 2);
@@ -482,14 +484,29 @@ TEST_EACH(nothing_is_stopped_or_fenced_until_two_minutes_after_a_requirement_fai
     ck_assert(fixture_is_running(&s, 1));
 }
 
-TEST(a_status_restores_a_recovery_from_before_a_restart)
+TEST(a_start_waits_for_a_status_check_that_has_seen_a_resource_elsewhere)
 {
-    s.recovery_ms = 100000;
-    fixture_set_resource(&s, 0, DB, FAILED);
-    fixture_advance(&s, 99000);
-    fixture_expect_steps(&s, "");
+    s.sightings = 1;
+    ck_assert_int_eq(fail_over(), BATON_OK);
+    fixture_advance(&s, 4000);
+    ck_assert(!fixture_is_running(&s, 1));
+    s.sightings = 2;
+    fixture_advance(&s, 4000);
+    ck_assert(fixture_is_running(&s, 1));
+}
+
+TEST_EACH(a_start_relies_on_no_old_cached_status_of_another_node, 2)
+{
+    s.age_ms = _i == 0 ? 1 : 9000;
     fixture_advance(&s, 10000);
-    ck_assert(fixture_is_running(&s, 0) || fixture_is_running(&s, 1));
+    ck_assert_int_eq(fail_over(), BATON_OK);
+    fixture_advance(&s, 4000);
+    ck_assert_int_eq(fixture_is_running(&s, 1), _i == 0);
+    s.age_ms = 1;
+    fixture_advance(&s, 4000);
+    ck_assert(fixture_is_running(&s, 1));
+    ck_assert_int_eq(
+        s.group->operation.list[1].kind, _i == 0 ? GROUP_STEP_START : GROUP_STEP_STATUS);
 }
 
 TEST(a_remediation_on_a_standby_gives_way_to_a_repair_of_the_active_node)
@@ -562,6 +579,6 @@ TEST(the_largest_group_has_room_for_its_steps_and_effects)
     s.now_ms += 50;
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[15].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[15].fsm.state, FSM_ACTIVE);
     ck_assert_int_le(s.effects_max, GROUP_EFFECTS_MAX - 2 * GROUP_NODES_MAX);
 }

@@ -26,8 +26,8 @@ static void start_shadow_group(int n_nodes)
     fixture_set_running(&s, 0, true);
     fixture_boot(&s);
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_STANDBY);
     s.trace[0] = '\0';
 }
 
@@ -54,7 +54,7 @@ TEST(failover_ends_at_its_first_step_and_is_reported_once)
         "server01 Active → Degraded: smtp failed 3/3\n"
         "  stop address on server01\n"
         "[shadowed] would have failed over from server01 to server02, epoch 8: server01 unhealthy "
-        "for 6 s: smtp failed 3/3\n");
+        "for 6 s: smtp failed 3/3 (guard)\n");
     ck_assert(fixture_is_running(&s, 0) && fixture_is_stopped(&s, 1));
     ck_assert_int_eq(s.group->epoch, 7);
     ck_assert_int_eq(s.group->owner, 0);
@@ -116,7 +116,7 @@ TEST(serving_node_is_adopted_and_never_reported_as_an_unexpected_instance)
     ck_assert(!trace_contains("[unexpected-instance]") && !trace_contains("  stop"));
     fixture_set_health(&s, 0, GROUP_YES, "all well");
     fixture_advance(&s, 3000);
-    ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[0].fsm.state, FSM_STANDBY);
     s.trace[0] = '\0';
     ck_assert_int_eq(
         fixture_propose(&s, 0, FSM_RECLAIM, "server01 preferred, healthy for 600 s", NULL),
@@ -125,7 +125,7 @@ TEST(serving_node_is_adopted_and_never_reported_as_an_unexpected_instance)
     fixture_expect(
         &s, "  before-move on server01\n"
             "[shadowed] would have failed back from server02 to server01, epoch 9: server01 "
-            "preferred, healthy for 600 s\n");
+            "preferred, healthy for 600 s (guard)\n");
     fixture_end(&s);
 }
 
@@ -139,7 +139,7 @@ TEST(ownership_follows_the_serving_node_when_the_owner_is_unreachable)
     fixture_set_running(&s, 2, true);
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->owner, 2);
-    ck_assert_int_eq(s.group->node[2].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[2].fsm.state, FSM_ACTIVE);
     ck_assert(!trace_contains("[unexpected-instance]") && !trace_contains("  stop"));
     fixture_end(&s);
 }
@@ -157,7 +157,7 @@ TEST(external_move_ends_a_pending_decision)
     fixture_advance(&s, 3000);
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
     ck_assert_int_eq(s.group->owner, 1);
-    ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
     fixture_advance(&s, 20000);
     ck_assert(!trace_contains("[stale]"));
     fixture_end(&s);
@@ -437,8 +437,8 @@ TEST(random_scenarios_change_no_node)
                 ck_assert_msg(
                     served[n] == fixture_is_running(&s, n) && up[n] == s.node[n].up,
                     "round %d touched server%02d:\n%s", round, n + 1, s.trace);
-                ck_assert(s.group->node[n].state != FSM_FAILING_OVER);
-                ck_assert(s.group->node[n].state != FSM_FAILING_BACK);
+                ck_assert(s.group->node[n].fsm.state != FSM_FAILING_OVER);
+                ck_assert(s.group->node[n].fsm.state != FSM_FAILING_BACK);
             }
             ck_assert_msg(
                 s.group->blocked != GROUP_BLOCKED_FROZEN, "round %d: %s", round,

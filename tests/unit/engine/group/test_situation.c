@@ -206,6 +206,17 @@ TEST(best_server_is_started_if_none_serves)
     assert_decision(&now, 50, GROUP_NOBODY);
 }
 
+TEST(the_policy_limits_and_orders_the_targets)
+{
+    struct situation now = three;
+
+    now.server[0].forbidden = true;
+    assert_decision(&now, 80, 1);
+    now.server[1].rank = 2;
+    now.server[2].rank = 1;
+    assert_decision(&now, 80, 2);
+}
+
 TEST(serving_owner_is_stopped_only_if_a_move_is_requested)
 {
     struct situation now = three;

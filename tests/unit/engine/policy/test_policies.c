@@ -146,8 +146,8 @@ static void start_controller(const char *name)
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
     controller = controller_new(&setup);
     sim_run_until(sim, 60000);
-    ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
-    ck_assert_msg(controller_group(controller)->node[1].state == FSM_STANDBY, "%s", sim->trace);
+    ck_assert_msg(controller_group(controller)->node[0].fsm.state == FSM_ACTIVE, "%s", sim->trace);
+    ck_assert_msg(controller_group(controller)->node[1].fsm.state == FSM_STANDBY, "%s", sim->trace);
     sim->trace_len = 0;
     sim->trace[0] = '\0';
 }
@@ -254,7 +254,7 @@ TEST(postfix_with_short_timings_moves_within_a_second_and_repairs_the_old_owner)
     sim_run_until(sim, 70000);
     assert_traced("restart in place on server01");
     ck_assert_msg(is_up(0, "service:postfix"), "%s", sim->trace);
-    ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_STANDBY);
+    ck_assert_int_eq(controller_group(controller)->node[0].fsm.state, FSM_STANDBY);
     tear_down();
 }
 

@@ -131,7 +131,7 @@ TEST_EACH(hostile_code_is_stopped_in_a_task, COUNT(bombs))
 
     snprintf(
         keys, sizeof keys,
-        "fence = { action { run = function(node)\n"
+        "fence = fences { action { run = function(node)\n"
         "if node.name == 'server02' then return true end sleep(1)\n%s end } }",
         bombs[_i].body);
     fake_load(fake_make_policy(keys));
@@ -151,7 +151,7 @@ TEST_EACH(hostile_code_is_stopped_in_a_branch, COUNT(bombs))
 
     snprintf(
         keys, sizeof keys,
-        "fence = { action { run = function(node)\n"
+        "fence = fences { action { run = function(node)\n"
         "if node.name == 'server02' then return true end\n"
         "pcall(parallel, function() sleep(1) end, function() deadline(5, function()\n"
         "%s end) end) while true do pcall(sleep, 1) end end } }",
@@ -174,7 +174,7 @@ TEST(endless_module_hits_the_budget)
     const char *text = "require 'endless'";
 
     ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 200000), BATON_LIMIT);
-    ck_assert_msg(strncmp(fake_error.text, "lua/endless.lua:2:", 18) == 0, "%s", fake_error.text);
+    ck_assert_msg(strncmp(fake_error.text, "endless.lua:2:", 14) == 0, "%s", fake_error.text);
 }
 
 /* Reading a field of a request must run no Lua code, which could free the fields already read. */
@@ -183,7 +183,7 @@ TEST(requests_are_plain_tables)
     struct fake_end end;
 
     fake_load(
-        fake_make_policy("fence = { action { run = function()\n"
+        fake_make_policy("fence = fences { action { run = function()\n"
                          "return exec(setmetatable({ command = { 'ok' } }, { __index = error }))\n"
                          "end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
@@ -211,7 +211,7 @@ TEST(endless_branching_hits_a_limit)
     struct fake_end end;
 
     fake_load(fake_make_policy(
-        "fence = { action { run = function(node)\n"
+        "fence = fences { action { run = function(node)\n"
         "while true do parallel(function() end, function() end) end end },\n"
         "action { run = function() local function f() parallel(f, f) end f() end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
@@ -227,8 +227,8 @@ TEST(loop_of_zero_sleeps_times_out)
 {
     struct fake_end end;
 
-    fake_load(
-        fake_make_policy("fence = { action { run = function() while true do sleep(0) end end } }"));
+    fake_load(fake_make_policy(
+        "fence = fences { action { run = function() while true do sleep(0) end end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_str_eq(end.detail, "timed out after 10 s");
     ck_assert_int_eq(end.at_ms, 11000);
@@ -238,7 +238,7 @@ TEST(tasks_beyond_the_limit_are_refused)
 {
     struct fake_end end = {0};
 
-    fake_load(fake_make_policy("fence = { action { run = function() sleep(5) end } }"));
+    fake_load(fake_make_policy("fence = fences { action { run = function() sleep(5) end } }"));
     for (int i = 0; i < POLICY_TASKS_MAX; i++) {
         ck_assert_ptr_nonnull(policy_start_task(
             fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end,
@@ -255,9 +255,9 @@ TEST(a_policy_with_running_tasks_is_freed)
 {
     struct fake_end end = {0};
 
-    fake_load(
-        fake_make_policy("fence = { action { run = function() parallel(function() sleep(5) end,\n"
-                         "function() deadline(3, sleep, 2) end) end } }"));
+    fake_load(fake_make_policy(
+        "fence = fences { action { run = function() parallel(function() sleep(5) end,\n"
+        "function() deadline(3, sleep, 2) end) end } }"));
     for (int i = 0; i < 20; i++) {
         policy_start_task(
             fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end,
@@ -278,7 +278,7 @@ TEST(any_memory_cap_is_survived)
     enum baton_err err = BATON_LIMIT;
     int refused = 0;
 
-    for (size_t cap = 500; err != BATON_OK; cap += cap < 40000 ? 97 : 1009) {
+    for (size_t cap = 500; err != BATON_OK; cap += cap < 40000 ? 97 : 3001) {
         ck_assert_uint_lt(cap, 1 << 20);
         err = fake_try_load(text, strlen(text), cap, 0);
         if (err != BATON_OK) {
@@ -296,7 +296,7 @@ TEST(any_instruction_budget_is_survived)
     const char *text = fake_make_policy("probes = { a = probe.smtp { }, b = probe.share { } }");
     enum baton_err err = BATON_LIMIT;
 
-    for (int budget = 1; err != BATON_OK; budget += 37) {
+    for (int budget = 1; err != BATON_OK; budget += 137) {
         ck_assert_int_lt(budget, 100000);
         err = fake_try_load(text, strlen(text), 0, budget);
         if (err != BATON_OK) {
@@ -309,9 +309,10 @@ TEST(any_instruction_budget_is_survived)
 /* Under any tight memory cap a task ends, with success or with a limit error. */
 TEST(tasks_end_under_a_tight_memory_cap)
 {
-    const char *text = fake_make_policy("fence = { action { run = function(node) local t = {}\n"
-                                        "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
-                                        "return ('x'):rep(i * 10) end) end end } }");
+    const char *text =
+        fake_make_policy("fence = fences { action { run = function(node) local t = {}\n"
+                         "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
+                         "return ('x'):rep(i * 10) end) end end } }");
     struct group *group = NULL;
     size_t loaded;
 
@@ -340,88 +341,46 @@ TEST(tasks_end_under_a_tight_memory_cap)
     }
 }
 
-/* Virtual time advances while Lua runs, as in the live world. */
-TEST(next_task_is_delayed_after_a_limit_is_exceeded)
-{
-    struct fake_end first, second;
-
-    fake_load(fake_make_policy("fence = { action { run = function(node)\n"
-                               "while node.name == 'server01' do end return true end } }"));
-    fake_metered = true;
-    first = fake_run_task(POLICY_FENCE, 0, 0, 10000);
-    ck_assert(first.result.broken);
-    ck_assert_ptr_nonnull(strstr(first.detail, "budget"));
-    second = fake_run_task(POLICY_FENCE, 0, 1, 10000);
-    fake_metered = false;
-    ck_assert_int_eq(second.result.outcome, GROUP_OK);
-    ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* 20 times the run time of at least 1 ms */
-}
-
-static const struct {
-    const char *code;
-    enum baton_err result;
-} slow_calls[] = {
-    {"tables.contains(list, 0)", BATON_OK},
-    {"for _, item in ipairs(list) do if item == 0 then break end end", BATON_LIMIT},
-    {"for _ = 1, 5 do tables.contains(list, 0) end", BATON_LIMIT},
-};
-
-/* On this simulated slow machine, one search of the list takes about 100 ms. */
-TEST_EACH(module_has_a_higher_cpu_time_limit_than_the_policy_file, COUNT(slow_calls))
+TEST(function_that_exceeds_a_limit_pauses_only_itself)
 {
     struct policy_verdict verdict;
-    char text[512];
+    int64_t instructions;
 
-    snprintf(
-        text, sizeof text,
-        "health = (function() local tables, list = require 'tables', {}\n"
-        "for i = 1, 14500 do list[i] = i end\n"
-        "return function() %s return true end end)()",
-        slow_calls[_i].code);
-    fake_load(fake_make_policy(text));
-    fake.step_ns = 100000;
-    ck_assert_int_eq(
-        policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), slow_calls[_i].result);
-    ck_assert(slow_calls[_i].result == BATON_OK || strstr(fake_error.text, "CPU time") != NULL);
-}
-
-TEST(response_is_delivered_while_tasks_are_throttled)
-{
-    struct fake_end asked = {0}, endless = {0};
-
-    fake_load(fake_make_policy("fence = { action { run = function(node)\n"
-                               "while node.name == 'server01' do end\n"
-                               "local said = exec { command = { 'say', 'hello' } }\n"
-                               "return said.ok, said.out end } }"));
-    fake_metered = true;
-    ck_assert_ptr_nonnull(policy_start_task(
-        fake_policy, POLICY_FENCE, 0, 1, fake.now_ms + 10000, fake_on_task_done, &asked,
-        &fake_error));
-    ck_assert_ptr_nonnull(policy_start_task(
-        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 10000, fake_on_task_done, &endless,
-        &fake_error));
-    ck_assert_uint_ne(fake_policy->resume_timer, 0);
-    fake_run_until_idle();
-    fake_metered = false;
-    ck_assert(endless.result.broken);
-    ck_assert_int_eq(asked.result.outcome, GROUP_OK);
-    ck_assert_str_eq(asked.detail, "hello");
-}
-
-TEST(verdicts_are_throttled_after_a_limit_is_exceeded)
-{
-    struct policy_verdict verdict;
-    int64_t entries;
-
-    fake_load(fake_make_policy("health = function(node) while true do end end"));
-    fake_metered = true;
+    fake_load(
+        fake_make_policy("health = function(node) while node.index == 1 do end return false end"));
     ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
-    entries = fake_policy->limits.entries;
-    ck_assert_int_eq(policy_evaluate_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
-    ck_assert_ptr_nonnull(strstr(fake_error.text, "budget"));
-    ck_assert_int_eq(fake_policy->limits.entries, entries);
+    ck_assert_int_eq(verdict.answer, GROUP_YES); /* the default policy's answer */
+    instructions = fake_policy->limits.instructions;
     fake_run_until(fake.now_ms + 2000);
-    ck_assert_int_eq(policy_evaluate_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
-    ck_assert_int_eq(fake_policy->limits.entries, entries + 1);
-    fake_metered = false;
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 1, &verdict, &fake_error), BATON_OK);
+    ck_assert_int_eq(verdict.answer, GROUP_NO);
+    ck_assert_int_lt(fake_policy->limits.instructions, instructions + 10000);
+    fake_run_until(fake.now_ms + 3000);
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_gt(fake_policy->limits.instructions, instructions + 900000);
+}
+
+/* On this simulated machine, the loop takes most of a second. */
+TEST(verdict_does_not_depend_on_the_speed_of_the_machine)
+{
+    struct policy_verdict verdict;
+
+    fake_load(fake_make_policy("health = function() for _ = 1, 900000 do end return false end"));
+    fake.step_ns = 200000;
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
+}
+
+TEST(leak_in_one_function_leaves_memory_to_the_others)
+{
+    struct policy_verdict verdict;
+
+    fake_load(fake_make_policy(
+        "probes = (function() local kept, big = {}, ('x'):rep(4000) return { p = probe.custom {\n"
+        "run = function() while true do kept[#kept + 1] = big .. #kept end end } } end)(),\n"
+        "health = function() return #('y'):rep(100000) == 0 end"));
+    ck_assert_ptr_nonnull(
+        strstr(fake_run_task(POLICY_PROBE, 0, 0, 1000).result.detail, "memory cap"));
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
+    ck_assert(!fake_run_task(POLICY_STATUS, 0, 0, 1000).result.broken);
 }

@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define FAILOVER "{ from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) }"
+
 static char folder[64], file[96], warnings[8192];
 static struct site site;
 static struct world_pair params[4];
@@ -67,9 +69,12 @@ static int lint_file(const char *path)
     int count = -1;
 
     warnings[0] = '\0';
-    ck_assert_msg(loader_load_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
+    if (loader_load_policy(&want, &policy, &error) != BATON_OK) {
+        snprintf(warnings, sizeof warnings, "%s", error.text);
+        return -1;
+    }
     ck_assert_int_eq(loader_read_file(path, &source, &len, &error), BATON_OK);
-    count = lint_policy(policy, source, on_warning, NULL);
+    count = lint_policy(policy, on_warning, NULL);
     free(source);
     policy_free(policy);
     return count;
@@ -113,7 +118,7 @@ static const char *build_policy_text(const char *keys)
         "name = own.name or 'r', sim_name = 'address', start = own.start or run, "
         "stop = own.stop or run, kill = own.kill, status = own.status or { 'true' } } end\n"
         "return policy {\n"
-        "defaults = false,\n"
+        "extends = false,\n"
         "settle = 5,\n"
         "status_deadline = 4,\n"
         "%s\n",
@@ -141,8 +146,8 @@ static const struct {
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
      "test.lua:10: ", "probe imap: neither health nor a guard or remediation ever reads it"},
     {"status_fall = 1,", "test.lua:6: ", "status_fall = 1"},
-    {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) } "
-     "},",
+    {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) "
+     "}, " FAILOVER "},",
      "test.lua:10: ",
      "this failback is requested (\"server01 preferred, healthy for 0 s\") as soon as"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
@@ -156,7 +161,7 @@ static const struct {
      "test.lua:6: ",
      "reports \"stopped\" only because a port does not answer, which Baton ignores"},
     {"health = function(node)\nreturn node.smtp.ok and node.nonsense end,",
-     "test.lua:10: ", "; this error would block the group"},
+     "test.lua:10: ", "a node has no 'nonsense'"},
 };
 
 /* Each of these gets one warning that names the mistake, and none for its consequences. */
@@ -164,11 +169,11 @@ static const struct {
     const char *keys, *start;
 } mistakes[] = {
     {"\nhealth = function(node) local ok = node.smtp.ok end,",
-     "10: the health function ends without a return"},
+     "10: health must return true or false, but ends without a return"},
     {"health = function(node) if node.smtp.failed then return false end end,",
-     "9: the health function ends without a return"},
+     "9: health must return true or false, but ends without a return"},
     {"health = function(node) if node.smtp.ok then return true end end,",
-     "9: the health function ends without a return"},
+     "9: health must return true or false, but ends without a return"},
     {"health = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
      "9: the health function returns nil and never true"},
     {"health = function(node)\nreturn node.smtp and true end,",
@@ -180,15 +185,17 @@ static const struct {
      "10: node.smtp is the probe"},
     {"remediation = { { run = up, when = function(node)\nreturn not node.smtp end } },",
      "10: node.smtp is the probe"},
-    {"transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
-     "return node.smtp and group.active_node ~= nil and group.active_node.healthy==false end } },",
+    {"transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) }, { "
+     "from = 'Standby', to = 'FailingBack', when = function(node)\n"
+     "return node.smtp and false end } },",
      "10: node.smtp is the probe"},
     {"probes = { smtp = probe.smtp { port = 500,\ntimeout = 500 } },",
      "10: timeout: 500 looks like milliseconds, but times are in seconds, so this is about 8 "
      "minutes; write 0.5"},
     {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
     {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
-    {"fence = {\naction { run = run, deadline = 30000 } },", "10: deadline: 30000 looks"},
+    {"remediation = { { run =\naction { run = run, deadline = 30000 } } },",
+     "10: deadline: 30000 looks"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = active_unhealthy_for(5000) } "
      "},",
      "10: active_unhealthy_for: 5000 looks like milliseconds"},
@@ -256,7 +263,7 @@ TEST(misspelt_setting_is_found)
     site.origin = &origin;
     site.n_origins = 1;
     site.n_params = 2;
-    ck_assert_int_eq(lint_text(text), 1);
+    ck_assert_int_eq(lint_text(text), -1);
     ck_assert_msg(strstr(warnings, "baton.xml:7: set name=\"dealy\"") == warnings, "%s", warnings);
     ck_assert_msg(strstr(warnings, "did you mean \"delay\"?") != NULL, "%s", warnings);
     params[0].name = "delay";
@@ -299,7 +306,8 @@ static const char *const fine[] = {
     "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
     "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
     "  local holder = group.active_node\n"
-    "  return holder ~= nil and holder.healthy==false and not node.lan.failed end } },",
+    "  return holder ~= nil and holder.healthy==false and not node.lan.failed end }, " FAILOVER
+    "},",
     /* a probe whose value, but not its status, is read by a remediation */
     "probes = { smtp = probe.smtp {}, disk = probe.custom { run = run } },\n"
     "remediation = { { when = function(node) return node.disk.value > 9 end, run = up } },",
@@ -307,14 +315,14 @@ static const char *const fine[] = {
     "health = nil, probes = { smtp = probe.smtp {}, imap = probe.imap {} },",
     /* the timeout of a scripted probe may exceed its interval */
     "probes = { smtp = probe.custom { run = run, every = 1, timeout = 5 } },",
-    /* `health` needs no return value for an unknown probe */
-    "health = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
+    /* `health` returns nil for an unknown probe */
+    "health = function(node) if not node.smtp.unknown then return node.smtp.ok end return nil end,",
     /* a probe that is kept in a variable, and not always read */
     "health = function(node) local smtp = node.smtp return not node.owns_group or smtp.ok end,",
     /* long times in whole minutes or hours */
     "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
-    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) } "
-    "},",
+    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) "
+    "}, " FAILOVER "},",
     /* a fallback request, in case the first gets no answer */
     "resources = kind { status = function(n) return state(run(n)) or state(run(n)) end },",
 };

@@ -18,22 +18,23 @@ TEST(policy_table_is_parsed)
     const struct policy_table *table;
     struct world_request request;
 
-    fake_load("local stop = action { name = 'halt', run = function() end, deadline = 3,\n"
-              "  attempts = 2, retry = 0.5 }\n"
-              "return policy {\n"
-              "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
-              "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'active' },\n"
-              "    far = probe.tcp { port = 99, via = 'floating' },\n"
-              "    own = probe.custom { run = function() return true end } },\n"
-              "  defaults = false, status_every = 4, status_deadline = 2,\n"
-              "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
-              "    on = 'any' } },\n"
-              "  transitions = {\n"
-              "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) },\n"
-              "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
-              "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
-              "  fence = { stop }, settle = 0, "
-              "status_fall = 1 }");
+    fake_load(
+        "local stop = action { name = 'halt', run = function() end, deadline = 3,\n"
+        "  attempts = 2, retry = 0.5 }\n"
+        "return policy {\n"
+        "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
+        "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'active' },\n"
+        "    far = probe.tcp { port = 99, via = 'floating' },\n"
+        "    own = probe.custom { run = function() return true end } },\n"
+        "  extends = false, status_every = 4, status_deadline = 2,\n"
+        "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
+        "    on = 'any' } },\n"
+        "  transitions = {\n"
+        "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) },\n"
+        "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
+        "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
+        "  fence = (function(fences) fences { stop } end)(require('fence_test').use), settle = 0, "
+        "status_fall = 1 }");
     table = policy_definition(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);
     ck_assert_str_eq(table->rules.probe[0].name, "far");
@@ -63,9 +64,9 @@ TEST(policy_table_is_parsed)
     ck_assert_int_eq(table->rules.remediation[0].attempts_max, 4);
     ck_assert(table->rules.remediation[0].on_any);
     ck_assert_int_eq(table->rules.n_fences, 1);
-    ck_assert_int_eq(table->n_transitions, 2);
-    ck_assert_int_eq(table->transition[0].on, FSM_PROMOTE);
-    ck_assert_int_eq(table->transition[1].on, FSM_RECLAIM);
+    ck_assert_int_eq(table->rules.n_transitions, 2);
+    ck_assert_int_eq(table->rules.transition[0].on, FSM_PROMOTE);
+    ck_assert_int_eq(table->rules.transition[1].on, FSM_RECLAIM);
     ck_assert_int_eq(table->transition[1].line, 13);
 }
 
@@ -112,8 +113,8 @@ static const struct refusal refusals[] = {
     {"return policy {", "test.lua:1:", "expected"},
     {"x = = 1", "test.lua:1:", "unexpected symbol"},
     {"return 5", "test.lua:1:", "must return policy"},
-    {"\nreturn policy { strat = {} }", "test.lua:2:", "no key 'strat'; there are: resources"},
-    {"\nreturn policy {}", "test.lua:2:", "resources must be a list, such as"},
+    {"\nreturn policy { strat = {} }", "test.lua:2:", "no key 'strat'; there are: extends"},
+    {"\nreturn policy {}", "test.lua:2:", "resources is empty"},
     {"\nreturn { resources = { " FAKE_RESOURCE " } }", "test.lua:2:", "must return policy"},
     {"\nreturn policy { resources = { " FAKE_RESOURCE ", nil, {} } }",
      "test.lua:2:", "resources: item 2 is nil"},
@@ -129,9 +130,9 @@ static const struct refusal refusals[] = {
     {"\nexec { command = { 'id' } }", "test.lua:2:", "not in the policy file itself"},
     {"\nreturn active_unhealthy_fr(6)",
      "test.lua:2:", "undefined global variable \"active_unhealthy_fr\""},
-    {"require 'nowhere'", "test.lua:1:", "there is no lua/nowhere.lua"},
+    {"require 'nowhere'", "test.lua:1:", "there is no module \"nowhere\""},
     {"require '../x'", "test.lua:1:", "not a module name"},
-    {"require 'again'", "test.lua:1:", "requires itself\n  lua/again.lua:1"},
+    {"require 'again'", "test.lua:1:", "requires itself\n  again.lua:1"},
     {"return group.active_node", "test.lua:1:", "can't be read while the policy is being loaded"},
     {"group.name = 'x'", "test.lua:1:", "read-only"},
     {"\nsecret 'other'", "test.lua:2:", "no secret \"other\""},
@@ -188,10 +189,11 @@ static const struct refusal bad_keys[] = {
     {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "must begin with a-z"},
     {"probes = { a = {} }", "test.lua:4:", "make it with probe"},
     {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "must have a name"},
-    {"fence = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
-    {"fence = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
-    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither a run nor a status function"},
-    {"fence = {\naction { run = 5 } }", "test.lua:5:", "run must be a function"},
+    {"fence = fences { function() end }", "test.lua:2:", "item 1 is a function, not an action"},
+    {"fence = fences {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
+    {"fence = fences {\naction { name = 'x' } }",
+     "test.lua:5:", "neither a run nor a status function"},
+    {"fence = fences {\naction { run = 5 } }", "test.lua:5:", "run must be a function"},
     {"probes = { a = probe.exec { command = { 'true' }, every = 0.01 },\n"
      "b = probe.custom { run = function() end, every = 0.05 } }",
      "test.lua:", "240 scripts and programs a second; more than 200"},
@@ -207,7 +209,7 @@ static const struct refusal bad_keys[] = {
     {"stop = {}", "test.lua:4:", "no key 'stop': list the services to stop"},
     {"healthy = {}", "test.lua:4:", "no key 'healthy'; did you mean health?"},
     {"remediations = {}", "test.lua:4:", "no key 'remediations'; did you mean remediation?"},
-    {"fence = {\naction { undo = nothing } }", "test.lua:5:", "an action has no key 'undo'"},
+    {"fence = fences {\naction { undo = nothing } }", "test.lua:5:", "an action has no key 'undo'"},
 };
 
 TEST_EACH(invalid_key_is_refused_with_its_line, COUNT(bad_keys))
@@ -280,7 +282,7 @@ static const char *const truths[] = {
     "math.random(3, 3) == 3 and random() >= 0 and random() < 1",
     "now() == 1 and wall() > 1700000000",
     "secret 'token' == 'token'",
-    "require 'guards' == require 'guards'",
+    "require 'json' == require 'json'",
     "('x'):rep(3, '-') == 'x-x-x' and ('ab'):rep(0) == ''",
     "table.concat({ 1, 2, 3 }, ',') == '1,2,3' and #table.pack(table.unpack { 1, 2 }) == 2",
     "('a1b22'):gsub('%d+', '#') == 'a#b#'",

@@ -472,11 +472,11 @@ TEST(matching_steps_are_charged_to_the_budget)
 {
     policy.limits.left = 10000000;
     ck_assert_int_eq(luaL_dostring(L, "assert(not ('a'):rep(1000):find('a*b'))"), LUA_OK);
-    ck_assert_int_lt(policy.limits.left, 10000000 - 1000 * 1000);
+    ck_assert_int_lt(policy.limits.left, 10000000 - 1000 * 1000 / 8);
     policy.limits.left = 1000000;
     ck_assert_int_eq(luaL_dostring(L, "assert(('a'):rep(1000):find('^a*$'))"), LUA_OK);
-    ck_assert_int_lt(policy.limits.left, 1000000 - 1000);
-    ck_assert_int_gt(policy.limits.left, 1000000 - 1100);
+    ck_assert_int_lt(policy.limits.left, 1000000 - 1000 / 8);
+    ck_assert_int_gt(policy.limits.left, 1000000 - 300);
 }
 
 /* Memory use depends neither on the length of the subject nor on the amount of backtracking. */

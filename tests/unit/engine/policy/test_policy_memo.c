@@ -109,7 +109,7 @@ TEST(the_probes_that_have_failed_are_named)
     ck_assert_str_eq(verdict.why, "failed: imap smtp");
     fake_set_probe(0, 0, GROUP_FAIL, 4, "");
     ck_assert_int_eq(evaluate_health(0), 0);
-    fake_group->node[0].health[1].resting = true;
+    fake_group->node[0].health.probe[1].resting = true;
     ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap");
 }
@@ -157,18 +157,18 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
     evaluate_guard(1);
     ck_assert_msg(evaluate_guard(1) == 0, "%s: re-evaluated without a change", field);
     node = &fake_group->node[1];
-    health = &node->health[0];
+    health = &node->health.probe[0];
     health->status = health->last = GROUP_OK;
     health->latency_us = 7;
     health->value = 0.5;
     health->run = 2;
     snprintf(health->detail, sizeof health->detail, "fine");
-    node->state = FSM_STANDBY;
-    snprintf(node->state_why, sizeof node->state_why, "fit");
-    node->healthy = node->running = GROUP_YES;
-    snprintf(node->health_why, sizeof node->health_why, "fit");
-    snprintf(node->status_why, sizeof node->status_why, "seen");
-    node->belief = GROUP_CLEAR;
+    node->fsm.state = FSM_STANDBY;
+    snprintf(node->fsm.why, sizeof node->fsm.why, "fit");
+    node->health.ok = node->status.running = GROUP_YES;
+    snprintf(node->health.why, sizeof node->health.why, "fit");
+    snprintf(node->status.why, sizeof node->status.why, "seen");
+    node->status.belief = GROUP_CLEAR;
     fake_group->owner = 1;
     fake_group->epoch = 3;
     fake_group->paused = true;
@@ -185,7 +185,7 @@ TEST_EACH(age_is_cached_until_the_clock_advances, COUNT(ages))
 
     snprintf(function, sizeof function, "function(node) return %s > 5 end", ages[_i]);
     load_guard(function);
-    fake_group->node[0].health[0].seen_ms = 1;
+    fake_group->node[0].health.probe[0].seen_ms = 1;
     ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_int_eq(evaluate_guard(0), 0);
@@ -207,7 +207,7 @@ TEST(reevaluation_time_is_relative_to_now)
 TEST(guard_with_a_deadline_is_reevaluated_then_and_once_a_second)
 {
     load_guard("function(node) return node.health_for >= 1.5, 'soon', 1.5 - node.health_for end");
-    fake_group->node[0].health_since_ms = fake_group->now_ms;
+    fake_group->node[0].health.since_ms = fake_group->now_ms;
     ck_assert_int_eq(evaluate_guard(0), 1);
     fake_group->now_ms += 999;
     ck_assert_int_eq(evaluate_guard(0), 0);
@@ -218,7 +218,7 @@ TEST(guard_with_a_deadline_is_reevaluated_then_and_once_a_second)
     fake_group->now_ms += 1;
     ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
-    fake_group->node[0].health_since_ms = fake_group->now_ms; /* resets the age */
+    fake_group->node[0].health.since_ms = fake_group->now_ms; /* resets the age */
     ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
@@ -239,7 +239,7 @@ TEST_EACH(verdict_that_uses_time_random_or_log_is_not_cached, COUNT(never))
 #define SIDE_EFFECT_POLICY(pure)                                                                   \
     "local tired = false\n"                                                                        \
     "return policy {\n"                                                                            \
-    "  defaults = false, resources = { " FAKE_RESOURCE " },\n"                                     \
+    "  extends = false, resources = { " FAKE_RESOURCE " },\n"                                      \
     "  probes = { mood = probe.custom { " pure "run = function()\n"                                \
     "    sleep(1) tired = true return true end } },\n"                                             \
     "  health = function() return not tired, 'mood' end }\n"
@@ -305,7 +305,7 @@ TEST(remediation_verdict_is_cached)
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
-TEST(verdict_that_raised_an_error_is_not_cached)
+TEST(an_error_is_cached_like_a_verdict)
 {
     load_guard("function(node) return node.smtp.nosuch end");
     for (int i = 0; i < 2; i++) {
@@ -313,7 +313,7 @@ TEST(verdict_that_raised_an_error_is_not_cached)
 
         ck_assert_int_eq(
             policy_evaluate_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
-        ck_assert_int_eq(count_lua_entries() - before, 1);
+        ck_assert_int_eq(count_lua_entries() > before, i == 0);
     }
 }
 

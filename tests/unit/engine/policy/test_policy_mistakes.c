@@ -9,7 +9,7 @@
 
 static const char correct_policy[] =
     "local address, systemd = require \"address\", require \"systemd\"\n"
-    "local guards, remediation = require \"guards\", require \"remediation\"\n"
+    "local remediation = require \"remediation\"\n"
     "local commands = require \"commands\"\n"
     "\n"
     "local function is_busy(node)\n"
@@ -46,9 +46,9 @@ static const char correct_policy[] =
     "          run = function(node) return node:exec { command = { \"queue-flush\" } } end },\n"
     "    },\n"
     "    transitions = {\n"
-    "        { from = \"Standby\", to = \"FailingOver\", when = guards.active_unhealthy_for(6) },\n"
+    "        { from = \"Standby\", to = \"FailingOver\", when = active_unhealthy_for(6) },\n"
     "        { from = \"Standby\", to = \"FailingBack\",\n"
-    "          when = guards.all(guards.preferred_healthy_for(600), guards.grace(60)) },\n"
+    "          when = all(preferred_healthy_for(600), service_down_for(60)) },\n"
     "    },\n"
     "}\n";
 
@@ -73,7 +73,7 @@ static const struct mistake {
     {"failed_probes) do", "failed_probes)", 7, "do is missing"},
     {"    },\n}\n", "    },\n", 13, "} is missing"},
     {"5432 },", "5432,", 16, "} is missing"},
-    {"grace(60))", "grace(60)", 40, ") is missing"},
+    {"service_down_for(60))", "service_down_for(60)", 40, ") is missing"},
     {"\"/health\"", "\"/health", 20, "quote is missing"},
     {"    probes = {", "    // the probes\n    probes = {", 19, "begins with --"},
     {"    probes = {", "    # the probes\n    probes = {", 19, "begins with --"},
@@ -93,7 +93,7 @@ static const struct mistake {
     {"count > 40", "count -gt 40", 10, "write >"},
     /* Names */
     {"active_unhealthy_for", "active_unhealty_for", 38, "did you mean active_unhealthy_for"},
-    {"guards.active_unhealthy_for", "activ_unhealthy_for", 38, "did you mean active_unhealthy_for"},
+    {"active_unhealthy_for", "activ_unhealthy_for", 38, "did you mean active_unhealthy_for"},
     {"probe.http", "probe.htpp", 20, "did you mean http"},
     {"require \"systemd\"", "require \"sytemd\"", 1, "no module \"sytemd\""},
     {"systemd.unit", "systemd.units", 16, "did you mean unit"},
@@ -113,14 +113,13 @@ static const struct mistake {
     {"return false,", "return False,", 28, "did you mean false"},
     /* Calls */
     {"active_unhealthy_for(6)", "active_unhealthy_for", 38, "not called"},
-    {"guards.grace(60)", "guards.grace", 40, "not called"},
+    {"service_down_for(60)", "service_down_for", 40, "not called"},
     {"unhealthy_for(6)", "unhealthy_for(\"6\")", 38, "not the text \"6\""},
     {"unhealthy_for(6)", "unhealthy_for()", 38, "seconds"},
-    {"grace(60)", "grace(\"1m\")", 40, "number of seconds"},
-    {"guards.grace(60)", "guards.not_flapping()", 40, "not_flapping"},
-    {"guards.grace(60)", "guards.not_flapping(3, 600)", 40, "table"},
-    {"guards.active_unhealthy_for", "guards:active_unhealthy_for", 38,
-     "write guards.active_unhealthy_for"},
+    {"service_down_for(60)", "service_down_for(\"1m\")", 40, "seconds"},
+    {"service_down_for(60)", "within_hours()", 40, "within_hours"},
+    {"service_down_for(60)", "within_hours(22, 6)", 40, "table"},
+    {"remediation.restart", "remediation:restart", 33, "write remediation.restart"},
     {"systemd.unit", "systemd:unit", 16, "write systemd.unit"},
     {"= node:exec", "= node.exec", 22, "write node:exec"},
     {"address.floating()", "address.floating", 15, "not called"},
@@ -138,7 +137,7 @@ static const struct mistake {
     {"\"postgresql\", port", "port", 16, "name of a unit"},
     {" stop = \"app stop\",", "", 17, "stop is missing"},
     {"port = 5432", "port = \"5432\"", 16, "port must be a number"},
-    {"{ \"queue-length\" }", "\"queue-length -n\"", 22, "command"},
+    {"{ \"queue-length\" }", "5", 22, "command"},
     {"attempts = 1", "attempts = \"one\"", 33, "whole number"},
     {"address.floating()", "address.floating { address = 10 }", 15, "wrong type"},
     /* Values at run time */
@@ -164,20 +163,19 @@ static const struct mistake {
     {"600 },", "600 }", 33, "comma"},
     {"(6) },", "(6) }", 38, "comma"},
     {"5432 },", "5432 },,", 16, "comma"},
-    {"grace(60))", "grace(60)))", 40, "too many"},
+    {"service_down_for(60))", "service_down_for(60)))", 40, "too many"},
     {"\"web is down on \"", "'web isn't up on '", 28, "quote"},
     {"path = \"/health\"", "path = /health", 20, "quotes"},
     {"\"postgresql\"", "postgresql", 16, "quotes"},
     {"failed or is_busy", "failed OR is_busy", 27, "did you mean or"},
     {"health = function(node)", "health = function()", 27, "function(node)"},
     {"remediation.restart", "remediations.restart", 33, "did you mean remediation"},
-    {"guards.grace(60)", "guards.within_hours { from = \"22:00\", until = \"06:00\" }", 40,
-     "until"},
-    {"guards.grace(60)", "guards.within_hours { from = 22, to = 6 }", 40, "time of day"},
-    {"guards.grace(60)", "guards.not_flapping { move = 3, within = 600 }", 40, "moves"},
-    {"guards.all(guards.preferred_healthy_for(600), guards.grace(60))",
-     "guards.all { guards.preferred_healthy_for(600), guards.grace(60) }", 40, "braces"},
-    {"when = guards.active_unhealthy_for(6)", "when = \"active_unhealthy_for(6)\"", 38, "function"},
+    {"service_down_for(60)", "within_hours { from = \"22:00\", until = \"06:00\" }", 40, "until"},
+    {"service_down_for(60)", "within_hours { from = 22, to = 6 }", 40, "time of day"},
+    {"service_down_for(60)", "not_flapping { move = 3, within = 600 }", 40, "group.moves"},
+    {"all(preferred_healthy_for(600), service_down_for(60))",
+     "all { preferred_healthy_for(600), service_down_for(60) }", 40, "braces"},
+    {"when = active_unhealthy_for(6)", "when = \"active_unhealthy_for(6)\"", 38, "function"},
     {"probe.http { port = 8080, path = \"/health\" }", "probe.ping", 20, "not called"},
     {"probe.http { port = 8080, path = \"/health\" }", "http { port = 8080, path = \"/health\" }",
      20, "probe.http"},
@@ -235,7 +233,7 @@ static void check_edited_policy(const char *old, const char *new)
         snprintf(message, sizeof message, "%s", error.text);
         return;
     }
-    lint_policy(policy, text, on_first_warning, NULL);
+    lint_policy(policy, on_first_warning, NULL);
     policy_free(policy);
 }
 

@@ -70,8 +70,8 @@ TEST(inactive_probe_does_not_make_a_node_unhealthy)
 {
     fake_load(fake_make_policy(two_probes));
     fake_set_probe(0, SHARE, GROUP_OK, 1, "");
-    fake_group->node[0].health[SMTP].resting = true;
-    fake_group->node[0].health[SMTP].status = GROUP_FAIL;
+    fake_group->node[0].health.probe[SMTP].resting = true;
+    fake_group->node[0].health.probe[SMTP].status = GROUP_FAIL;
     ck_assert_int_eq(evaluate_health(0).answer, GROUP_YES);
 }
 
@@ -106,9 +106,9 @@ TEST(guard_returns_its_reevaluation_time)
                                "when = active_unhealthy_for(6) } }"));
     fake_group->owner = 0;
     fake_group->now_ms = 10000;
-    fake_group->node[0].healthy = GROUP_NO;
-    fake_group->node[0].health_since_ms = 6000;
-    snprintf(fake_group->node[0].health_why, GROUP_TEXT_MAX, "smtp failed");
+    fake_group->node[0].health.ok = GROUP_NO;
+    fake_group->node[0].health.since_ms = 6000;
+    snprintf(fake_group->node[0].health.why, GROUP_TEXT_MAX, "smtp failed");
     ck_assert_int_eq(policy_evaluate_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_int_eq(verdict.again_ms, 12000);
@@ -167,8 +167,8 @@ static struct fake_end run_action(const char *body)
     char keys[2048];
 
     snprintf(
-        keys, sizeof keys, "fence = { action { name = 'go', run = function(node)\n%s\nend } }",
-        body);
+        keys, sizeof keys,
+        "fence = fences { action { name = 'go', run = function(node)\n%s\nend } }", body);
     fake_load(fake_make_policy(keys));
     return fake_run_task(POLICY_FENCE, 0, 0, 10000);
 }
@@ -253,10 +253,10 @@ TEST_EACH(action_result_follows_its_return_value_or_error, COUNT(ends))
     ck_assert_msg(
         end.result.outcome == ends[_i].outcome, "%s: outcome %d: %s", ends[_i].body,
         end.result.outcome, end.detail);
-    if (ends[_i].broken) { /* the detail is followed by a traceback */
+    if (ends[_i].broken) { /* a traceback may follow the detail */
         ck_assert_msg(
             strstr(end.detail, ends[_i].detail) != NULL, "%s: %s", ends[_i].body, end.detail);
-        ck_assert_msg(strstr(end.detail, "\n  ") != NULL, "%s: %s", ends[_i].body, end.detail);
+        ck_assert_msg(strstr(end.detail, "test.lua:") != NULL, "%s: %s", ends[_i].body, end.detail);
     } else {
         ck_assert_str_eq(end.detail, ends[_i].detail);
     }
@@ -292,14 +292,15 @@ TEST(requests_of_actions_carry_the_acts_and_starts_flags)
     };
     size_t i;
 
-    fake_load(
-        "local function ask() return exec { command = { 'ok' } }.ok end\n"
-        "local function deep() parallel(function() deadline(5, ask) end) end\n"
-        "local r = require('resource').new { kind = 'test', name = 'r', start = deep,\n"
-        "  stop = deep, status = function() return ask() and 'stopped' end }\n"
-        "return policy { defaults = false, resources = { r }, fence = { action { run = deep } },\n"
-        "probes = { p = probe.custom { run = ask } },\n"
-        "remediation = { { when = function() return true end, run = ask } } }");
+    fake_load("local fences = require('fence_test').use\n"
+              "local function ask() return exec { command = { 'ok' } }.ok end\n"
+              "local function deep() parallel(function() deadline(5, ask) end) end\n"
+              "local r = require('resource').new { kind = 'test', name = 'r', start = deep,\n"
+              "  stop = deep, status = function() return ask() and 'stopped' end }\n"
+              "return policy { extends = false, resources = { r }, fence = fences { action { run = "
+              "deep } },\n"
+              "probes = { p = probe.custom { run = ask } },\n"
+              "remediation = { { when = function() return true end, run = ask } } }");
     for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake.last.acts = !rows[i].acts;
         fake.last.starts = !rows[i].starts;
@@ -338,7 +339,7 @@ TEST(action_is_skipped_if_its_status_is_already_true)
     struct fake_end end;
 
     fake_load(fake_make_policy(
-        "fence = { action { run = function() error 'ran' end,\n"
+        "fence = fences { action { run = function() error 'ran' end,\n"
         "status = function(node) return node:exec { command = { 'ok' } } end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
@@ -349,7 +350,7 @@ TEST(action_waits_until_its_status_is_true)
 {
     struct fake_end end;
 
-    fake_load(fake_make_policy("fence = { action { run = function() end,\n"
+    fake_load(fake_make_policy("fence = fences { action { run = function() end,\n"
                                "status = function() return now() >= 3, 'coming' end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
@@ -361,7 +362,7 @@ TEST(timeout_of_an_action_reports_its_last_status)
 {
     struct fake_end end;
 
-    fake_load(fake_make_policy("fence = { action { run = function() end,\n"
+    fake_load(fake_make_policy("fence = fences { action { run = function() end,\n"
                                "status = function() return false, 'port 25 is shut' end } }"));
     end = fake_run_task(POLICY_FENCE, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
@@ -482,9 +483,9 @@ TEST(cancelled_task_never_calls_back)
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(
-        fake_make_policy("fence = { action { run = function() parallel(function() sleep(5) end,\n"
-                         "function() exec { command = { 'hang' } } end) end } }"));
+    fake_load(fake_make_policy(
+        "fence = fences { action { run = function() parallel(function() sleep(5) end,\n"
+        "function() exec { command = { 'hang' } } end) end } }"));
     task = policy_start_task(
         fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end, &fake_error);
     ck_assert_int_eq(fake_count_requests(), 3);
@@ -500,7 +501,7 @@ TEST(a_task_that_ended_at_once_can_be_cancelled)
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(fake_make_policy("fence = { nothing }"));
+    fake_load(fake_make_policy("fence = fences { nothing }"));
     task = policy_start_task(
         fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end, &fake_error);
     policy_cancel_task(task);
@@ -520,7 +521,7 @@ TEST(done_may_free_the_policy)
 {
     int count = 0;
 
-    fake_load(fake_make_policy("fence = { action { run = function() sleep(1) end } }"));
+    fake_load(fake_make_policy("fence = fences { action { run = function() sleep(1) end } }"));
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(policy_start_task(
             fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, free_policy, &count,
@@ -535,9 +536,9 @@ TEST(tasks_run_side_by_side)
 {
     struct fake_end ends_of[50] = {0};
 
-    fake_load(
-        fake_make_policy("fence = { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
-                         "return true, node.name end } }"));
+    fake_load(fake_make_policy(
+        "fence = fences { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
+        "return true, node.name end } }"));
     for (int i = 0; i < 50; i++) {
         policy_start_task(
             fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, fake_on_task_done, &ends_of[i],

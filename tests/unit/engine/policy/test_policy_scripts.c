@@ -45,7 +45,7 @@ static const char neighbours_policy[] =
     "  probes = { own = probe.custom { run = function(node) sleep(1) calls = calls + 1\n"
     "    return true, whole() .. node.name end } },\n"
     "  health = function(node) return node.own.ok, whole() end,\n"
-    "  defaults = false, resources = { require('resource').new { kind = 'test', name = 'r',\n"
+    "  extends = false, resources = { require('resource').new { kind = 'test', name = 'r',\n"
     "    start = { 'say', whole() }, stop = { 'ok' },\n"
     "    status = function(node) return node.index == 1 and 'running' or 'failed', whole() end } "
     "},\n"
@@ -195,7 +195,7 @@ static void run_at_load(const struct script *s)
     snprintf(
         text, sizeof text,
         "local function hostile() %s\nend hostile()\n"
-        "return policy { defaults = false, resources = { " FAKE_RESOURCE " } }\n",
+        "return policy { extends = false, resources = { " FAKE_RESOURCE " } }\n",
         s->body);
     err = try_load(text);
     ck_assert_msg(
@@ -294,11 +294,16 @@ TEST_EACH(hostile_script_ends_cleanly, read_scripts())
     snprintf(
         text, sizeof text,
         "local function hostile() %s\nend\n"
+        "local fences = require('fence_test').use "
         "local r = require('resource').new { kind = 'test', name = 'r', start = hostile,\n"
         "stop = hostile, status = function(node) hostile(node) return 'running' end }\n"
-        "return policy { defaults = false, resources = { r }, health = hostile,\n"
-        "fence = { action { run = hostile } }, probes = { p = probe.custom { run = hostile } },\n"
-        "transitions = { { from = 'Standby', to = 'FailingOver', when = hostile } } }\n",
+        "return policy { extends = false, resources = { r }, health = function(n) return "
+        "(hostile(n)) end,\n"
+        "fence = fences { action { run = hostile } }, probes = { p = probe.custom { run = "
+        "function(n) return hostile(n) end "
+        "} },\n"
+        "transitions = { { from = 'Standby', to = 'FailingOver', when = function(n) return "
+        "(hostile(n)) end } } }\n",
         s->body);
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);
     setup.site = policy_site(fake_policy);

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -21,6 +22,7 @@
 #include <unistd.h>
 
 static const char policy[] =
+    "local ignored = param.beat\n"
     "local function run(program, option, node)\n"
     "  return exec { command = { program, option, param.up .. node.name } }.ok\n"
     "end\n"
@@ -29,7 +31,7 @@ static const char policy[] =
     "  stop = group.peers and { 'true' } or function(node) return run('rm', '-f', node) end,\n"
     "  status = group.peers and { 'echo', 'stopped:' } or\n"
     "    function(node) return run('test', '-e', node) and 'running' or 'stopped' end }\n"
-    "return policy { defaults = false, resources = { file }, status_every = 1,\n"
+    "return policy { extends = false, resources = { file }, status_every = 1,\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) } "
     "},\n"
     "}\n";
@@ -51,16 +53,14 @@ static const char simulated[] =
     "local file = require('resource').new { kind = 'test', name = 'file',\n"
     "  start = command('start', 'touch', '--'), stop = command('stop', 'rm', '-f'),\n"
     "  status = function(node) %s end, start_timeout = 10, stop_timeout = 10 }\n"
-    "return policy { defaults = false, resources = { file }, status_every = 1,\n"
+    "return policy { extends = false, resources = { file }, status_every = 1,\n"
     "  probes = { up = probe.exec { command = { 'sh', '-c', 'printf x >>' .. param.beat },\n"
     "    every = 0.1, timeout = 0.09 } },\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) } "
     "},\n"
     "}\n";
-/* Status functions. `slow` keeps the explorer busy for long enough to be suspended. */
-static const char honest[] = "return state(node)",
-                  slow[] = "for _ = 1, 20000 do end return state(node)",
-                  blind[] = "return 'stopped', 'it never runs'";
+/* Status functions. */
+static const char honest[] = "return state(node)", useless[] = "return true";
 
 static char folder[64], config[100], out[1 << 16];
 static int code, notify_fd;
@@ -292,8 +292,8 @@ static bool is_reload_check(pid_t pid)
     return false;
 }
 
-/* Returns a child of `parent` that is a reload check, or any child if `any`; -1 if none exists. */
-static pid_t find_child(pid_t parent, bool any)
+/* Returns a child of `parent` that is a reload check; -1 if none exists. */
+static pid_t find_child(pid_t parent)
 {
     char path[64], text[256], *at, *end;
     ssize_t n;
@@ -312,23 +312,29 @@ static pid_t find_child(pid_t parent, bool any)
         if (end == at) {
             return -1;
         }
-        if (any || is_reload_check(pid)) {
+        if (is_reload_check(pid)) {
             return pid;
         }
     }
 }
 
-/* Waits for the check spawned by a reload, stops it with SIGSTOP and returns its pid. If
- * `exploring`, first waits until the check has read its files and started a worker. */
-static pid_t suspend_reload_check(pid_t daemon, bool exploring)
+/* Begins a reload, stops its check with SIGSTOP and returns the check's pid. If `has_read`, first
+ * waits until the check has read the policy. */
+static pid_t suspend_reload_check(pid_t daemon, bool has_read)
 {
-    int tries;
+    int tries, watch = inotify_init1(IN_CLOEXEC);
+    char path[160], event[256];
 
+    snprintf(path, sizeof path, "%s/policy.lua", folder);
+    ck_assert_int_ge(inotify_add_watch(watch, path, IN_CLOSE_NOWRITE), 0);
+    kill(daemon, SIGHUP);
+    ck_assert(!has_read || read(watch, event, sizeof event) > 0);
     for (tries = 0; tries < 5000; tries++) {
-        pid_t pid = find_child(daemon, false);
+        pid_t pid = find_child(daemon);
 
-        if (pid > 0 && (!exploring || find_child(pid, true) > 0)) {
+        if (pid > 0) {
             ck_assert_int_eq(kill(-pid, SIGSTOP), 0);
+            close(watch);
             return pid;
         }
         sleep_briefly();
@@ -520,7 +526,7 @@ static void write_resource_policy(const char *name, const char *detail)
     snprintf(
         text, sizeof text,
         "local ignored = param.up .. param.beat\n"
-        "return policy { defaults = false, resources = { require('resource').new {\n"
+        "return policy { extends = false, resources = { require('resource').new {\n"
         "  kind = 'test', name = '%s', start = { 'true' }, stop = { 'true' },\n"
         "  status = { 'echo', 'running: %s' } } } }\n",
         name, detail);
@@ -595,21 +601,7 @@ TEST_EACH(reload_refuses_settings_that_require_a_restart, COUNT(startup_settings
     assert_output(startup_settings[_i].expected);
 }
 
-TEST(check_explores_the_policy)
-{
-    write_simulated_policy(honest);
-    check_config();
-    ck_assert_msg(code == 0, "%s", out);
-    assert_output("mail: ");
-    assert_output(" runs in ");
-    write_simulated_policy(blind);
-    check_config();
-    ck_assert_int_eq(code, 1);
-    assert_output("policy.lua:15: exploration: ");
-    assert_output("--group mail --out FILE)");
-}
-
-TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
+TEST(a_reload_with_a_useless_policy_keeps_the_old_one)
 {
     int from;
     pid_t pid;
@@ -617,7 +609,7 @@ TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     write_file("up-mail-server01", ""); /* no start is needed, so a reload is possible at once */
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    write_simulated_policy(blind);
+    write_simulated_policy(useless);
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
@@ -631,7 +623,7 @@ TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
     assert_output("not reloaded, nothing has changed");
-    assert_output("policy.lua:15: exploration: ");
+    assert_output("policy.lua:14: ");
     assert_output("event=daemon text=\"reloaded ");
 }
 
@@ -640,12 +632,11 @@ TEST(probes_continue_during_a_reload_check_and_a_second_reload_is_queued)
     int from;
     pid_t pid, check;
 
-    write_simulated_policy(slow);
+    write_simulated_policy(honest);
     write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     assert_probes_running();
-    kill(pid, SIGHUP);
     check = suspend_reload_check(pid, true);
     assert_probes_running();
     /* the running check has already read the old file */
@@ -669,11 +660,10 @@ TEST(policy_modified_during_its_check_is_rejected)
     int from;
     pid_t pid, check;
 
-    write_simulated_policy(slow);
+    write_simulated_policy(honest);
     write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    kill(pid, SIGHUP);
     check = suspend_reload_check(pid, true);
     write_file("policy.lua", policy);
     kill(-check, SIGCONT);
@@ -698,11 +688,10 @@ TEST(a_check_never_outlives_its_daemon)
     pid_t pid, check;
 
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
-    write_simulated_policy(slow);
+    write_simulated_policy(honest);
     write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    kill(pid, SIGHUP);
     check = suspend_reload_check(pid, true);
     kill(pid, SIGTERM);
     wait_for_exit(pid, from);
@@ -711,7 +700,6 @@ TEST(a_check_never_outlives_its_daemon)
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    kill(pid, SIGHUP);
     check = suspend_reload_check(pid, true);
     kill_daemon(pid, from);
     kill(-check, SIGCONT);
@@ -719,7 +707,6 @@ TEST(a_check_never_outlives_its_daemon)
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    kill(pid, SIGHUP);
     check =
         suspend_reload_check(pid, false); /* possibly before the check has identified its parent */
     kill_daemon(pid, from);
@@ -774,14 +761,13 @@ TEST(daemon_exits_when_out_of_memory_and_resumes_after_restart)
         return;
     }
     write_file("up-mail-server01", "");
-    write_simulated_policy(slow);
+    write_simulated_policy(honest);
     write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     send_request("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Type: application/json\r\n"
                  "Content-Length: 22\r\n\r\n{\"reason\":\"new disks\"}");
     assert_output("\"ok\":true");
-    kill(pid, SIGHUP);
     check = suspend_reload_check(pid, true);
     limit_address_space(pid); /* batond reads its configuration after the check ends */
     kill(-check, SIGCONT);

@@ -28,7 +28,7 @@ static const char policy[] =
     "local file = require('resource').new { kind = 'test', name = 'file',\n"
     "  start = change('touch', '--'), stop = change('rm', '-f'),\n"
     "  status = function(node) return there('up-', node) and 'running' or 'stopped' end }\n"
-    "return policy { defaults = false, resources = { file }, status_every = 0.2,\n"
+    "return policy { extends = false, resources = { file }, status_every = 0.2,\n"
     "  probes = { ok = probe.custom { every = 0.2, fall = 2, rise = 2, run = function(node)\n"
     "    return there('ok-', node) end } },\n"
     "  health = function(node) return node.ok.ok end,\n"

@@ -42,14 +42,15 @@ static struct simulation *simulation;
 static struct baton_error error;
 static struct explore_result result;
 
+static const char *library = SOURCE_DIR "/lua";
+
 static void open_simulation(const char *file, const struct site *site)
 {
     static char path[512]; /* the simulation keeps this pointer */
 
     snprintf(path, sizeof path, SOURCE_DIR "/%s", file);
     if (simulation_load_policy(
-            path, SOURCE_DIR "/lua", &(struct policy_limits){0}, site, &simulation, &error) !=
-        BATON_OK) {
+            path, library, &(struct policy_limits){0}, site, &simulation, &error) != BATON_OK) {
         ck_abort_msg("%s: %s", file, error.text);
     }
 }
@@ -65,10 +66,13 @@ static enum baton_err run_explorer(struct explore_setup setup)
 
 static void explore_bad_policy(const char *name, struct explore_setup setup)
 {
+    static const struct world_pair fence = {"fence", "test"};
     struct site site = make_two_node_site();
     char file[256];
 
     snprintf(file, sizeof file, "tests/policy/bad/%s.lua", name);
+    site.param = &fence;
+    site.n_params = strstr(name, "fence") != NULL;
     open_simulation(file, &site);
     if (run_explorer(setup) != BATON_OK) {
         ck_abort_msg("%s: %s", name, error.text);
@@ -139,8 +143,8 @@ static const struct bad {
     {"believes-its-fence", 2, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
      "no service start before all other nodes are stopped"},
     /* The message quotes the step's own error, with the failing line. */
-    {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:9: a node has no 'exce'",
-     "no move of the service that fails and is rolled back"},
+    {"starts-a-typo", 1, EXPLORE_BROKEN, "starts-a-typo.lua:8: a node has no 'exce'",
+     "no policy error"},
     {"asks-nobody", 1, EXPLORE_BLOCKED, "query = node.name .. \".service:NAME.running\"",
      "the group was blocked"},
     {"burns-its-budget", 1, EXPLORE_BROKEN, ": the policy used up its budget",
@@ -235,6 +239,8 @@ TEST_EACH(a_kind_that_hides_a_state_is_found, is_exhaustive() ? COUNT(weak_kinds
 TEST_EACH(a_policy_that_forgets_its_start_record_is_found, is_exhaustive())
 {
     struct explore_setup setup = {.faults = 1, .depth = 30};
+    static char path[64];
+    char directory[] = "/tmp/baton-library.XXXXXX", command[1024];
     struct world_pair forgets = {"forgets", "true"};
     struct site site = make_two_node_site();
 
@@ -244,10 +250,23 @@ TEST_EACH(a_policy_that_forgets_its_start_record_is_found, is_exhaustive())
     ck_assert_msg(!result.failed, "%s", result.failure.scenario);
     close_simulation();
 
+    /* A library in which the resources of an earlier configuration are forgotten. */
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    snprintf(
+        command, sizeof command,
+        "cd %s && cp -R " SOURCE_DIR "/lua " SOURCE_DIR
+        "/policies . && echo 'return { new = function() end }' >lua/old_resources.lua",
+        directory);
+    ck_assert_int_eq(system(command), 0);
+    snprintf(path, sizeof path, "%s/lua", directory);
+    library = path;
     site.param = &forgets;
     site.n_params = 1;
     open_simulation("tests/policy/edited.lua", &site);
     ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
+    library = SOURCE_DIR "/lua";
+    snprintf(command, sizeof command, "rm -r %s", directory);
+    ck_assert_int_eq(system(command), 0);
     ck_assert(result.failed);
     ck_assert_msg(
         strstr(result.failure.scenario, "edit = ") != NULL, "%s", result.failure.scenario);
@@ -283,7 +302,7 @@ TEST(invalid_state_transition_is_refused_at_load)
     open_simulation("tests/policy/bad/no-such-edge.lua", &site);
     ck_assert_int_eq(run_explorer((struct explore_setup){.faults = 1}), BATON_INVALID);
     ck_assert_msg(
-        strstr(error.text, "no-such-edge.lua:14:") != NULL && strstr(error.text, "Active") != NULL,
+        strstr(error.text, "no-such-edge.lua:13:") != NULL && strstr(error.text, "Active") != NULL,
         "%s", error.text);
     close_simulation();
 }

@@ -120,7 +120,7 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "64.500 state: server02 Standby → FailingOver\n"
         "64.500 notice: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
         "failed "
-        "3/3: no answer within 500 ms\n"
+        "3/3: no answer within 500 ms (Standby → FailingOver, mail.lua:24)\n"
         "64.500 step: fence-status: hook fence on server01 begins\n"
         "64.500 hook: controller: hooks fence-status server01\n"
         "64.550 step: fence-status: hook fence on server01: ok: done\n"
@@ -475,11 +475,9 @@ TEST(a_policy_that_breaks_a_rule_fails_every_run)
 {
     ck_assert_int_eq(
         play_scenario("set { breaks = true },\nat(20, crash 'server01'),"), BATON_REFUSED);
-    ck_assert_msg(
-        strncmp(
-            error.text, "a.lua:1: expected no policy error: at 22.5 s: mail.lua:20: ",
-            strlen("a.lua:1: expected no policy error: at 22.5 s: mail.lua:20: ")) == 0,
-        "%s", error.text);
+    ck_assert_ptr_nonnull(
+        strstr(error.text, "a.lua:1: expected no policy error: at 22.5 s: error in health"));
+    ck_assert_ptr_nonnull(strstr(error.text, "mail.lua:20: "));
 }
 
 /* No known policy triggers this: the shortest sleep is a millisecond. */

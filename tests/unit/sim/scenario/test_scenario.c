@@ -247,7 +247,7 @@ static const struct mistake {
      "serves, a move, a failover, a failback, a failed move, a fence, a block, a command"},
     {SCENARIO_TEXT("expect.blocked 'nope'\n"),
      "a.lua:2: there is no block reason 'nope'; there are: "
-     "none, split-brain, unconfirmed, policy, "
+     "none, split-brain, unconfirmed, "
      "journal, frozen, epoch, ask, any"},
     {SCENARIO_TEXT("at(60, crash 'server01'),\nat(30, recover 'server01'),\n"),
      "a.lua:3: at(30) lies in the past: the line above is at 60 s"},

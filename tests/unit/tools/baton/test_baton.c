@@ -692,7 +692,7 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
         "  start = { 'true' }, stop = { 'true' },\n"
         "  status = function() return 'stopped' end }\n"
         "return policy {\n"
-        "  defaults = false, resources = { blind },\n"
+        "  extends = false, resources = { blind },\n"
         "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) "
         "} "
         "},\n"
@@ -733,7 +733,7 @@ static void write_lint_policy(char *file, size_t size)
         "  start = { 'true' }, stop = { 'true' },\n"
         "  status = function() return 'running' end }\n"
         "return policy {\n"
-        "  defaults = false, resources = { odd }, status_fall = 1,\n"
+        "  extends = false, resources = { odd }, status_fall = 1,\n"
         "  probes = { smtp = probe.smtp { fall = 1, every = 1, timeout = 1 } },\n"
         "}\n",
         policy);
@@ -762,21 +762,21 @@ TEST(lint_findings_are_warnings_and_errors_with_strict)
     snprintf(words, sizeof words, "policy check %s", file);
     cli_run(words);
     cli_expect_exit(0);
-    cli_expect("odd.lua: good, with 4 warnings");
+    cli_expect("odd.lua: good, with 5 warnings");
     cli_expect("odd.lua:6: warning: probe smtp: with fall = 1");
     cli_expect("not explored");
     snprintf(words, sizeof words, "policy check %s --strict", file);
     cli_run(words);
     cli_expect_exit(1);
-    cli_expect("4 warnings, and --strict is given");
+    cli_expect("5 warnings, and --strict is given");
     snprintf(words, sizeof words, "policy check %s --strict --json", file);
     cli_run(words);
     cli_expect_exit(1);
     json = parse_json_output();
     warnings = json_object_get(json, "warnings");
     ck_assert(json_is_false(json_object_get(json, "ok")));
-    ck_assert_uint_eq(json_array_size(warnings), 4);
-    ck_assert_int_eq(json_integer_value(json_object_get(json_array_get(warnings, 1), "line")), 6);
+    ck_assert_uint_eq(json_array_size(warnings), 5);
+    ck_assert_int_eq(json_integer_value(json_object_get(json_array_get(warnings, 2), "line")), 6);
     ck_assert(json_is_null(json_object_get(json, "exploration")));
     json_decref(json);
     unlink(file);
@@ -812,7 +812,7 @@ TEST(lint_warnings_are_printed_before_the_exploration)
 {
     struct cli cli = cli_begin("policy check " NEVER_SETTLES " --time 600000");
 
-    cli_read_until(&cli, "never-rests.lua:18: warning: remediation remediation-1: 1000 attempts");
+    cli_read_until(&cli, "never-rests.lua:17: warning: remediation remediation-1: 1000 attempts");
     ck_assert_int_eq(kill(cli.pid, SIGKILL), 0);
     cli_end(&cli);
     cli_expect_exit(128 + SIGKILL);

@@ -270,7 +270,7 @@ TEST(policy_load_error_is_reported_with_its_line)
 {
     write_config("tests/policy/bad/no-such-edge.lua");
     ck_assert_int_eq(run_baton("explore baton.xml"), 1);
-    ck_assert_msg(strstr(err, "no-such-edge.lua:14:") != NULL, "%s", err);
+    ck_assert_msg(strstr(err, "no-such-edge.lua:13:") != NULL, "%s", err);
 }
 
 /* The search is large enough to still be running when the signal arrives, even on a busy

@@ -175,8 +175,8 @@ static const struct {
     {WAITS("ask", "server02", "'answers':true"),
      {"On server01, smtp fails. server02 is ready.\n"
       "Shall server02 take over? Then: baton failover mail --to server02\n"}},
-    {BLOCKED_BY("policy") ",'policy':{'file':'mail.lua'}",
-     {"the policy is broken: the reason.", "Correct mail.lua. Then: baton reload"}},
+    {HEALTHY ",'policy':{'file':'mail.lua','error':'mail.lua:3: oops'}",
+     {"mail.lua:3: oops", "baton reload"}},
     {BLOCKED_BY("epoch"),
      {"The group can't fail over: a second batond may be running, or the state is an old copy.\nIs "
       "this "

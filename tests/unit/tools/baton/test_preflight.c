@@ -47,22 +47,7 @@ static void set_up(void)
     write_config("");
 }
 
-/* ---- Recorded explorations and drills ---- */
-
-/* Runs `baton explore`, which this policy fails. If `passed`, explores for only a second and then
- * edits the record to show success. */
-static void run_explore(bool passed)
-{
-    char line[768];
-
-    snprintf(
-        line, sizeof line,
-        "cd '%s' && '%s' explore baton.xml --seeds 1 --faults 1 --depth 1 >/dev/null 2>&1 %s",
-        cli_path(""), BATON_PATH,
-        passed ? "--time 1; sed -i 's/\"failed\": true/\"failed\": false/' state/explored/mail.json"
-               : "; [ $? = 1 ]");
-    ck_assert_int_eq(system(line), 0); /* NOLINT(bugprone-command-processor,cert-env33-c) */
-}
+/* ---- Recorded drills ---- */
 
 static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed)
 {
@@ -107,7 +92,6 @@ static void record_drill(int64_t age_ms)
 static void record_readiness(void)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
-    run_explore(true);
     record_drill(5 * 3600000);
 }
 
@@ -121,7 +105,7 @@ TEST(all_checks_pass)
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(0);
     cli_expect(
-        "mail  17 of 17 passed\n\ngroup  server01  server02  \n"
+        "mail  16 of 16 passed\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
         " ok                        the clients' address is not a server's own address: "
         "10.9.0.100, and 2 server addresses\n"
@@ -134,10 +118,7 @@ TEST(all_checks_pass)
         "         ok        ok      probes: it is\n"
         " ok                        the handling of an unreachable server is configured: "
         "no fence: a failover waits until you confirm that the server is off (baton "
-        "confirm-stopped)\n"
-        " ok                        the current policy was tested with baton explore: simulation "
-        "dated "
-        "20");
+        "confirm-stopped)\n");
     cli_expect(" ok                        a planned move was tested recently: 5 h ago\n");
     cli_expect_not("do this");
     cli_expect_not("\033");
@@ -150,7 +131,7 @@ TEST(failed_and_unknown_checks_have_advice)
     cli_write_file("share/blind-whole", "");
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1);
-    cli_expect("mail  15 of 17 passed, 1 failed, 1 unknown\n");
+    cli_expect("mail  14 of 16 passed, 1 failed, 1 unknown\n");
     cli_expect("         ok        NO      the thing is there\n"
                "                           server02: it says \"no\" & <no>\n"
                "                           do this: put it there\n"
@@ -176,8 +157,8 @@ TEST(a_terminal_gets_signs_and_progress)
     cli_write_file("share/no-whole", "");
     cli_run_on_tty(120, cli_add_config("preflight mail"));
     cli_expect_exit(1);
-    cli_expect("\r\033[K\033[33m▸\033[0m 1 of 17  ");
-    cli_expect("\r\033[K\033[33m▸\033[0m 17 of 17  ");
+    cli_expect("\r\033[K\033[33m▸\033[0m 1 of 16  ");
+    cli_expect("\r\033[K\033[33m▸\033[0m 16 of 16  ");
     cli_expect("\033[32m ✓ \033[0m");
     cli_expect("\033[31m ✗ \033[0m");
 }
@@ -198,41 +179,16 @@ TEST(unreachable_node_is_reported_once)
                "                           server02: it says \"no\" & <no>\n");
 }
 
-/* ---- Checks of explorations, fences and drills ---- */
+/* ---- Checks of fences and drills ---- */
 
-TEST(checks_are_unknown_without_an_exploration_or_a_drill)
+TEST(check_is_unknown_without_a_drill)
 {
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1);
-    cli_expect("  ?                        the current policy was tested with baton explore\n"
-               "                           never explored; run baton explore\n"
-               "                           do this: run baton explore ");
     cli_expect("  ?                        a planned move was tested recently\n"
                "                           no planned move is in the journal\n"
                "                           do this: test a move at a quiet hour: baton drill mail "
                "--wait\n");
-}
-
-TEST(group_changed_since_exploration_fails_the_check)
-{
-    record_readiness();
-    write_config("<set name=\"other\" value=\"1\"/>");
-    cli_run(cli_add_config("preflight mail"));
-    cli_expect_exit(1);
-    cli_expect(" NO                        the current policy was tested with baton explore\n"
-               "                           the policy or the group has changed since baton explore "
-               "last ran, on ");
-}
-
-TEST(failed_exploration_fails_the_check)
-{
-    ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
-    run_explore(false);
-    cli_run(cli_add_config("preflight mail"));
-    cli_expect_exit(1);
-    cli_expect(" NO                        the current policy was tested with baton explore\n"
-               "                           the exploration on 20");
-    cli_expect(" failed: unsafe-start: service was started on ");
 }
 
 TEST(fence_hook_needs_an_enabled_program)
@@ -256,14 +212,15 @@ TEST(fence_hook_needs_an_enabled_program)
 
 TEST(a_level_that_ends_no_writes_is_no_fence)
 {
-    const char *level = "<set name=\"clients_only\" value=\"true\"/>";
-
-    write_config(level);
+    cli_write_file(
+        "fence_clients.lua", "return { from_xml = function() return action { name = 'no clients', "
+                             "clients_only = true, run = function() end } end }");
+    write_config_with("", "<fence kind=\"clients\"/>");
     cli_run(cli_add_config("preflight mail"));
     cli_expect(" NO                        the handling of an unreachable server is configured\n"
                "                           no automatic failover: \"no clients\" only redirects "
                "the clients");
-    write_config_with(level, "<fence kind=\"hook\"/>");
+    write_config_with("", "<fence kind=\"clients\"/><fence kind=\"hook\"/>");
     cli_run(cli_add_config("preflight mail"));
     cli_expect("the fence would fail: no program can be run in ");
     ck_assert_int_eq(mkdir(cli_path("hooks/fence.d"), 0700), 0);
@@ -340,10 +297,8 @@ TEST(peer_checks_only_the_local_node)
     record_readiness();
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1); /* no etcd runs */
-    cli_expect("mail  13 of 17 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
+    cli_expect("mail  12 of 16 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
     cli_expect("etcd has not listed its members");
-    cli_expect(
-        " ok              the current policy was tested with baton explore: simulation dated 20");
     cli_expect("can't stop the service, so two servers could write to the share");
     cli_expect_not("confirm-stopped");
     cli_run(cli_add_config("cluster mail"));
@@ -369,7 +324,7 @@ TEST(json_has_stable_keys)
     ck_assert(json_is_false(json_object_get(check, "ok")));
     ck_assert(json_is_string(json_object_get(check, "at")));
     checks = json_object_get(check, "checks");
-    ck_assert_int_eq(json_array_size(checks), 17);
+    ck_assert_int_eq(json_array_size(checks), 16);
     check = json_array_get(checks, 3);
     ck_assert_str_eq(json_string_value(json_object_get(check, "name")), "own");
     ck_assert_str_eq(json_string_value(json_object_get(check, "title")), "the thing is there");

@@ -97,7 +97,7 @@ local never = require("resource").new {
 }
 
 return policy {
-    defaults = false,
+    extends = false,
     resources = { never },
     status_every = 3600,
     init = steps,

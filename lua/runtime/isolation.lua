@@ -3,9 +3,6 @@
 --- A controller that reaches no node must not conclude that all nodes are dead. The probe pings the configured gateway
 --- from the controller; if that fails or there is none, it connects to the ping hosts by TCP. The guard prevents moves
 --- while none of them answers.
----
----   probes      = { uplink = isolation.probe { every = 2 }, … }
----   transitions = { { …, when = all(active_unhealthy_for(6), isolation.not_isolated "uplink") } }
 
 local powershell = require "powershell"
 local remote     = require "remote"
@@ -94,8 +91,7 @@ function isolation.probe(spec)
 end
 
 --- Returns a probe that pings the gateway from each server. Clients may use another network than the controller, and
---- only the server can detect its failure. List the probe in `tolerated` of health.needs, so that a gateway that
---- answers no server is ignored.
+--- only the server can detect its failure.
 ---@param spec { every: number, timeout: number }  seconds
 ---@return Probe
 function isolation.gateway_probe(spec)

@@ -1,0 +1,70 @@
+/* Tracks which transitions of the policy allow a move. The engine never moves the service to
+ * another node by itself: the decision table can only choose among the nodes that a guard allows.
+ */
+#include "engine/group/internal.h"
+
+#include <string.h>
+
+void transition_set_guards(struct group *g, const unsigned *guards)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        g->node[i].guards = guards != NULL ? guards[i] : 0;
+    }
+}
+
+void transition_add_guard(struct group *g, int node, int transition)
+{
+    g->node[node].guards |= 1u << transition;
+}
+
+bool group_transition_applies(const struct group *group, int transition, int node)
+{
+    return (group->rules.transition[transition].from == FSM_STANDBY) ==
+           (group->node[node].health.ok == GROUP_YES);
+}
+
+int transition_find(const struct group *g, int node)
+{
+    for (int i = 0; i < g->rules.n_transitions; i++) {
+        if ((g->node[node].guards >> i & 1) != 0 && g->rules.transition[i].on == FSM_PROMOTE &&
+            group_transition_applies(g, i, node)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+bool group_is_move_allowed(const struct group *group, int node)
+{
+    bool is_first_start = group->epoch == 0;
+    bool is_last_owner = node == (group->owner != GROUP_NOBODY ? group->owner : group->moved_to);
+
+    return is_first_start || is_last_owner || node == group->home ||
+           transition_find(group, node) >= 0;
+}
+
+void transition_format_reason(
+    const struct group *g, int transition, const char *why, char text[GROUP_TEXT_MAX])
+{
+    char name[GROUP_TEXT_MAX] = "", reason[GROUP_TEXT_MAX];
+
+    if (transition >= 0) {
+        FORMAT_TEXT(name, " (%s)", g->rules.transition[transition].name);
+    }
+    text_copy(reason, sizeof reason - strlen(name), why);
+    effects_format_text(text, GROUP_TEXT_MAX, "%s%s", reason, name);
+}
+
+/* An outage lasts through failed restarts and failed moves, until a start has succeeded. */
+void transition_track_outage(struct group *g)
+{
+    int owner = g->owner;
+
+    if (owner != GROUP_NOBODY && (node_is_serving(g, owner) || facts_appears_to_serve(g, owner))) {
+        g->down_since_ms = operation_is_on_node(g, owner) ? g->down_since_ms : GROUP_NEVER_MS;
+    } else if (
+        g->down_since_ms == GROUP_NEVER_MS && g->phase == GROUP_RUNNING &&
+        (owner == GROUP_NOBODY || g->node[owner].health.ok == GROUP_NO)) {
+        g->down_since_ms = g->now_ms;
+    }
+}

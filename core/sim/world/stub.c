@@ -1,0 +1,92 @@
+/* Applies the answers that a scenario prescribes for a policy's own probes, commands and URLs. */
+#include "base/text.h"
+#include "internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define COMMAND_MAX 8192 /* bytes of a command line that are searched */
+
+static const struct sim_stub *find_stub(const struct sim *sim, int kind, int node, const char *text)
+{
+    for (int i = sim->n_stubs - 1; i >= 0; i--) {
+        const struct sim_stub *stub = sim->stub[i];
+
+        if ((int)stub->kind == kind && (stub->node == GROUP_NOBODY || stub->node == node) &&
+            (kind == SIM_STUB_PROBE ? strcmp(text, stub->match) == 0
+                                    : strstr(text, stub->match) != NULL)) {
+            return stub;
+        }
+    }
+    return NULL;
+}
+
+enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *probe)
+{
+    const struct sim_stub *stub = find_stub(sim, SIM_STUB_PROBE, node, probe);
+
+    if (stub == NULL || model_is_host_unresponsive(sim, SIM_NODE + node)) {
+        return GROUP_UNKNOWN;
+    }
+    return stub->code == 0 ? GROUP_OK : GROUP_FAIL;
+}
+
+/* The text of one of Baton's own scripts may match by chance, so of the commands that the model
+ * answers, only the queries about a service are replaced. */
+static void attach_command(
+    const struct sim *sim, struct event *event, const struct world_request *request)
+{
+    const char *query = request->u.exec.query;
+    char text[COMMAND_MAX];
+    struct text_buffer line = {.text = text, .size = sizeof text};
+
+    event->invented = query == NULL && request->u.exec.effect == NULL;
+    if (sim->n_stubs > 0 &&
+        (event->invented || (query != NULL && strstr(query, "service:") != NULL))) {
+        text[0] = '\0';
+        for (const char *const *word = request->u.exec.argv; *word != NULL; word++) {
+            text_append(&line, "%s ", *word);
+        }
+        event->stub = find_stub(sim, SIM_STUB_COMMAND, event->node, text);
+    }
+}
+
+void stub_attach(const struct sim *sim, struct event *event, const struct world_request *request)
+{
+    if (request->kind == WORLD_EXEC) {
+        attach_command(sim, event, request);
+    } else if (request->kind == WORLD_HTTP) {
+        const struct sim_stub *stub =
+            find_stub(sim, SIM_STUB_URL, event->node, request->u.http.url);
+        const char *match = request->u.http.match;
+        int expect = request->u.http.expect;
+
+        event->stub = stub;
+        event->invented = request->u.http.query == NULL && request->u.http.effect == NULL;
+        event->mismatch =
+            stub != NULL && ((expect > 0 ? stub->code != expect : stub->code >= 400) ||
+                             (match != NULL && strstr(stub->out, match) == NULL));
+    }
+}
+
+void stub_apply(const struct event *event, struct world_result *result, char detail[GROUP_TEXT_MAX])
+{
+    const struct sim_stub *stub = event->stub;
+    bool is_url = event->kind == EVENT_PROBE;
+
+    if (result->outcome == WORLD_UNKNOWN || event->end == END_NO_RESPONSE ||
+        event->end == END_TIMEOUT || event->end == END_NO_PROGRAM) {
+        return;
+    }
+    if (stub == NULL) {
+        result->invented = event->invented;
+        return;
+    }
+    result->outcome = (is_url ? event->mismatch : stub->code != 0) ? WORLD_FAIL : WORLD_OK;
+    result->refused = false;
+    result->code = stub->code;
+    result->out = stub->out;
+    result->out_len = strlen(stub->out);
+    snprintf(detail, GROUP_TEXT_MAX, "%s %d", is_url ? "status" : "exit code", stub->code);
+    result->detail = detail;
+}

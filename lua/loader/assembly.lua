@@ -1,0 +1,111 @@
+--- Assembles a policy and the configuration into the table that the policy host reads (core/engine/policy/table.c).
+
+local default_health = require "default_health"
+local fence_levels   = require "fence_levels"
+local guard_text     = require "guard_text"
+local guards         = require "guards"
+local health         = require "health"
+local move_checks    = require "move_checks"
+local node_hooks     = require "node_hooks"
+local probe_list     = require "probe_list"
+local repairs        = require "repairs"
+local resource       = require "resource"
+local resource_list  = require "resource_list"
+local resource_merge = require "resource_merge"
+local setting_values = require "setting_values"
+local tables         = require "tables"
+
+local assembly = {}
+
+local ADDRESS_TIMEOUT = 10 -- seconds to add or remove an address
+local LAST_RESORT     = 30 -- seconds, as in default.lua
+
+local function add_fences(list, spec)
+    local fences = fence_levels.build_from_config(list)
+    spec.fence, spec.checks = tables.join(fences), tables.join(spec.checks, fences.checks)
+    spec.remediation = tables.join(spec.remediation, fences.remediation)
+    tables.merge(list.probes, fences.probes)
+    list.fence_probes = fences.probes
+    for i, level in ipairs(fences) do
+        if type(level) == "table" and level.clients_only then
+            fence_levels.require_writers_stopped(level, list)
+        else
+            list.has_fence = true
+        end
+        spec.self_fence = list.self_fence and level == list.self_fence.level and i or spec.self_fence
+        spec.drill_fence = level == fences.drill_level and i or spec.drill_fence
+    end
+end
+
+-- Adds to each transition its text, the runtime's checks, and the default policy's guard for the case of an error.
+local function complete_transitions(list, transitions)
+    local checks, delay = move_checks.make(list), list.settings.fail_after
+    for _, t in ipairs(transitions) do
+        t.helps, t.condition = checks[t.to], guard_text.format(t.when or "")
+        t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when or "")
+        t.fallback = t.from == "Standby" and guards.active_unhealthy_for(delay)
+            or guards.service_down_for(delay + LAST_RESORT)
+    end
+    guard_text.finish()
+end
+
+-- Raises an error if a resource mounts the share: a share must be mounted on every node, a resource on only one.
+local function reject_share_mount(list)
+    for _, r in ipairs(list) do
+        local mount = r.directory and r.directory .. "/"
+        for _, p in pairs(mount and list.probes or {}) do
+            local path = p.kind == "share" and (p.path or group.share)
+            if path and (path .. "/"):sub(1, #mount) == mount then
+                error(("the share %s must be mounted on all nodes, but the resource %s mounts it on only one: remove"
+                    .. " the share or the resource"):format(path, r.name), 0)
+            end
+        end
+    end
+end
+
+local function apply_settings(spec, set)
+    spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
+    spec.settle = spec.settle or set.settle
+    spec.status_every = spec.status_every or set.every
+    spec.status_deadline = spec.status_deadline or set.status_deadline
+    spec.start_attempts = set.start_attempts
+    -- Time out just before the engine's deadline for a status check.
+    resource.status_timeout = spec.status_deadline * 0.98
+end
+
+--- Completes a policy. Raises an error if it is invalid.
+---@param spec table  the policy merged with its bases, by policy_loader.lua; modified in place
+---@param host table  the functions that Baton provides to the runtime
+---@return ResourceList
+function assembly.complete(spec, host)
+    local set = setting_values.values
+    local list = resource_list.new(resource_merge.build(spec.resources, host.find_module), host)
+    tables.merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, unproven = {},
+        resource_probes = {}, fall = set.fall, restart_deadline = set.restart_deadline, settings = set,
+        has_own_health = spec.health ~= health.default })
+    for _, r in ipairs(list) do
+        local seconds = set.deadline or r.address and ADDRESS_TIMEOUT or nil
+        r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
+    end
+    add_fences(list, spec)
+    probe_list.fill(list, spec)
+    list.current_stop_list = list:format_guardian_script(list, { list:has_data_writer() and group.share or nil })
+    reject_share_mount(list)
+    assembly.default_health = default_health.make(list)
+    spec.remediation = repairs.build(list, spec.remediation)
+    complete_transitions(list, spec.transitions)
+    apply_settings(spec, set)
+    for name in pairs(spec.probes) do -- Reuse this table: error messages cite its source line.
+        spec.probes[name] = nil
+    end
+    tables.merge(spec.probes, list.probes)
+    spec.resources = { stop_list = list.current_stop_list, required = list.services, table.unpack(list) }
+    -- In peer mode a node with a full disk can't journal a move, so a failed disk probe must make it step down.
+    spec.own = tables.join(list.own,
+        { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
+    spec.needed = list.shared_requirements
+    spec.checks[#spec.checks + 1] = node_hooks.make_check(set)
+    return list
+end
+
+return assembly

@@ -1,0 +1,198 @@
+--- Runs a policy's file, its bases and its own modules. Each file has its own globals, and sees the library only
+--- through read-only views of the public modules, so that it can't change the runtime.
+
+local guard_text     = require "guard_text"
+local guards         = require "guards"
+local policy_merge   = require "policy_merge"
+local removed        = require "removed"
+local setting_values = require "setting_values"
+local tables         = require "tables"
+
+local policy_loader = {}
+
+local PUBLIC = tables.to_set { "address", "commands", "dovecot", "drbd", "duration", "files", "health", "iis", "json",
+    "nlb", "ocf", "postfix", "powershell", "remediation", "remote", "resource", "settings", "setup", "smartermail",
+    "systemd", "tables", "windows" }
+local SHIPPED = tables.to_set { "default", "postfix-floating-ip", "smartermail-linux", "smartermail-nlb" }
+
+local core                -- the host's primitives
+local builtins = {}       -- the globals that every file sees
+local is_builtin          -- the set of their names
+local loaded = {}         -- the results of the files outside the library, by name
+local running             -- the text of the file that is being run
+local sources = {}        -- the texts of all files outside the library
+
+-- Read-only views ----------------------------------------------------------------------------------------------
+
+local function raise_removed(what, advice)
+    core.raise_here(("%s was removed: %s"):format(what, advice))
+end
+
+local views = {}
+
+local function make_view(target, name)
+    local function read(_, key)
+        local value = target[key]
+        if value == nil and removed.fields[name .. "." .. tostring(key)] then
+            raise_removed(name .. "." .. key, removed.fields[name .. "." .. key])
+        end
+        return type(value) == "table" and not getmetatable(value) and make_view(value, tostring(key)) or value
+    end
+    views[target] = views[target] or setmetatable({}, {
+        __index = read, __metatable = "read-only",
+        __newindex = function(_, key) core.raise_here(("%s.%s is read-only"):format(name, key)) end,
+        __pairs = function()
+            return function(_, key)
+                key = next(target, key)
+                return key, key and read(nil, key)
+            end
+        end,
+    })
+    return views[target]
+end
+
+local function make_settings_view()
+    return make_view(setmetatable({}, { __index = function(_, name)
+        local value = setting_values.values[name]
+        if setting_values.rules[name] == nil then
+            core.raise_here(("set has no '%s'; there are: %s")
+                :format(name, table.concat(tables.list_keys(setting_values.rules), ", ")))
+        end
+        return type(value) == "table" and setmetatable(tables.join(value), {}) or value
+    end }), "set")
+end
+
+-- A file may define any global while it is loaded. Later, an assignment to a built-in one is a forgotten `local`.
+local function make_environment()
+    local own = {}
+    own._G = setmetatable({}, {
+        __metatable = "environment",
+        __pairs = function() return pairs(tables.merge(tables.merge({}, builtins), own)) end,
+        __index = setmetatable(own, { __index = builtins }),
+        __newindex = function(_, name, value)
+            if not running and is_builtin[name] then
+                core.raise_here(("%s is a built-in global and can't be changed; write local %s"):format(name, name))
+            end
+            own[name] = value
+        end,
+    })
+    return own._G
+end
+
+-- Modules and bases --------------------------------------------------------------------------------------------
+
+-- Runs a file. Returns true and its result, or nothing if there is no such file.
+local function run_file(name)
+    local chunk, text = core.load(name, make_environment())
+    if chunk then
+        local outer = running
+        running, sources[#sources + 1], setting_values.depth = text, text, setting_values.depth + 1
+        local result = chunk()
+        running, setting_values.depth = outer, setting_values.depth - 1
+        return true, result
+    end
+end
+
+-- Returns the directories of the policy file and of the configuration.
+local function list_directories()
+    local element = group.resources[1] or group.fences[1]
+    local configured = element and (element.where:match "^.*/" or "")
+    return { core.site.policy_file:match "^.*/" or "", configured, configured and configured:match "^(.*)conf%.d/$" }
+end
+
+--- Returns a public module, a shipped policy, or the result of NAME.lua beside the policy or the configuration.
+---@param name string
+---@return any module  nil if there is none
+function policy_loader.find_module(name)
+    if PUBLIC[name] then
+        return make_view(require(name), name)
+    end
+    local entry = loaded[name]
+    if entry and entry.result == nil then
+        core.raise_here(('require: module "%s" requires itself'):format(name))
+    elseif entry and not (running and entry.version ~= setting_values.version and policy_merge.get(entry.result)) then
+        return entry.result -- A policy is run again if the default of a setting has changed since.
+    end
+    loaded[name] = running and {}
+    for _, directory in ipairs(list_directories()) do
+        local found, result = run_file((SHIPPED[name] and "policies/" or "file:" .. directory) .. name .. ".lua")
+        if found then
+            loaded[name] = { result = result == nil or result, version = setting_values.version }
+            return loaded[name].result
+        end
+    end
+    loaded[name] = nil
+    if SHIPPED[name] then
+        core.raise_here(("%s.lua is missing: put the directory policies beside Baton's Lua directory"):format(name))
+    end
+end
+
+local function require_module(name)
+    if type(name) ~= "string" or #name >= 64 or not name:find "^%a[%w_-]*$" then
+        core.raise_here(('require: "%.60s" is not a module name'):format(name))
+    end
+    local module = policy_loader.find_module(name)
+    if module == nil and removed.modules[name] then
+        raise_removed("the module " .. name, removed.modules[name])
+    elseif module == nil then
+        core.raise_here(('module "%s": no public module, shipped policy or file beside the policy has this name')
+            :format(name))
+    end
+    return module
+end
+
+local function define_policy(fields)
+    local spec = core.make("policy", nil, fields)
+    local name = spec.extends == nil and "default" or spec.extends
+    if not running then
+        core.raise_here "policy { … } is allowed only while the policy is being loaded"
+    end
+    local base = type(name) == "string" and name:find "^%a[%w_.-]*$"
+        and policy_loader.find_module((name:gsub("%.lua$", "")))
+    if name and not policy_merge.get(base or name) then
+        core.refuse(spec, ("extends: there is no policy '%s'; there are: %s, and the files beside this one")
+            :format(name, table.concat(tables.list_keys(SHIPPED), ", ")))
+    end
+    return policy_merge.extend(core, spec, base or name, running)
+end
+
+local function define_builtins()
+    for name, value in pairs(tables.merge(tables.merge({}, _G), guards)) do
+        builtins[name] = type(value) == "table" and name ~= "group" and make_view(value, name) or value
+    end
+    builtins._G, builtins.parse_json, builtins.set = nil, nil, make_settings_view()
+    builtins.require, builtins.policy = core.keep_caller(require_module), core.keep_caller(define_policy)
+    is_builtin = tables.to_set(tables.list_keys(builtins))
+    setmetatable(builtins, { __index = function(_, name)
+        if removed.globals[name] then
+            raise_removed(name, removed.globals[name])
+        end
+        core.raise_here(('undefined global variable "%s"'):format(name))
+    end })
+end
+
+--- Runs the policy file. Raises an error if it is invalid, or if a part of the configuration has no effect.
+---@param primitives table  the host's C functions
+---@param complete fun(spec: table): ResourceList  completes the merged policy
+---@return table spec
+function policy_loader.load(primitives, complete)
+    core, guard_text.where, guard_text.lacks_return = primitives, primitives.where, primitives.lacks_return
+    require "settings"
+    setting_values.declare(setting_values.common, math.huge)
+    define_builtins()
+    running = ""
+    local _, result = run_file()
+    local merged = policy_merge.get(result) or core.refuse(result, ("the file must return policy { … }, not a %s")
+        :format(type(result) == "table" and "plain table" or type(result)))
+    local ok, list = pcall(complete, merged.spec)
+    if not ok and type(list) == "string" and not list:find "^[^:]+:%d+: " then
+        core.refuse(merged.spec, list)
+    elseif not ok then
+        error(list, 0)
+    end
+    policy_merge.reject_unused(core, merged, list, table.concat(sources, "\n"))
+    running, sources, setting_values.depth = nil, nil, nil
+    return merged.spec
+end
+
+return policy_loader

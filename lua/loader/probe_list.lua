@@ -1,0 +1,205 @@
+--- Collects the probes of a policy from their two homes: the resources, and the nodes (`probes` and `requires`).
+
+local probe_makers = require "probes"
+local remote       = require "remote"
+local requirements = require "requirements"
+local resource     = require "resource"
+local tables       = require "tables"
+
+local probe_list = {}
+
+local on_windows = remote.on_windows()
+
+local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
+local GREETINGS = { [21] = "220", [22] = "SSH-" }
+
+-- Payloads that a TCP probe sends to well-known ports, without a login. Any response passes, even an error.
+local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
+-- A TLS 1.2 ClientHello (RFC 5246, 7.4.1.2); an alert counts as a response. Windows would answer it in the kernel.
+local TLS = not on_windows and "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
+    .. "\0\8\192\43\192\47\192\44\192\48\1\0" -- ECDHE with AES-GCM, no compression
+    .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" or nil -- curves and signature algorithms
+local REQUESTS = {
+    [80] = HTTP, [8080] = HTTP, [443] = TLS, [8443] = TLS,
+    [5432] = "\0\0\0\8\4\210\22\48", -- PostgreSQL's GSSENCRequest; unlike an SSLRequest, it is not logged
+    [6379] = "PING\r\n",
+}
+
+-- The kernel accepts connections even for a hung process, so the probe requires a response if the protocol is known.
+local function make_port_probe(r)
+    if r.expect then
+        return probe.tcp { port = r.port, expect = r.expect ~= "" and r.expect or nil }
+    elseif PROTOCOLS[r.port] then
+        return probe[PROTOCOLS[r.port]] { port = r.port }
+    end
+    return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port],
+        tripwire = REQUESTS[r.port] and r.tripwire }
+end
+
+-- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
+local MYSQL_PORT, MYSQL = 3306, script_file "probe/mysql.sh"
+
+local function make_command_probe(r, set)
+    local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
+    if r.check then
+        fields.command = remote.command_line(r.check)
+    elseif r.port == MYSQL_PORT and not (r.expect or r.probes or on_windows) then
+        fields.command, fields.every = remote.shell(MYSQL, set.check_timeout * 0.8), set.check_timeout
+    end
+    return fields.command and probe.exec(fields)
+end
+
+local function set_probe_defaults(p, set, on)
+    p.on = p.on or on
+    if p.kind == "share" or p.kind == "clock" then
+        p.every, p.timeout = p.every or set[p.kind .. "_every"], p.timeout or set.status_deadline
+    elseif p.kind ~= "alert" and p.kind ~= "ping" then
+        p.timeout = p.timeout or (p.kind == "exec" or p.kind == "custom") and set.check_timeout or set.timeout
+        p.every, p.fall, p.rise = p.every or set.every, p.fall or set.fall, p.rise or set.rise
+    end
+    return p
+end
+
+-- Returns the ordinary probe for one of the kinds in probes.lua, or nil.
+local function resolve_probe(list, fields)
+    local p = probe_makers[fields.kind](fields, list)
+    for _, key in ipairs(p and { "every", "timeout", "fall", "rise", "on", "warn_only" } or {}) do
+        p[key] = fields[key] or p[key]
+    end
+    return p
+end
+
+local function make_running_probe(r, set)
+    return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
+        local state, detail = resource.status(r, node)
+        if state == nil or state == "unknown" then
+            return nil, detail
+        end
+        return state == "running", ("%s is %s: %s"):format(r.name, state, detail)
+    end }
+end
+
+-- Returns true if one of the resource's `probes` takes the place of the simple probe of its port.
+local function has_port_probe(r)
+    for _, p in pairs(not r.expect and r.probes or {}) do
+        if type(p) == "table" and p.port == r.port then
+            return true
+        end
+    end
+    return false
+end
+
+local function add_resource_probes(list, overrides, set)
+    for i, r in ipairs(list) do
+        local own, suffix = tables.merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
+        if r.port and not has_port_probe(r) then
+            own[list.probes.service and "service" .. suffix or "service"] = make_port_probe(r)
+        end
+        local check_name = list.probes.check and "check" .. suffix or "check"
+        own[check_name] = make_command_probe(r, set) or own[check_name]
+        list.probes_of[i] = {}
+        for name, p in pairs(own) do
+            local override = overrides[name]
+            if override == false or type(override) == "table" and not probe_makers[override.kind] then
+                p, overrides[name] = override, nil
+            end
+            if p and type(p) ~= "table" or list.probes[name] then
+                error(("resource %s: each of its probes needs a name of its own: probes = { NAME = probe.tcp { … } }")
+                    :format(r.name), 0)
+            end
+            list.resource_probes[name] = true
+            list.probes[name] = p and set_probe_defaults(p, set, "active") or nil
+            if p and not p.warn_only then
+                table.insert(list.probes_of[i], name)
+                table.insert(list.own, name)
+            end
+        end
+    end
+end
+
+-- Adds the probes of the requirements. A requirement is a probe, or a resource that runs on every node and never moves.
+local function add_requirement_probes(list, requires, set)
+    for name, given in pairs(requires) do
+        local item = given
+        if type(item) == "table" and not resource.is_resource(item) and probe_makers[item.kind] then
+            item = resolve_probe(list, item)
+        end
+        if type(name) ~= "string" or item and type(item) ~= "table" then
+            error("each entry of the table 'requires' must be a named probe or resource: { share = probe.share {} }", 0)
+        elseif resource.is_resource(item) then
+            if list.names[item.name] then
+                error(("%s is both a resource, which runs on one node, and a requirement, which runs on all: keep one")
+                    :format(item.name), 0)
+            end
+            local probes = item.probes
+                or { [name] = item.port and make_port_probe(item) or make_running_probe(item, set) }
+            probes[name .. "_check"] = item.check and make_command_probe(item, set)
+            for probe_name, p in pairs(probes) do
+                list.probes[probe_name], list.services[probe_name] = set_probe_defaults(p, set, "all"), item
+                table.insert(list.own, probe_name)
+                table.insert(list.required, probe_name)
+            end
+            list.other_ports[item.port or 0] = true
+            for _, verb in ipairs { "start", "stop" } do -- These dummy actions declare the service to the simulator.
+                action { name = verb, effect = item.sim_name .. "." .. verb, run = function() end }
+            end
+        elseif item and item.warn_only then
+            error(("the requirement %s has warn_only: move it to `probes`"):format(name), 0)
+        elseif item then
+            list.has_share = list.has_share or item.kind == "share"
+            set_probe_defaults(item, set)
+            if item.port and not item.host then -- The port belongs to a service that Baton does not manage.
+                list.other_ports[item.port] = true
+                table.insert(list.own, name)
+                action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
+            end
+            list.probes[name] = item
+            table.insert(list.required, name)
+            table.insert(list.shared_requirements, name)
+        end
+    end
+end
+
+local function add_node_probes(list, probes, set)
+    local has_home = tables.merge({}, list.probes)
+    for name, p in pairs(probes) do
+        local is_derived = type(p) == "table" and probe_makers[p.kind]
+        if has_home[name] and p and not is_derived then
+            error(("the probe %s is also a requirement: keep one of the two"):format(name), 0)
+        elseif is_derived and not has_home[name] then
+            list.probes[name] = resolve_probe(list, p)
+            list.login = p.kind == "login" and list.probes[name] and name or list.login
+        elseif p and not has_home[name] then
+            list.probes[name] = type(p) == "table" and set_probe_defaults(p, set) or p
+            list.unproven[name] = type(p) == "table" and p.kind ~= "alert"
+        end
+    end
+end
+
+--- Adds all probes to the list, and records their roles. Raises an error for an invalid one.
+---@param list ResourceList
+---@param spec PolicySpec  an entry of `probes` with the name of a resource's probe replaces or removes that probe
+function probe_list.fill(list, spec)
+    local set, probes = list.settings, tables.merge({}, spec.probes)
+    local configured = requirements.from_xml(set, make_port_probe)
+    for name in pairs(configured) do
+        if spec.requires[name] ~= nil then
+            error(("requires.%s would replace a <require> of the configuration: keep one of the two"):format(name), 0)
+        end
+    end
+    add_resource_probes(list, probes, set)
+    add_requirement_probes(list, tables.merge(configured, spec.requires), set)
+    for _, r in ipairs(list) do
+        add_requirement_probes(list, requirements.of[r] and requirements.of[r](list) or {}, set)
+    end
+    add_node_probes(list, probes, set)
+    list.login = list.login or list.probes.winrm and "winrm" or list.probes.ssh and "ssh" or nil
+    list.conflict = list.probes.announced and "announced" or list.probes.neighbour and "neighbour" or nil
+    local at_address = {}
+    for _, name in ipairs(list.own) do
+        at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil
+    end
+    list.address_conflict = list.conflict and at_address[1] and { probe = list.conflict, explains = at_address } or nil
+end
+
+return probe_list

@@ -1,0 +1,107 @@
+--- Combines <resources> with the resources of a policy and of its bases.
+---
+--- A resource that is already in the list keeps its place and its attributes, and gains the policy's options. A new one
+--- goes before the next resource that the policy names and the list already has, or else to the end.
+
+local resource = require "resource"
+local serial   = require "serial"
+local tables   = require "tables"
+
+local resource_merge = {}
+
+-- The tags whose Lua module has another name. Any other tag loads the module of its own name.
+local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
+
+local OPTIONS = { "port", "expect", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook" }
+
+local function flatten(items, into)
+    if resource.is_resource(items) then
+        into[#into + 1] = items
+        return into
+    elseif type(items) ~= "table" then
+        error("resources must be a list, such as { systemd.unit { \"NAME\" } }", 0)
+    end
+    tables.reject_gaps(items, "resources")
+    for i, item in ipairs(items) do
+        if type(item) ~= "table" or not (resource.is_resource(item) or item[1] or next(item) == nil) then
+            error(("resources: item %d is a %s, not a resource; make it with systemd.unit { … } and the like")
+                :format(i, type(item)), 0)
+        end
+        flatten(item, into)
+    end
+    return into
+end
+
+local function identify(r)
+    return r.kind .. " " .. (r.kind == "unit" and r.unit or r.name):gsub("%.service$", "")
+end
+
+-- Gives `r` the options of the same resource `old`. Raises an error if an attribute of `element` would have no effect.
+local function inherit(r, old, element)
+    local function reject(what)
+        error(("%s: <%s>: %s has no effect, because the policy defines %s differently: keep one of the two")
+            :format(element.where, element.tag, what, r.name), 0)
+    end
+    for _, key in ipairs(OPTIONS) do
+        local attribute = key:gsub("_", "-")
+        if r[key] == nil then
+            r[key] = old[key]
+        elseif element and element.attributes[attribute] and r[key] ~= old[key] then
+            reject("the attribute " .. attribute)
+        end
+    end
+    for _, key in ipairs(element and r.kind ~= "unit" and { "start", "stop", "kill", "status" } or {}) do
+        if type(r[key]) ~= type(old[key]) or type(r[key]) == "table" and not serial.equal(r[key], old[key], {}) then
+            reject("this element")
+        end
+    end
+    r.probes = old.probes and tables.merge(tables.merge({}, old.probes), r.probes or {}) or r.probes
+end
+
+local function add_resources(list, added, elements)
+    local before, earlier = #list + 1, tables.to_set(list)
+    for i = #added, 1, -1 do
+        local r, identity = added[i], identify(added[i])
+        local old, at = tables.find(list, function(other) return earlier[other] and identify(other) == identity end)
+        if not old then
+            table.insert(list, before, r)
+        elseif at >= before then
+            error(("the policy starts %s before %s, but %s has the opposite order: change one of the two")
+                :format(r.name, list[before].name, elements[old] and elements[old].where or "its base"), 0)
+        else
+            inherit(r, old, elements[old])
+            list[at], elements[r], before = r, elements[old], at
+        end
+    end
+end
+
+--- Returns the group's resources in start order. Raises an error for an invalid or contradictory one.
+---@param layers table[]  the key `resources` of each policy, the base first
+---@param find_module fun(name: string): any  loads a public module or the administrator's; nil if there is none
+---@return Resource[]
+function resource_merge.build(layers, find_module)
+    local list, elements, flat, carries_addresses = {}, {}, {}, false
+    for i, items in ipairs(layers) do
+        flat[i] = flatten(items, {})
+        carries_addresses = carries_addresses -- as an NLB node does
+            or tables.find(flat[i], function(r) return r.address and r.kind ~= "address" end)
+    end
+    for _, element in ipairs(group.resources) do
+        local name = MODULES[element.tag] or element.tag:gsub("%-", "_")
+        local kind = find_module(name)
+        if type(kind) ~= "table" or not kind.from_xml then
+            error(("%s: <%s> is not a kind of resource, and no %s.lua beside the configuration has a from_xml; see "
+                .. "baton-resources(7)"):format(element.where, element.tag, name), 0)
+        elseif element.tag ~= "address" or not carries_addresses then
+            for _, r in ipairs(flatten(kind.from_xml(element), {})) do
+                list[#list + 1], elements[r] = r, element
+            end
+        end
+    end
+    for _, added in ipairs(flat) do
+        add_resources(list, added, elements)
+    end
+    return list
+end
+
+return resource_merge

@@ -1,0 +1,48 @@
+--- Runs an administrator's own commands on Windows nodes, where they are PowerShell.
+
+local powershell = require "powershell"
+
+local windows_commands = {}
+
+local LINE   = script_file "windows_commands/line.ps1" .. "\n"
+local RUN    = LINE .. script_file "windows_commands/run.ps1"
+local START  = LINE .. script_file "windows_commands/start.ps1"
+local STOP   = LINE .. script_file "windows_commands/stop.ps1"
+local STATUS = LINE .. script_file "windows_commands/status.ps1"
+local HOOK   = script_file "windows_commands/hook.ps1"
+
+--- Returns the command that runs a line. It fails if the line throws, has a nonzero exit code, or ends in $false.
+---@param line string
+---@return string[]
+function windows_commands.command_line(line)
+    return powershell.request(RUN, line).command
+end
+
+--- Returns start, stop, kill and status of a resource, for resource.new.
+---@param lines { start: string, stop: string, status: string, kill?: string }
+---@return table<string, Command>
+function windows_commands.make_commands(lines)
+    return {
+        start = powershell.request(START, lines.start, lines.status),
+        stop = powershell.request(STOP, lines.stop, lines.status),
+        kill = powershell.request(STOP, lines.kill or lines.stop, lines.status),
+        status = powershell.request(STATUS, lines.status),
+    }
+end
+
+--- Returns the command that runs on_gain or on_loss if it is due, and fails if the last one has failed.
+---@param event "gain"|"loss"|"none"
+---@param line string
+---@param variables table<string, string>  the environment, with BATON_GROUP and BATON_NODE
+---@return string[]
+function windows_commands.make_hook(event, line, variables)
+    local script = { LINE }
+    for name, value in pairs(variables) do
+        script[#script + 1] = ("$env:%s = %s"):format(name, powershell.quote(value))
+    end
+    script[#script + 1] = "$result = Invoke-Line " .. powershell.quote(line)
+    return powershell.request(HOOK, variables.BATON_GROUP .. "-" .. variables.BATON_NODE, event,
+        table.concat(script, "\n")).command
+end
+
+return windows_commands

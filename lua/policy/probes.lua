@@ -1,0 +1,112 @@
+--- The kinds of probe that adapt to the group, such as `probe.login`. They are fields of the global `probe`.
+---
+--- Each function gets the probe's keys and the ResourceList when the policy is complete. It returns an ordinary probe,
+--- or nil if the probe does not apply to the group.
+
+local floating_ip = require "floating_ip"
+local isolation   = require "isolation"
+local remote      = require "remote"
+local tables      = require "tables"
+
+local probes = {}
+
+local on_windows = remote.on_windows()
+
+local DISK_WRITE   = script_file "disk/write.sh"
+local DISK_TIMEOUT = 12 -- seconds; the script gives up 3 s earlier, because a killed script gives no result
+
+local function get_slow_interval(list)
+    return list.settings.share_every > 0 and list.settings.share_every or 10
+end
+
+-- Returns a probe of a client-facing port of a requirement or resource, preferably an SMTP probe.
+local function find_client_probe(list)
+    local found
+    for _, name in ipairs(list.own) do
+        local p = list.probes[name]
+        if p.port and not p.host and (not found or p.kind == "smtp" and found.kind ~= "smtp") then
+            found = p
+        end
+    end
+    return found
+end
+
+local function has_linux_address()
+    return group.floating and group.interface and not on_windows
+end
+
+function probes.login(_, list)
+    local set = list.settings
+    local fields = { every = set.every, timeout = set.timeout, fall = set.fall, rise = set.rise }
+    if on_windows then
+        fields.port = set.winrm_port
+        return require("windows").login_probe(fields)
+    end
+    return not group.peers and probe.ssh(fields) or nil -- In peer mode each batond checks its own node.
+end
+
+-- A service with a full or read-only disk still accepts connections, but can't store its clients' data.
+function probes.disk(fields, list)
+    local path = fields.path or list.settings.disk
+    if path == "" then
+        return nil
+    elseif on_windows then
+        return require("windows").disk_probe { path = path, every = 60, timeout = list.settings.status_deadline }
+    end
+    local command, env = remote.shell_with_timeout((fields.timeout or DISK_TIMEOUT) * 0.75, DISK_WRITE, path)
+    return probe.exec { command = command, env = env, query = "disk.ok",
+        every = 2 * get_slow_interval(list), timeout = DISK_TIMEOUT, fall = 2, rise = 1 }
+end
+
+function probes.uplink(fields, list)
+    return isolation.probe { every = list.settings.every, timeout = fields.timeout or list.settings.timeout }
+end
+
+function probes.gateway(fields, list)
+    return group.gateway and isolation.gateway_probe { every = on_windows and 10 or get_slow_interval(list),
+        timeout = fields.timeout or on_windows and 5 or 3 }
+end
+
+-- Needs a fence, and a gateway or ping host, which tell a lost link from a dead server. A group with self-fencing
+-- always gets the probe, because that fence is slow and can be cancelled.
+function probes.heartbeat(fields, list)
+    local every = (group.gateway or #group.ping_hosts > 0) and (fields.every or list.settings.heartbeat) or 0
+    fields.every = every == 0 and list.self_fence and math.max(list.self_fence.seconds / 20, 0.5) or every
+    return list.has_fence and fields.every > 0 and probe.ping { fall = list.settings.fall, on = "active" } or nil
+end
+
+-- The service may be healthy while another machine answers for its address.
+function probes.announce(_, list)
+    if not has_linux_address() then
+        return nil
+    end
+    local model, every = find_client_probe(list), get_slow_interval(list)
+    floating_ip.add_address_probes(list.probes,
+        { every = every, timeout = list.settings.timeout, port = model and model.port })
+    return floating_ip.announce_probe { every = model and model.via == "floating" and 5 or every }
+end
+
+-- The same for the addresses of an NLB cluster.
+function probes.neighbour(fields, list)
+    local nlb, set = require "nlb", list.settings
+    floating_ip.add_address_probes(list.probes,
+        { every = set.every, timeout = set.timeout, port = fields.port, find_conflict = nlb.find_conflict })
+    for name in pairs(list.probes) do
+        list.unproven[name] = list.unproven[name] or floating_ip.is_address_probe(name)
+    end
+    list.unproven.neighbour = true
+    return group.floating and nlb.address_probe { every = set.every }
+end
+
+function probes.clients(_, list)
+    local model = has_linux_address() and find_client_probe(list)
+    if not model or model.via == "floating" then
+        return nil
+    end
+    local fields = tables.merge({}, model)
+    fields.via, fields.on, fields.every = "floating", "active", get_slow_interval(list)
+    fields.tripwire, fields.fall, fields.rise = nil, nil, nil
+    return probe[model.kind](fields)
+end
+
+return probes

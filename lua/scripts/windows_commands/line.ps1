@@ -1,0 +1,26 @@
+# Defines Invoke-Line, which runs an administrator's PowerShell and returns its exit code and output. The code is that
+# of `exit`, of the last program or script, or 3 if the last output is $false. `exit` ends only the line.
+function Invoke-Line($BatonLine) {
+    $global:LASTEXITCODE = 0
+    $batonOutput = New-Object Collections.Generic.List[psobject]
+    $batonShell = [PowerShell]::Create([Management.Automation.RunspaceMode]::CurrentRunspace)
+    $batonSettings = New-Object Management.Automation.PSInvocationSettings
+    $batonSettings.ExposeFlowControlExceptions = $true
+    try {
+        $null = $batonShell.AddScript({
+            param($BatonLine, $BatonOutput)
+            $ErrorActionPreference = 'Stop'
+            & ([ScriptBlock]::Create($BatonLine)) | ForEach-Object { $BatonOutput.Add($_) }
+        }.ToString(), $true).AddArgument($BatonLine).AddArgument($batonOutput).Invoke($null, $batonSettings)
+        $code = $global:LASTEXITCODE
+        $last = $batonOutput | Select-Object -Last 1
+        if ($code -eq 0 -and $last -is [bool] -and -not $last) { $code = 3 }
+    } catch {
+        $reason = $_.Exception.GetBaseException()
+        if ($reason -is [Management.Automation.ExitException]) { $code = [int]$reason.Argument }
+        else { $code = 1; $batonOutput.Add($reason.Message) }
+    } finally {
+        $batonShell.Dispose()
+    }
+    @{ Code = $code; Output = $batonOutput; Last = "$($batonOutput | Select-Object -Last 1)" -replace '\s+', ' ' }
+}
