@@ -177,6 +177,7 @@ end
 ---@return table spec
 function policy_loader.load(primitives, complete)
     core, guard_text.where, guard_text.lacks_return = primitives, primitives.where, primitives.lacks_return
+    guard_text.reject_result = primitives.reject_result
     require "settings"
     setting_values.declare(setting_values.common, math.huge)
     define_builtins()

@@ -42,8 +42,8 @@ end
 local function check_results(guard, ...)
     local holds = ...
     if holds ~= nil and type(holds) ~= "boolean" or select("#", ...) == 0 and guard_text.lacks_return(guard) then
-        error(("%s: a guard must return true or false, not %s")
-            :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)), 0)
+        guard_text.reject_result(("%s: a guard must return true or false, not %s")
+            :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)))
     end
     return ...
 end

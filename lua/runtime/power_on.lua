@@ -104,7 +104,7 @@ end
 -- Powers a fenced node on when that is due. Cancels the power-on if the node answers again.
 function PowerOn:advance(node)
     local record, state = self:get_saved_state(node), self.nodes[node]
-    local operation = self.list:get_start_record().host.operation_on(node)
+    local operation = self.list.host.operation_on(node)
     if node.running ~= nil and not operation then
         state.failure = nil
         if record.switch then

@@ -73,7 +73,7 @@ function secret(name)
 end
 
 local function reject_result(f, text)
-    core.raise(core.where(f) .. ": " .. text)
+    core.reject_result(core.where(f) .. ": " .. text)
 end
 
 -- Normalises a script's result to true, false or nil, a detail and a value. Also accepts the result of a request.
@@ -87,7 +87,8 @@ local function normalise_script_result(value, detail, measured)
         return nil, value.detail
     end
     if value ~= nil and type(value) ~= "boolean" then
-        core.raise(("a script must return true, false, nil or the result of a request, not a %s"):format(type(value)))
+        core.reject_result(("a script must return true, false, nil or the result of a request, not a %s")
+            :format(type(value)))
     end
     if detail ~= nil and type(detail) ~= "string" then
         detail = tostring(detail)
@@ -463,8 +464,8 @@ end
 local resources -- the policy's ResourceList
 
 local record_host = {} -- the C primitives of start_record.c
-for name in ("read_start_record write_start_record is_start_record_durable ssh_user hash digest changed note"
-    .. " operation_on report_sighting report_recovery probe_stub"):gmatch "%S+" do
+for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "ssh_user", "hash",
+    "digest", "changed", "note" } do
     record_host[name] = core[name]
 end
 
@@ -475,7 +476,9 @@ local function load_policy()
     require "json" -- A function of the policy may require it later.
     return policy_loader.load(core, function(spec)
         resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
-            changed = core.changed, record = record_host, find_module = policy_loader.find_module })
+            changed = core.changed, record = record_host, find_module = policy_loader.find_module,
+            operation_on = core.operation_on, report_sighting = core.report_sighting,
+            report_recovery = core.report_recovery, probe_stub = core.probe_stub })
         return resources
     end)
 end
@@ -514,7 +517,8 @@ end
 local function describe_step(s, node)
     local lines = s.plan(get_node_argument(s, node))
     if type(lines) ~= "table" then
-        core.raise(("the plan function of step %s must return a list of lines, not a %s"):format(s.name, type(lines)))
+        core.reject_result(("the plan function of step %s must return a list of lines, not a %s")
+            :format(s.name, type(lines)))
     end
     return true, nil, table.concat(lines, "\n")
 end

@@ -126,7 +126,7 @@ function requirements.find_outage(list, names)
         end
     end
     if recovery > 0 then
-        list.host.record.report_recovery(recovery)
+        list.host.report_recovery(recovery)
     end
     return why, seconds
 end

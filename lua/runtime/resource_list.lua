@@ -417,7 +417,7 @@ function List:fetch_node_status(node, periodic)
     local began = now()
     local reuse_since = periodic and (self:is_status_expected(node) and self.seen[node].changed_at or math.huge) or nil
     local statuses, why, terminated = owner.checker(node, reuse_since,
-        node.clear and function() self.host.record.report_sighting(node, began + resource.status_timeout - now()) end)
+        node.clear and function() self.host.report_sighting(node, began + resource.status_timeout - now()) end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
         self:store_status_error(node, began, why, terminated)
@@ -587,7 +587,7 @@ function List:run_probe(name, node)
     if timeout > (p.timeout or 1) then
         p = setmetatable({ timeout = timeout }, { __index = p })
     end
-    local stubbed = self.host.record.probe_stub(node, name)
+    local stubbed = self.host.probe_stub(node, name)
     if stubbed ~= nil then
         return stubbed, "as the scenario says"
     elseif p.kind == "custom" or type(p.command) == "function" then

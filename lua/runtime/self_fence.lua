@@ -247,7 +247,7 @@ end
 function SelfFence:is_awaiting_expiry(node)
     local lease, attempt = self:get_lease(node), self.nodes[node].attempt
     return lease and lease.is_armed and lease.is_revoked
-        and self.list:get_start_record().host.operation_on(node) == "fence" and (not attempt or now() < attempt.ends)
+        and self.list.host.operation_on(node) == "fence" and (not attempt or now() < attempt.ends)
 end
 
 -- Issues a new self-fencing lease to a node that answers again while it is being fenced. Otherwise the node could reset
@@ -306,7 +306,7 @@ end
 -- Returns true while a fence has yet to revoke a lease. Other requests to the standby would delay the revocation.
 function SelfFence:is_revoking_lease()
     for _, node in ipairs(group.nodes) do
-        if self.list:get_start_record().host.operation_on(node) == "fence" and not self.nodes[node].attempt then
+        if self.list.host.operation_on(node) == "fence" and not self.nodes[node].attempt then
             return true
         end
     end
@@ -321,7 +321,7 @@ end
 ---@return integer? seconds  the lease period, if the active node is armed
 function SelfFence:update_arming(node)
     local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
-    local operation = record.host.operation_on(node)
+    local operation = self.list.host.operation_on(node)
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
     if operation and not is_abandoned or node.is_controller and (operation or not lease) then
@@ -361,7 +361,7 @@ function SelfFence:fence_node(node)
     if state.survives then
         return false, UNKILLABLE
     end
-    local _, is_drill = record.host.operation_on(node)
+    local _, is_drill = self.list.host.operation_on(node)
     while lease and lease.is_armed and lease == self:get_lease(node) do
         record:change_lease(lease, { is_revoked = true })
         record:await_durable()

@@ -224,19 +224,29 @@ static void handle_status(struct schedule_slot *slot, const struct policy_result
     }
 }
 
+/* Returns the outcome that counts for a scripted probe. A requirement without a result bars every
+ * start, which an error in the policy must not do: only an earlier failure goes on counting. */
+static enum group_outcome probe_outcome(
+    const struct schedule_slot *slot, const struct policy_result *result)
+{
+    const struct group *g = slot->controller->group;
+
+    if (!result->raised || !g->rules.probe[slot->probe].needed) {
+        return result->outcome;
+    }
+    return g->node[slot->node].health.probe[slot->probe].status == GROUP_FAIL ? GROUP_FAIL
+                                                                              : GROUP_OK;
+}
+
 static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
 
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
         handle_status(slot, result);
-    } else if (result->raised && slot->controller->group->rules.probe[slot->probe].needed) {
-        /* The requirement keeps its status: an unknown one would bar every start. */
-        report_probe(
-            slot, slot->controller->group->node[slot->node].health.probe[slot->probe].status,
-            result->latency_us, 0, result->detail);
     } else {
-        report_probe(slot, result->outcome, result->latency_us, result->value, result->detail);
+        report_probe(
+            slot, probe_outcome(slot, result), result->latency_us, result->value, result->detail);
     }
 }
 

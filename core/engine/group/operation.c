@@ -430,6 +430,15 @@ static void handle_status_result(struct group *g, struct group_effects *fx, cons
     struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
 
+    if (operation_needs_status(g, op->step.node)) {
+        char text[GROUP_TEXT_MAX];
+
+        FORMAT_TEXT(
+            text, "nothing was started, because the status check of %s does not end",
+            g->node[op->step.node].name);
+        fail_operation(g, fx, text);
+        return;
+    }
     if (operation_has_kind(g, DECISION_FENCE) || op->step.node != op->node ||
         op->error[0] != '\0') {
         return;

@@ -254,6 +254,7 @@ struct policy {
     int table_line;  /* line of the policy file that begins `policy { … }` */
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
+    bool wrong_result; /* the last verdict or dry run has returned a value of the wrong type */
     int64_t sighted_ms[GROUP_NODES_MAX], recovery_ms; /* end times; see policy_add_evidence */
 
     /* The following fields are used only during loading. */
@@ -589,6 +590,9 @@ bool resources_parse_status(lua_State *L, int index, struct group_status *status
 
 /* Adds the C functions that start_record.lua needs to the top Lua table. [-0, +0] MAY_THROW */
 void start_record_register_functions(lua_State *L);
+
+/* The same for the functions of evidence.c. */
+void evidence_register_functions(lua_State *L);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 

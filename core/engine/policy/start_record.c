@@ -1,5 +1,4 @@
-/* C functions with which start_record.lua saves the commands that started the resources, and with
- * which the runtime reports evidence. */
+/* C functions with which start_record.lua saves the commands that started the resources. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/policy/host.h"
@@ -63,69 +62,6 @@ static int ssh_user(lua_State *L)
     return 1;
 }
 
-/* Implements operation_on(node): pushes the operation in progress on the node ("start", "fence" and
- * so on) or nil, and whether the operation is a fence drill. [-0, +2] MAY_THROW */
-static int operation_on(lua_State *L)
-{
-    const struct group_operation *operation = &host_get_policy(L)->group->operation;
-
-    lua_pushstring(
-        L, operation->row != NULL && operation->node == view_to_node(L, 1)
-               ? decision_operation_name(operation->row->operation)
-               : NULL);
-    lua_pushboolean(L, operation->row != NULL && (operation->row->needs & DECISION_DRILL) != 0);
-    return 2;
-}
-
-/* Converts an argument, in seconds from now, to a time. Lint's dry runs and 0 s give 0. */
-static int64_t check_end_ms(lua_State *L, int index)
-{
-    const struct policy *policy = host_get_policy(L);
-    lua_Number seconds = luaL_checknumber(L, index);
-
-    return policy->start_record != NULL && seconds > 0
-               ? world_now_ms(policy->world) + (int64_t)(seconds * 1000)
-               : 0;
-}
-
-/* Implements report_sighting(node, seconds): a status check has seen a resource, and ends within
- * that time. [-0, +0] MAY_THROW */
-static int report_sighting(lua_State *L)
-{
-    int node = view_to_node(L, 1);
-
-    luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
-    host_get_policy(L)->sighted_ms[node] = check_end_ms(L, 2);
-    return 0;
-}
-
-/* Implements report_recovery(seconds): the time that the service gets to recover from an outage of
- * a requirement. [-0, +0] MAY_THROW */
-static int report_recovery(lua_State *L)
-{
-    host_get_policy(L)->recovery_ms = check_end_ms(L, 1);
-    return 0;
-}
-
-void policy_add_evidence(const struct policy *policy, struct group_event *event)
-{
-    event->recovery_ms = policy->recovery_ms;
-    for (int i = 0; i < policy->site->n_nodes; i++) {
-        event->sightings |= (unsigned)(event->now_ms < policy->sighted_ms[i]) << i;
-    }
-}
-
-/* Implements probe_stub(node, name): pushes the result that a scenario prescribes, if any. [-0,
- * +(0|1)] MAY_THROW */
-static int probe_stub(lua_State *L)
-{
-    enum group_outcome outcome =
-        world_probe_stub(host_get_policy(L)->world, view_to_node(L, 1), luaL_checkstring(L, 2));
-
-    lua_pushboolean(L, outcome == GROUP_OK);
-    return outcome != GROUP_UNKNOWN;
-}
-
 /* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */
 static int hash(lua_State *L)
 {
@@ -140,10 +76,6 @@ void start_record_register_functions(lua_State *L)
         {"write_start_record", write_start_record},
         {"is_start_record_durable", is_start_record_durable},
         {"ssh_user", ssh_user},
-        {"operation_on", operation_on},
-        {"report_sighting", report_sighting},
-        {"report_recovery", report_recovery},
-        {"probe_stub", probe_stub},
         {"hash", hash},
         {NULL, NULL},
     };

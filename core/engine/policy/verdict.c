@@ -213,20 +213,25 @@ static enum baton_err compute_verdict(
     struct policy *policy, const char *what, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call_function(policy, ref, node, error);
-    lua_State *co = policy->verdict_co;
+    enum baton_err err;
+    lua_State *co;
 
+    policy->wrong_result = false;
+    err = call_function(policy, ref, node, error);
+    co = policy->verdict_co;
     if (err != BATON_OK) {
         return err;
     }
     if (lua_isboolean(co, 1)) {
         verdict->answer = lua_toboolean(co, 1) ? GROUP_YES : GROUP_NO;
     } else if (!lua_isnil(co, 1)) {
+        policy->wrong_result = true;
         return baton_fail(
             error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
             policy->file[1], host_function_line(policy, ref), what, luaL_typename(co, 1));
     }
     if (policy->no_result && must_return(policy, ref)) {
+        policy->wrong_result = true;
         return baton_fail(
             error, BATON_INVALID, "%s:%d: %s must return true or false, but ends without a return",
             policy->file[1], host_function_line(policy, ref), what);

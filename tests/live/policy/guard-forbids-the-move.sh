@@ -9,6 +9,9 @@ use_own_policy <<END
         when = all(active_unhealthy_for(0), function(node) return node.arbiter.ok, "the arbiter must agree" end) } },
     probes = { arbiter = probe.exec { warn_only = true, where = "controller", command = "test -e $LAB_DIR/may-move" } },
 END
+lab_configure fence=hook failback=false
+check "a setting that the policy ignores is refused" grep 'baton.xml:[0-9]*: .*failback has no effect' \
+    <(lab_on controller "$LAB_BUILD/core/programs/batond/batond" --config "$LAB_DIR/controller/baton.xml" --check 2>&1)
 lab_guard fence=hook
 lab_on server01 chmod -x /opt/record-server
 lab_kill_service server01

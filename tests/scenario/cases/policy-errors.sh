@@ -16,6 +16,7 @@ declare -A functions=(
     [probe]='probes = { own = probe.custom { run = broken(yes) } }'
     [command]='probes = { own = probe.exec { command = broken(function() return "true" end) } }'
     [requirement]='requires = { own = probe.custom { run = broken(yes) } }'
+    [always]='requires = { own = probe.custom { run = function() loaded = -math.huge; return broken(yes)() end } }'
     [resource]='resources = { require("systemd").unit { "db.service", probes = { own = probe.custom { run = broken(yes) } } } }'
     [health]='health = broken(default.health)'
     [failover]='transitions = { { from = "Standby", to = "FailingOver", when = broken(active_unhealthy_for(0)) } }'

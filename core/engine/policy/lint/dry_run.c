@@ -108,6 +108,7 @@ void dry_run_task(struct policy *policy, enum policy_entry entry, int index, str
     int64_t deadline_ms = world_now_ms(world) + policy->table.rules.status_deadline_ms;
     struct policy_task *task;
 
+    policy->wrong_result = false;
     ops.start = start_request;
     ops.cancel = cancel_request;
     /* cppcheck-suppress autoVariables ; the pointer is restored below */

@@ -74,7 +74,7 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
     char *end;
 
     /* Any other error may be due to the results that lint has made up. */
-    if (lint->mistake.code == BATON_OK && strstr(text, " must return ") != NULL) {
+    if (lint->mistake.code == BATON_OK && lint->policy->wrong_result) {
         baton_fail(&lint->mistake, BATON_INVALID, "%.*s", (int)strcspn(text, "\n"), text);
     }
     if (lint->error_reported) {

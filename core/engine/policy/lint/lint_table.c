@@ -30,6 +30,9 @@ static void check_probe(struct lint *lint, int i)
     struct host_location place = lint->policy->probe_place[i];
     char timeout[32], every[32], fall[32];
 
+    if (place.file != lint->policy->file[1]) {
+        place = LINT_AT_TABLE; /* The library has made the probe from the policy's settings. */
+    }
     /* Scripted probes may have a timeout above their interval, as they may make several requests.
      * So may command probes, which have a long timeout on purpose. */
     if (!probe->scripted && probe->request.kind != WORLD_EXEC &&

@@ -467,6 +467,13 @@ static int core_raise(lua_State *L)
     return lua_error(L);
 }
 
+/* Implements core.reject_result(text): the same, for a function that returns the wrong type. */
+static int core_reject_result(lua_State *L)
+{
+    host_get_policy(L)->wrong_result = true;
+    return core_raise(L);
+}
+
 /* Implements core.raise_here(text): the same, with the location of the calling script. */
 static int core_raise_here(lua_State *L)
 {
@@ -504,6 +511,8 @@ void sandbox_register_functions(lua_State *L)
     lua_setfield(L, -2, "deliberate");
     lua_pushcfunction(L, core_raise);
     lua_setfield(L, -2, "raise");
+    lua_pushcfunction(L, core_reject_result);
+    lua_setfield(L, -2, "reject_result");
     lua_pushcfunction(L, core_raise_here);
     lua_setfield(L, -2, "raise_here");
 }

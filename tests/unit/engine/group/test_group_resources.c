@@ -509,6 +509,18 @@ TEST_EACH(a_start_relies_on_no_old_cached_status_of_another_node, 2)
         s.group->operation.list[1].kind, _i == 0 ? GROUP_STEP_START : GROUP_STEP_STATUS);
 }
 
+TEST(a_cached_status_that_never_changes_allows_no_start)
+{
+    s.age_ms = 9000;
+    fixture_advance(&s, 10000);
+    ck_assert_int_eq(fail_over(), BATON_OK);
+    while (s.group->intent.kind != GROUP_MOVE_NONE) {
+        s.age_ms += 1000;
+        fixture_advance(&s, 1000);
+        ck_assert(!fixture_is_running(&s, 1));
+    }
+}
+
 TEST(a_remediation_on_a_standby_gives_way_to_a_repair_of_the_active_node)
 {
     s.step_ms = 9000;
