@@ -24,6 +24,9 @@ jobs:
           - explorer
           - models
           - failover
+          - everyday
+          - month
+          - disturbances
           - storage
           - drbd
           - shared-disk

@@ -21,7 +21,7 @@ enum baton_err {
     BATON_BUG,       /* an internal invariant was violated */
 };
 
-#define BATON_ERROR_TEXT_MAX 1280
+#define BATON_ERROR_TEXT_MAX 1536
 
 struct baton_error {
     enum baton_err code;

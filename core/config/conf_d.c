@@ -20,12 +20,14 @@ static int is_xml_file(const struct dirent *entry)
 
 static void read_included_file(const char *file, struct config *config, struct report *report)
 {
-    xmlDoc *doc = xml_parse_file(file, report);
+    xmlDoc *doc = config_parse_source(config, file, report);
 
     if (doc == NULL) {
         return;
     }
-    files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, report);
+    if (!config->is_copy) {
+        files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, report);
+    }
     schema_check(doc, file, report);
     read_included_document(doc, file, config, report);
     schema_validate(doc, file, report);
@@ -59,8 +61,11 @@ void conf_d_read(struct config *config, struct report *report)
     char *folder = files_resolve_path(config->file, "conf.d");
     struct stat status;
 
+    for (int i = 1; config->is_copy && i < config->n_sources; i++) {
+        read_included_file(config->source[i].file, config, report);
+    }
     /* An unreadable conf.d is an error, because its groups would silently go unmonitored. */
-    if (lstat(folder, &status) == 0 &&
+    if (!config->is_copy && lstat(folder, &status) == 0 &&
         files_check_permissions(
             TRUST_DIRECTORY, "the directory", folder, config->file, 0, report)) {
         read_included_directory(folder, config, report);

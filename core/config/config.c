@@ -88,13 +88,37 @@ static void set_guardian_socket(struct config *config)
     }
 }
 
-static enum baton_err load_config_file(
-    const char *file, bool for_daemon, const char *self, struct config **out,
+xmlDoc *config_parse_source(struct config *config, const char *file, struct report *report)
+{
+    xmlChar *text = NULL;
+    xmlDoc *doc;
+    int size;
+
+    for (int i = 0; config->is_copy && i < config->n_sources; i++) {
+        if (strcmp(config->source[i].file, file) == 0) {
+            return xml_parse(config->source[i].text, strlen(config->source[i].text), file, report);
+        }
+    }
+    doc = xml_parse_file(file, report);
+    if (doc != NULL) {
+        xmlDocDumpMemoryEnc(doc, &text, &size, "UTF-8");
+        config->source = config_realloc(
+            config, config->source, (size_t)(config->n_sources + 1) * sizeof config->source[0]);
+        config->source[config->n_sources++] =
+            (struct config_source){config_adopt_text(config, files_resolve_path("", file)),
+                                   config_copy_text(config, (char *)text)};
+        xmlFree(text);
+    }
+    return doc;
+}
+
+static enum baton_err load_config(
+    struct config *config, bool for_daemon, const char *self, struct config **out,
     struct baton_error *error)
 {
     struct report report = {.check_trust = for_daemon};
-    struct config *config = create_default_config(file);
-    xmlDoc *doc = xml_parse_file(file, &report);
+    const char *file = config->file;
+    xmlDoc *doc = config_parse_source(config, file, &report);
     enum baton_err err;
 
     *out = NULL;
@@ -124,13 +148,24 @@ static enum baton_err load_config_file(
 
 enum baton_err config_load(const char *file, struct config **out, struct baton_error *error)
 {
-    return load_config_file(file, false, NULL, out, error);
+    return load_config(create_default_config(file), false, NULL, out, error);
 }
 
 enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error)
 {
-    return load_config_file(file, true, self, out, error);
+    return load_config(create_default_config(file), true, self, out, error);
+}
+
+enum baton_err config_load_copy(
+    struct config_source *source, int count, struct config **out, struct baton_error *error)
+{
+    struct config *config = create_default_config(source[0].file);
+
+    config->source = source;
+    config->n_sources = count;
+    config->is_copy = true;
+    return load_config(config, true, NULL, out, error);
 }
 
 #define TRANSPORT_NAME(ID, name) #name,

@@ -177,8 +177,15 @@ enum config_log_to {
     CONFIG_LOG_JOURNALD
 };
 
+struct config_source { /* one XML file, as it was read */
+    const char *file, *text;
+};
+
 struct config {
     char *file;
+    int n_sources; /* the main file, and then those of conf.d */
+    struct config_source *source;
+    bool is_copy;              /* loaded from saved sources instead of the files */
     char *user;                /* user that batond switches to; NULL: no switch */
     char *state_directory;     /* default /var/lib/baton */
     char *control_socket;      /* default /run/baton/control.sock */
@@ -216,6 +223,9 @@ enum baton_err config_load(const char *file, struct config **out, struct baton_e
  * all peers are then CONFIG_PEER, and a site's `self` is the group's first node. */
 enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error);
+/* Loads a configuration from the sources of an earlier one, which must outlive the result. */
+enum baton_err config_load_copy(
+    struct config_source *source, int count, struct config **out, struct baton_error *error);
 void config_free(struct config *config);
 
 /* Both return a copy of `text` that config_free frees, or NULL for NULL.

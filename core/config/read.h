@@ -29,6 +29,9 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
 void read_included_document(
     const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 void conf_d_read(struct config *config, struct report *report);
+/* Parses a file, and adds it to the configuration's sources. A copy uses its saved source instead.
+ */
+xmlDoc *config_parse_source(struct config *config, const char *file, struct report *report);
 
 /* Checks the whole configuration for duplicates, contradictions and missing references. */
 void check_config(const struct config *config, struct report *report);

@@ -3,6 +3,7 @@
 --- A policy's own check replaces the built-in check of the same name. Baton itself adds the checks that need no node:
 --- how an unreachable server is handled, and when the last drill ran.
 
+local autostart      = require "autostart"
 local cross_platform = require "cross_platform"
 local limits         = require "limits"
 local remote         = require "remote"
@@ -115,8 +116,10 @@ local function format_share_advice(node, detail)
         return ("%s. batond itself writes to the share: let the user baton write to that directory, and add "
             .. "ReadWritePaths=%s with `systemctl edit batond`"):format(mount, group.share)
     elseif tostring(detail):find "Permission denied" then
-        return ("let Baton's login on %s create files in %s; for root on NFS, export it with no_root_squash")
-            :format(node.name, group.share)
+        return ("let Baton's login on %s create files in %s; with root_squash, give the service's user a "
+            .. "directory there"):format(node.name, group.share)
+    elseif tostring(detail):find "No space" or tostring(detail):find "quota" then
+        return "free some space on the share"
     end
     return mount
 end
@@ -151,9 +154,16 @@ end
 -- Scripts to write, read and remove a test file on the share; $1 is the share and $2 a number. The rest of the name is
 -- fixed, because a restricted ssh key may run them with any number (baton-security(7)). set -C keeps an existing file
 -- from being overwritten: it could be a symlink that another user of the share has made.
-local PUT = 'set -C; printf %s "$2" >"$1/.baton-token-$2"'
-local GET = '[ "$(cat -- "$1/.baton-token-$2" 2>/dev/null)" = "$2" ] || exit 3'
-local DROP = 'rm -f -- "$1/.baton-token-$2"'
+local function on_share(line, otherwise)
+    return ([[%s
+token=$2
+run() { $as sh -c '%s' "$place/.baton-token-$token" "$token"; }
+try_on_share "$1" run || exit %d]]):format(script_file "linux/share_users.sh", line, otherwise)
+end
+local PUT = on_share('set -C; printf %s "$1" >"$0"', 1)
+local GET = on_share('[ "$(cat -- "$0" 2>/dev/null)" = "$1" ]', 3)
+local DROP = on_share('rm -- "$0"', 1)
+
 local WIN_PATH = [[
 $share = $args[0]
 $token = $args[1]
@@ -215,6 +225,17 @@ local same_share = {
             detail = ("%s; can't remove .baton-token-%s: %s"):format(detail, token, remote.format_error(removed))
         end
         return ok, detail, ok ~= true and advice or nil
+    end,
+}
+
+-- Only the file server knows whether it grants delegations, so this check advises and never fails.
+local delegations = {
+    name = "delegations", title = "NFS delegations (advice only)", on = "group",
+    run = function()
+        local result = remote.list_managed()[1]:exec { timeout = 20,
+            command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share) }
+        return true, result.out:find "nfs4" and "NFS 4: a dead server's delegations can block the standby for 90 s. On "
+            .. "a Linux file server, set fs.leases-enable=0; see baton-fencing(7)" or "the share is not on NFS 4"
     end,
 }
 
@@ -351,31 +372,6 @@ local can_take = {
 }
 
 -- ---- Systemd units ------------------------------------------------------------------------------
-
-local IS_ENABLED = script_file "preflight/is_enabled.sh"
-
--- Returns the check that no unit is enabled at boot: after a reboot it would run on a standby until Baton stops it.
-local function make_autostart_check(units)
-    return {
-        name = "autostart", title = "the service does not start by itself",
-        run = function(node)
-            local enabled = {}
-            for _, unit in ipairs(units) do
-                local result = node:exec { command = remote.shell(IS_ENABLED, unit), timeout = 25 }
-                if cross_platform.is_answer_no(result) then
-                    enabled[#enabled + 1] = unit
-                elseif not result.ok then
-                    return nil, remote.format_error(result)
-                end
-            end
-            if #enabled == 0 then
-                return true, "not enabled"
-            end
-            return false, ("enabled: %s"):format(table.concat(enabled, ", ")),
-                ("on %s: systemctl disable %s"):format(node.name, table.concat(enabled, " "))
-        end,
-    }
-end
 
 -- Returns the systemd units that could start the policy's resources at boot.
 local function list_systemd_units(spec)
@@ -585,14 +581,14 @@ function preflight.make_checks(spec, tools)
             names[item.name] = true
         end
     end
-    local units = list_systemd_units(spec)
-    if #units > 0 then
-        list[#list + 1] = check(make_autostart_check(units))
+    if has_linux_node and not names.autostart and tables.find(spec.resources, autostart.get_command) then
+        list[#list + 1] = autostart.make_check(spec.resources)
     end
     list[#list + 1] = make_cgroup_check(spec) or nil
     list[#list + 1] = group.peers and make_guardian_check(spec) or nil
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))
+        list[#list + 1] = has_linux_node and check(delegations) or nil
         if #group.nodes > 1 and not group.peers then
             list[#list + 1] = check(same_share)
         end

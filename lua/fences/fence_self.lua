@@ -41,6 +41,7 @@ local function test_protocol(lease, node, other)
     local revoked
     if node.transport == "ssh" then
         watcher.send_command(other, TIMEOUT, "drill", lease, grant + 1, grant)
+        watcher.send_command(other, TIMEOUT, "regrant", lease, grant + 1, grant)
     end
     watcher.send_command(node, TIMEOUT, "renew", lease, grant, watcher.NO_NUMBER)
     revoked, why, result = revoke_test_lease(other, lease, grant)

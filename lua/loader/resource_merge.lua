@@ -10,7 +10,7 @@ local tables   = require "tables"
 local resource_merge = {}
 
 -- The tags whose Lua module has another name. Any other tag loads the module of its own name.
-local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
+local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis", compose = "container" }
 
 local OPTIONS = { "port", "expect", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook" }
 

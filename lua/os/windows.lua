@@ -254,7 +254,12 @@ end
 -- Writes and deletes a test file, as the user of <share> or else as Baton's account, not as the service's account.
 local SHARE = [[
 $file = [IO.Path]::Combine($args[0], '.baton-' + [Guid]::NewGuid().ToString())
-[IO.File]::WriteAllText($file, 'x')
+try { [IO.File]::WriteAllText($file, 'x') } catch {
+    if ($_.Exception.GetBaseException().HResult -ne -2147024784) { throw }  # ERROR_DISK_FULL
+    [IO.File]::Delete($file)
+    'there is not enough space'
+    exit 28
+}
 [IO.File]::Delete($file)]]
 
 -- Prints the time in ticks (100 ns since the year 1), a format that does not depend on the locale.

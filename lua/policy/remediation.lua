@@ -19,7 +19,8 @@ function remediation.restart(spec)
 end
 
 --- Adds lost floating addresses again, for example after a network restart on the node.
----@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: 2) in `within` seconds (600)
+---@param spec? { attempts?: integer, within?: number }  at most `attempts` failed attempts (default: 2) in `within`
+---   seconds (600)
 ---@return Remediation
 function remediation.restore_addresses(spec)
     return describe("restore_addresses", spec, "attempts, within")

@@ -88,6 +88,7 @@ setting_values.common = {
     restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
     restarts_within  = settings.number(600, 1),
     restart_deadline = settings.number(nil, 0.1), -- timeout of a restart; default: the resources' timeouts
+    upgrade_wait     = settings.number(600, 0), -- time for which a package manager may keep the service stopped
     fail_after       = settings.number(0, 0), -- time for which the active node must be unhealthy before a failover
     failback         = true,
     failback_after   = settings.number(600, 0), -- time for which the preferred node must be healthy

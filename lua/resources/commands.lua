@@ -14,6 +14,7 @@ local STOP   = CONTROL .. script_file "commands/stop.sh"
 local KILL   = CONTROL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
 local STATUS = UNIT .. script_file "commands/status.sh"
 
+local LIFT = script_file "systemd/bar.sh" .. '\nlift_bar "$4"\n'
 local INIT = script_file "commands/init.sh" .. "\n"
 
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
@@ -60,7 +61,8 @@ function commands.new(options)
     end
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
-        start = remote.shell(START, unit, lines.start, lines.status),
+        start = options.init and remote.shell(LIFT .. START, unit, lines.start, lines.status, options.init)
+            or remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
         kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
         status = make_command("status", STATUS, unit, lines.status),

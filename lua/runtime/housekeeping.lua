@@ -1,24 +1,57 @@
---- Does the work that follows from a node's status: the self-fencing lease, the shutdown unit, on_gain and on_loss.
+--- Does the work that follows from a node's status: the self-fencing lease, the shutdown unit, the start bar, on_gain
+--- and on_loss.
 
+local listeners  = require "listeners"
 local node_hooks = require "node_hooks"
 local resource   = require "resource"
 local shutdown   = require "shutdown"
+local start_bar  = require "start_bar"
 local watcher    = require "watcher"
 
 local housekeeping = {}
+
+local NOTE_EVERY = 5 -- seconds between two searches for the note of a shutdown
+local read_at = {}   -- by node: the time of the next search
+
+local function is_target(node)
+    return node.state == "FailingOver" or node.state == "FailingBack"
+end
+
+-- Does what must neither delay a decision nor cost the status check its result.
+local function run_spare_work(list, node, status)
+    if not is_target(node) then
+        start_bar.update(list, node, status, resource.status_timeout)
+    end
+    if status.whole and node.state == "Active" then
+        listeners.learn(list, node)
+    end
+    for _, other in ipairs(group.nodes) do
+        local is_due = other ~= node and other.running == nil and not other.clear and now() >= (read_at[other] or 0)
+        read_at[other] = is_due and status.boot and now() + NOTE_EVERY or read_at[other]
+        local boot = is_due and shutdown.read_note(node, other)
+        if boot then
+            list.host.report_shutdown(other, boot)
+        end
+    end
+end
 
 --- Runs what is due after a status check. Waits.
 ---@param list ResourceList
 ---@param node Node
 ---@param status? NodeStatus  nil: the node has not answered
-function housekeeping.run(list, node, status)
+---@param periodic? boolean  no decision waits for the status
+function housekeeping.run(list, node, status, periodic)
     if not status then
+        start_bar.invalidate(node)
         return node_hooks.forget(node)
     end
     local seconds = resource.status_timeout / 2
     if list.self_fence and status.shows_watcher then
         list.self_fence:update_lease(node, status.began, status.grant, status.runs ~= false)
-    elseif not list.self_fence and list:get_start_record().leases[node.name] then -- Self-fencing was turned off.
+    end
+    local is_idle = not list.host.operation_on(node)
+    local is_released = group.paused and is_idle and not is_target(node)
+    if (not list.self_fence or is_released) and list:get_start_record().leases[node.name] then
         deadline(seconds, watcher.disarm, list:get_start_record(), node, seconds)
     end
     -- Installing the shutdown unit in the start would lengthen the outage, and miss a service that was already running.
@@ -30,6 +63,11 @@ function housekeeping.run(list, node, status)
     if list:is_status_current(node, status.began) then
         node_hooks.dispatch(list, node, status.runs == false and "loss" or node.owns_group and status.whole and "gain",
             seconds)
+    end
+    local left = status.began + 0.9 * resource.status_timeout - now()
+    local is_quiet = group.paused or periodic and (status.whole or not node.owns_group)
+    if is_idle and is_quiet and left > 0 and list:is_status_current(node, status.began) then
+        deadline(left, run_spare_work, list, node, status)
     end
 end
 

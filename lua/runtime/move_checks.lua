@@ -77,11 +77,12 @@ function move_checks.would_help(spec)
 end
 
 -- Returns a guard that delays a failover until the next status check if the active node's login has just failed.
--- Without a fence, a stop whose response is lost would leave no node serving.
+-- A stop would reach a node that is only stalled, and without a fence its lost response would leave no node serving.
 local function make_login_guard(list, set)
     return function(_, view)
         local active = view.active_node
-        if active and active.running and active[list.login].last == "failed" then
+        local is_dead = active and list.probes.alive and active.alive.failed -- It is fenced, and gets no stop.
+        if active and active.running and active[list.login].last == "failed" and not is_dead then
             local left = set.every + set.status_deadline - active.health_for
             if left > 0 then
                 return false, ("the login to %s fails: waiting for its status check"):format(active.name), left
@@ -115,7 +116,7 @@ function move_checks.make(list)
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * (list.probes.alive.every or 0) } or nil)
     local no_outage = requirements.make_outage_guard(list)
-    local login = { list.login and not list.has_fence and make_login_guard(list, set) or nil }
+    local login = { list.login and make_login_guard(list, set) or nil }
     return {
         FailingOver = guards.all(would_move_help, no_outage, not_isolated, table.unpack(login)),
         FailingBack = guards.all(no_outage, not_isolated),

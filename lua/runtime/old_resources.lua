@@ -332,7 +332,9 @@ function Old:merge_status(i, configured)
     result.state, result.detail = result.state == "stopped" and leftover or result.state, table.concat(notes, "; ")
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
-    result.unready = configured[i].unready
+    for _, flag in ipairs { "unready", "started", "restarting", "upgrading", "unclean" } do
+        result[flag] = configured[i][flag]
+    end
     result.awaits_move = not has_processes(configured[i])
         and not find_first(self.entries, function(e) return e.index == i end)
     return self.runs_current[i] and configured[i] or result

@@ -3,7 +3,7 @@
 --- A probe does this work, so it neither delays the failover nor fails the fence, and the status shows a failure. The
 --- state that must survive a restart of batond is in the start record.
 
-local remote = require "remote"
+local get_autostart_command = require("autostart").get_command
 
 local power_on = {}
 
@@ -14,8 +14,6 @@ local RETRY_AFTER = 10  -- seconds
 local EXPIRES     = 900
 local BOOT_EVERY  = 60  -- seconds between two checks whether a resource starts at boot
 local BOOT_TIMEOUT = 10 -- seconds for one check whether a resource starts at boot
-
-local IS_ENABLED = script_file "preflight/is_enabled.sh"
 
 ---@class PowerRecord  the persistent state for powering one node on again after a fence
 ---@field autostart? string|false  the name of a resource that starts at boot; false: none; nil: unknown
@@ -46,7 +44,7 @@ end
 -- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown.
 function PowerOn:find_autostart(node)
     for _, r in ipairs(self.list:list_started(node, true)) do
-        local command = r.autostart and r.autostart.command or r.unit and remote.shell(IS_ENABLED, r.unit)
+        local command = get_autostart_command(r)
         local result = command and node:exec { command = command, query = "disabled at boot", timeout = BOOT_TIMEOUT }
         if result and not result.ok then
             return result.code == 3 and r.name or nil

@@ -179,7 +179,7 @@ local function build_probe_url(p, host)
     return ("%s://%s%s%s"):format(scheme, host, port, p.path or "/")
 end
 
-local share_script = script_file "probe/share.sh"
+local share_script = script_file "linux/share_users.sh" .. "\n" .. script_file "probe/share.sh"
 
 local is_windows = remote.is_windows
 
@@ -348,6 +348,7 @@ end
 --   script     `run` calls the policy's own code, which may keep state
 --   patient    a service that has accepted the connection may answer late
 --   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
+--   fills      the exit code 28 means "no space left". That is the same for all nodes, and so only a warning
 --   heartbeat  the probe shows whether the server is up at all
 --   external   a monitoring system reports the result; Baton does not run the probe
 local kinds = {
@@ -364,7 +365,7 @@ local kinds = {
                 request = build_exec_request, run = run_exec_probe, command = true },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request },
+    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, fills = true },
     clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe },
     custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
     alert   = { keys = { "kind", "expires", "on", "warn_only" }, external = true },
@@ -403,7 +404,13 @@ local function build_probe_request(p, node)
     return make and make(p, node)
 end
 
+local resources -- the policy's ResourceList
+
+-- For a probe that connects to a port, the host calls this after a timeout.
 local function run_lua_probe(p, node)
+    if kinds[p.kind].patient then
+        return require("witness").confirm(resources, p, build_probe_request(p, node), node)
+    end
     return kinds[p.kind].run(p, node)
 end
 
@@ -461,8 +468,6 @@ end
 
 -- Resources -------------------------------------------------------------------------------------
 
-local resources -- the policy's ResourceList
-
 local record_host = {} -- the C primitives of start_record.c
 for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "ssh_user", "hash",
     "digest", "changed", "note" } do
@@ -473,12 +478,14 @@ local function load_policy()
     local policy_loader, resource = require "policy_loader", require "resource"
     resource.set_wait_reason, resource.reject_result = core.note, reject_result
     require "housekeeping"
+    require "witness"
     require "json" -- A function of the policy may require it later.
     return policy_loader.load(core, function(spec)
         resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
             changed = core.changed, record = record_host, find_module = policy_loader.find_module,
             operation_on = core.operation_on, report_sighting = core.report_sighting,
-            report_recovery = core.report_recovery, probe_stub = core.probe_stub })
+            report_recovery = core.report_recovery, report_shutdown = core.report_shutdown,
+            probe_stub = core.probe_stub, confirm_probe = run_lua_probe })
         return resources
     end)
 end
@@ -487,7 +494,7 @@ end
 local function check_node(node, periodic)
     require("requirements").find_outage(resources)
     local status, why = resources:fetch_node_status(node, periodic)
-    require("housekeeping").run(resources, node, status)
+    require("housekeeping").run(resources, node, status, periodic)
     core.report_sighting(node, 0)
     if not status then
         return nil, why

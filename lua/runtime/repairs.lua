@@ -33,6 +33,7 @@ local function explain_futile_restart(list, node)
             return ("the requirement %s fails on %s"):format(name, node.name)
         end
     end
+    return requirements.explain_full_share(list, node)
 end
 
 -- Returns why a resource does not work, or nil. The engine chooses the resources to restart.

@@ -12,6 +12,7 @@ local requirements = {}
 --- By resource: a function of the ResourceList that returns the requirements which the resource brings along.
 requirements.of = {}
 
+local NO_SPACE = 28  -- the value of probe.share if the share is full
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 
 local COMMAND = script_file "requirement/command.sh"
@@ -131,10 +132,23 @@ function requirements.find_outage(list, names)
     return why, seconds
 end
 
+--- Returns why a restart or a move would not help if the share is full, and the node still runs all resources.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function requirements.explain_full_share(list, node)
+    for _, name in ipairs(node.running and not list:find_broken_resource(node) and list.shared_requirements or {}) do
+        if list.probes[name].kind == "share" and node[name].last == "ok" and node[name].value == NO_SPACE then
+            return "the share is full: " .. node[name].detail
+        end
+    end
+end
+
 --- Returns a guard that is false while requirements.find_outage reports an outage, unless there is no active node.
 function requirements.make_outage_guard(list)
     return function(node, view)
         local active, why, seconds = view.active_node, requirements.find_outage(list)
+        why = why or active and requirements.explain_full_share(list, active)
         if active and why then
             return false, why, seconds
         end

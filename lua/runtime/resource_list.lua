@@ -3,9 +3,11 @@
 --- The engine calls these functions through the policy host. The default health function and remediation read the
 --- results of the latest status checks.
 
+local listeners      = require "listeners"
 local remote         = require "remote"
 local resource       = require "resource"
 local shutdown       = require "shutdown"
+local start_bar      = require "start_bar"
 local start_record   = require "start_record"
 local status_request = require "status_request"
 local tables         = require "tables"
@@ -16,10 +18,12 @@ local resource_list = {}
 local ADDRESSES_MAX, OTHERS_MAX = 64, 32
 local CLIENTS_TIMEOUT = 2 -- seconds for other hosts to update their ARP caches after a move
 local CONFLICT_EVERY  = 5 -- seconds between two checks whether another machine has the floating address
+local RESTART_WAIT    = 60 -- seconds for the stop in somebody's restart, if the resource has no stop timeout
 local SILENCE_MAX     = 30 -- seconds without a status after which a node counts as hung, not as slow
 
 -- The values of enum group_resource_state.
-local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5, pending = 6 }
+local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5, pending = 6,
+    waiting = 7 }
 
 local SYNC = script_file "linux/sync.sh"
 
@@ -66,7 +70,7 @@ function resource_list.new(list, host)
     end
     list.host, list.probes, list.probes_of, list.other_ports, list.seen, list.loaded_at = host, {}, {}, {}, {}, now()
     for _, node in ipairs(group.nodes) do
-        list.seen[node] = { changed_at = -math.huge, added = {} }
+        list.seen[node] = { changed_at = -math.huge, added = {}, outside = {} }
     end
     list.names = {}
     for _, r in ipairs(list) do
@@ -132,7 +136,7 @@ function List:has_ever_passed(name)
     local record = self:get_start_record()
     if not record.passed[name] then
         for _, node in ipairs(group.nodes) do
-            if node[name].last == "ok" and record:is_result_current(node, name) then
+            if node[name].last == "ok" and not node[name].failed and record:is_result_current(node, name) then
                 record:set_probe_passed(name)
             end
         end
@@ -142,14 +146,57 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
+-- Returns true if a probe of the resource is failing. With `quickly`, it must have failed without a timeout.
+function List:has_failing_probe(node, i, quickly)
+    for _, name in ipairs(self.probes_of[i]) do
+        local observed = node[name]
+        if quickly and observed.failed and observed.latency < 0.9 * (self.probes[name].timeout or 1)
+            or not quickly and (observed.failed or observed.last == "failed") then
+            return true
+        end
+    end
+    return false
+end
+
+-- Reports a resource of the active node as "starting" while somebody restarts it, or a package manager has stopped it.
+function List:apply_deliberate_stop(node, i, status)
+    local old = self.seen[node][i] or { state = "running" }
+    local since, why, seconds = old.waits_since or now(), nil, 0
+    if status.upgrading and (old.waits_since or not status.unclean) then
+        why, seconds = "stopped during a package upgrade", self.settings.upgrade_wait
+    elseif status.restarting and (status.state ~= "running" or self:has_failing_probe(node, i)) then
+        why, seconds = "somebody is restarting it", self[i].stop_timeout or status.stop_timeout or RESTART_WAIT
+    end
+    if why and status.state ~= "starting" and (old.state == "running" or old.state == "starting") then
+        status.waits_since, status.is_waiting = since, now() - since < seconds
+    end
+    if status.is_waiting then
+        status.state, status.detail = "starting", ("%s; Baton waits for up to %g s"):format(why, seconds)
+    end
+end
+
+-- Returns true if somebody else has started the running resource since the last check, or one that it depends on.
+function List:is_restarted(node, i, old, status)
+    if status.state ~= "running" or old.awaits_probe or not node.owns_group or self.host.operation_on(node) then
+        return false
+    end
+    for earlier = 1, old.state == "running" and i - 1 or 0 do
+        if self.seen[node][earlier].awaits_probe and not self[earlier].address then
+            return true
+        end
+    end
+    return old.state == "stopped" or old.state == "stopping" or (old.started or status.started) ~= status.started
+end
+
 -- Stores the status of one resource. `count` is the number of consecutive checks that found the resource not working.
 function List:store_status(node, i, status)
     local old = self.seen[node][i] or { count = 0 }
     local state, count = status.state, 0
-    local since = old.state == state and old.since or now()
+    local is_restarted = self:is_restarted(node, i, old, status)
+    local since = old.state == state and not is_restarted and old.since or now()
     local timeout = self[i].start_timeout or status.start_timeout or resource.DEFAULT_TIMEOUT
     -- Keep the start time if a resource crashes before its probes pass, so that a slow crash loop times out too.
-    local began = old.awaits_probe and old.began or since
+    local began = status.is_waiting and now() or old.awaits_probe and old.began or since
     local works = state == "running" or state == "unknown" or state == "starting" and now() - began <= timeout
     if state ~= "stopped" and state ~= "unknown" and not status.is_queued then
         self.seen[node].added[i] = nil
@@ -157,12 +204,14 @@ function List:store_status(node, i, status)
     if node.owns_group and not works then
         count = status.is_certain and self.fall or math.min(old.count + 1, self.fall)
     end
-    if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued then
+    if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued
+        or is_restarted then
         self.host.changed()
     end
     self.seen[node][i] = { state = state, since = since, began = began, count = count, detail = status.detail,
-        is_queued = status.is_queued, unready = status.unready,
-        awaits_probe = state == "starting" or state == "running" and old.awaits_probe and now() - since < timeout }
+        is_queued = status.is_queued, unready = status.unready, waits_since = status.waits_since,
+        started = status.started or state ~= "running" and old.started or nil, awaits_probe = state == "starting"
+            or state == "running" and (is_restarted or old.awaits_probe) and now() - since < timeout }
 end
 
 -- Returns true if a start need not wait for this probe: it is a custom probe without a result, and there are others.
@@ -172,13 +221,16 @@ end
 
 -- Adjusts the status of a running resource: "starting" until its probes have passed, and "failed" when one fails.
 function List:apply_probes(node, i, status)
-    local seen, waiting = self.seen[node][i], nil
+    local seen, waiting, is_stale = self.seen[node][i], nil, false
     for _, name in ipairs(self.probes_of[i]) do
         local observed = node[name]
         if not self:has_ever_passed(name) then
             status.detail = observed.failed and ("the probe %s has never passed: %s"):format(name, observed.detail)
                 or status.detail
-        elseif seen.awaits_probe and not observed.ok and not self:can_skip_probe(i, name, observed.unknown) then
+        elseif seen.awaits_probe and observed.ok and observed.last == "ok" then
+            -- It may have passed before the restart. seen_for ends at the engine's last event, hence the margin.
+            is_stale = is_stale or observed.seen_for + observed.latency + self.settings.every / 2 > now() - seen.began
+        elseif seen.awaits_probe and not self:can_skip_probe(i, name, observed.unknown) then
             waiting = name
         elseif observed.failed and observed.last == "failed" then
             status.state, status.detail = "failed", ("the probe %s has failed: %s"):format(name, observed.detail)
@@ -188,7 +240,7 @@ function List:apply_probes(node, i, status)
     if waiting then
         status.by_probe = nil
         status.state, status.detail = "starting", ("waiting for the probe %s"):format(waiting)
-    elseif seen.awaits_probe then
+    elseif seen.awaits_probe and not is_stale then
         seen.awaits_probe = false
         self.host.changed()
     end
@@ -223,21 +275,40 @@ function List:list_resource_ports(old)
     return uses
 end
 
--- Describes a process that listens on a stopped resource's port, unless a resource or requirement accounts for it.
-function List:describe_unexpected_listener(node, statuses, old)
-    local explained = {}
-    for _, use in ipairs(self:list_resource_ports(old)) do
-        if statuses[use.slot].state ~= "stopped" then
-            explained[use.port] = true
+-- Applies a listener on the port of a stopped resource to that resource's status: the service's own program is an
+-- instance to stop, and another program keeps the resource from starting. Describes any other listener. Waits.
+function List:apply_listener(node, statuses, use)
+    local i, status = use.slot, statuses.ports[use.port]
+    local found = self[i].port == use.port and listeners.identify(self, self[i], node) or {}
+    local text = (status.state == "running" and "%s listens on port %d" or "%s has closed port %d, but still runs")
+        :format(found.state == status.state and found.detail or status.detail, use.port)
+    local outside = self.seen[node].outside
+    outside[i] = found.own and (outside[i] or "seen")
+    local is_new_to_stop = outside[i] == "seen" and self.host.operation_on(node) == "stop" -- That stop has not failed.
+    if found.other then
+        statuses[i] = { state = "stopped", unready = true, detail = text .. ", and is another program" }
+    elseif found.own and not is_new_to_stop then
+        statuses[i] = { state = "failed", unready = true, detail = text .. ", outside its unit" }
+    else
+        return text
+    end
+end
+
+-- Describes a process that listens on a stopped resource's port, if Baton can't account for it. Waits.
+function List:apply_listeners(node, statuses, old)
+    local uses, explained, unexplained = self:list_resource_ports(old), {}, nil
+    for _, use in ipairs(uses) do
+        explained[use.port] = explained[use.port] or statuses[use.slot].state ~= "stopped"
+    end
+    for _, use in ipairs(uses) do
+        local state = not (explained[use.port] or use.is_shared) and (statuses.ports[use.port] or {}).state
+        if state == "running" or state == "stopping" then
+            unexplained = self:apply_listener(node, statuses, use) or unexplained
+        elseif self[use.slot].port == use.port and state ~= "unknown" then
+            self.seen[node].outside[use.slot] = nil
         end
     end
-    for port, status in pairs(statuses.ports) do
-        if status.state == "running" and not explained[port] then
-            return ("%s listens on port %d"):format(status_request.find_listener(port, node) or status.detail, port)
-        elseif status.state == "stopping" and not explained[port] then
-            return ("%s has closed port %d, but still runs"):format(status.detail, port)
-        end
-    end
+    return unexplained
 end
 
 -- Changes "stopped" to "unknown" if the check of the resource's port has failed: it may run outside its unit.
@@ -361,18 +432,18 @@ function List:store_status_error(node, began, why, terminated)
         is_suspect = is_suspect or node[name].failed
     end
     is_suspect = is_suspect and not self:is_service_answering(node)
-    seen.answers = false
+    self:set_health_input(node, "answers", false)
     for _, other in ipairs(group.nodes) do
         other_answers = other_answers or self.seen[other].answers
     end
     seen.silent_since = is_suspect and other_answers and (seen.silent_since or began) or nil
-    self:set_hang_reason(node, seen.silent_since and began - seen.silent_since >= SILENCE_MAX
+    self:set_health_input(node, "hang_reason", seen.silent_since and began - seen.silent_since >= SILENCE_MAX
         and ("no status for more than %d s: %s"):format(SILENCE_MAX, why) or nil)
 end
 
-function List:set_hang_reason(node, why)
-    if self.seen[node].hang_reason ~= why then
-        self.seen[node].hang_reason = why
+function List:set_health_input(node, key, value)
+    if self.seen[node][key] ~= value then
+        self.seen[node][key] = value
         self.host.changed()
     end
 end
@@ -414,7 +485,10 @@ function List:fetch_node_status(node, periodic)
     local owner = recorded or self
     periodic = periodic and not recorded
     owner.checker = owner.checker or resource.make_status_checker(self, self:list_checked_ports(recorded))
-    local began = now()
+    local began, covers_failure = now(), false
+    for i in ipairs(node.owns_group and self or {}) do
+        covers_failure = covers_failure or self:has_failing_probe(node, i)
+    end
     local reuse_since = periodic and (self:is_status_expected(node) and self.seen[node].changed_at or math.huge) or nil
     local statuses, why, terminated = owner.checker(node, reuse_since,
         node.clear and function() self.host.report_sighting(node, began + resource.status_timeout - now()) end)
@@ -430,7 +504,7 @@ function List:fetch_node_status(node, periodic)
         return nil, why
     end
     self.seen[node].answers, self.seen[node].silent_since = true, nil
-    self:set_hang_reason(node, nil)
+    self:set_health_input(node, "hang_reason", nil)
     local cached_at = find_cache_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_data_writer() then
@@ -438,7 +512,12 @@ function List:fetch_node_status(node, periodic)
     end
     local old = self:get_start_record().old[node]
     statuses = old and old:fetch_status(statuses) or statuses
-    local listener = self:describe_unexpected_listener(node, statuses, recorded)
+    local was_serving = node.owns_group and not (node.clear or statuses.shutdown or self.host.operation_on(node))
+        and (self.seen[node].boot or statuses.boot) == statuses.boot
+    for i in ipairs(was_serving and self or {}) do
+        self:apply_deliberate_stop(node, i, statuses[i])
+    end
+    local listener = self:apply_listeners(node, statuses, recorded)
     if not listener then
         self:mark_added(node, statuses)
     end
@@ -455,10 +534,12 @@ function List:fetch_node_status(node, periodic)
             end
         end
         local is_pending = status.state == "running" and (status.is_queued or status.awaits_move)
-        table.move({ STATE_NUMBERS[is_pending and "pending" or status.state], status.restarts or 0,
+        local shown = status.is_waiting and "waiting" or is_pending and "pending" or status.state
+        table.move({ STATE_NUMBERS[shown], status.restarts or 0,
             status.start_timeout or 0, status.stop_timeout or 0, status.detail, status.by_probe or false },
             1, 6, #flat + 1, flat)
     end
+    self:set_health_input(node, "covers_failure", covers_failure)
     local runs, detail, fraction = self:summarize_status(statuses, listener)
     self.seen[node].boot = statuses.boot or self.seen[node].boot
     return { runs = runs, whole = are_all_running(statuses), fraction = fraction, detail = detail, began = began,
@@ -478,6 +559,11 @@ end
 --- Returns the last known state of resource `i` on the node, or nil.
 function List:get_state(node, i)
     return self.seen[node][i] and self.seen[node][i].state
+end
+
+--- Returns a number that changes with each start of resource `i` on the node, or nil if unknown.
+function List:get_start_id(node, i)
+    return self.seen[node][i] and self.seen[node][i].started
 end
 
 --- Returns the node's last known boot ID, or nil.
@@ -540,13 +626,15 @@ function List:explain_unstartable_resource(node)
     end
 end
 
---- Returns true if the resource is still starting, so that its probes are allowed to fail.
+--- Returns true if the resource is still starting, so that its probes are allowed to fail. Until a status check has
+--- followed the failure of a probe, a restart looks like a crash.
 ---@param node Node
 ---@param i integer  the resource's index
 ---@return boolean
 function List:is_resource_starting(node, i)
     local seen = self.seen[node][i]
-    return seen ~= nil and seen.awaits_probe and seen.count == 0
+    return seen ~= nil and seen.count == 0 and (seen.awaits_probe or seen.state == "running"
+        and self.seen[node].answers and not self.seen[node].covers_failure and self:has_failing_probe(node, i, true))
 end
 
 --- Returns true if an address was missing at the last status check, or takes effect only at the next move.
@@ -593,7 +681,14 @@ function List:run_probe(name, node)
     elseif p.kind == "custom" or type(p.command) == "function" then
         return self.host.isolate(name, self.host.run_probe, p, node)
     end
-    return self.host.run_probe(p, node)
+    local began = now()
+    local ok, detail = self.host.run_probe(p, node)
+    local seconds = now() - began
+    local has_no_connection = seconds >= 0.99 * (p.timeout or 1) and seconds < 0.99 * (p.response_timeout or 0)
+    if ok == false and p.kind ~= "ssh" and has_no_connection then
+        ok = self.host.confirm_probe(p, node)
+    end
+    return ok, detail
 end
 
 -- Returns the `is_ready` callback for resource.start, which reports whether the probes have passed.
@@ -661,6 +756,7 @@ function List:start_resource(i, node, timeout)
         record.old[node]:drop_outdated()
     end
     record:await_durable()
+    start_bar.invalidate(node)
     shutdown.invalidate(node) -- A soft reboot removes the shutdown unit unnoticed.
     self.seen[node].added[i] = nil
     self.seen[node].start_expires = self[i].address and now() + (timeout or resource.DEFAULT_TIMEOUT)
@@ -674,10 +770,21 @@ end
 function List:run_stop(stop, i, node, timeout)
     local old = self:get_start_record().old[node]
     self.seen[node].added = {}
+    start_bar.invalidate(node)
+    local done, why
     if old then
-        return self:store_result(node, i, "stopped", old:stop_recorded(stop, i, timeout))
+        done, why = old:stop_recorded(stop, i, timeout)
+    else
+        done, why = stop(self[i], node, timeout)
     end
-    return self:store_result(node, i, "stopped", stop(self[i], node, timeout))
+    if done and self.seen[node].outside[i] then
+        -- A second instance is killed at once: its orderly shutdown would write to the data of the first.
+        timeout = timeout or resource.DEFAULT_TIMEOUT
+        local result = listeners.stop(self, self[i], node, stop == resource.kill or not node.owns_group, timeout)
+        done, why = remote.to_outcome(resource.await_timeout(result, timeout))
+        self.seen[node].outside[i] = "signalled"
+    end
+    return self:store_result(node, i, "stopped", done, why)
 end
 
 --- Stops one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.

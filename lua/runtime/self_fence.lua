@@ -243,6 +243,19 @@ end
 
 -- The probe ---------------------------------------------------------------------------------------------------
 
+-- Sends a request about the node's lease to each other reachable node until one succeeds. Returns the same
+-- as watcher.send_command.
+local function relay_request(node, verb, lease, attempt)
+    local report, why, result = nil, "no other node answers", {}
+    for _, other in ipairs(group.nodes) do
+        if other ~= node and other.running ~= nil and not report then
+            report, why, result = watcher.send_command(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
+            why = why and ("on %s: %s"):format(other.name, why)
+        end
+    end
+    return report, why, result
+end
+
 -- Returns true while a fence is waiting for the node's revoked self-fencing lease to expire.
 function SelfFence:is_awaiting_expiry(node)
     local lease, attempt = self:get_lease(node), self.nodes[node].attempt
@@ -253,14 +266,30 @@ end
 -- Issues a new self-fencing lease to a node that answers again while it is being fenced. Otherwise the node could reset
 -- itself before a status check cancels the takeover. The fence then starts over, so this is done only once between two
 -- status checks, or a node that answers intermittently would never be fenced.
-function SelfFence:reissue_lease(node, lease, report)
+function SelfFence:reissue_lease(node)
     local state = self.nodes[node]
-    local was_silent = now() - state.answered_at > 2 * lease.seconds / RENEWALS
-    state.answered_at = now()
-    if was_silent and report.grant and not state.was_regranted and self:is_awaiting_expiry(node) then
+    if not state.was_regranted and self:is_awaiting_expiry(node) then
         log(("%s answers before its self-fencing lease has ended, and gets a new lease"):format(node.name))
         state.was_regranted, state.renew_at = true, now()
-        self:persist_lease(node)
+        state.unrelayed_grant = newest_lease_number(self:persist_lease(node))
+    end
+end
+
+-- Returns true if the node has not answered the last renewals.
+function SelfFence:is_silent(node, lease)
+    return now() - self.nodes[node].answered_at > 2 * lease.seconds / RENEWALS
+end
+
+-- Passes a new lease through the share to a node that is back. Its service answers sooner than a new login does. Waits.
+function SelfFence:relay_new_lease(node, lease)
+    local state = self.nodes[node]
+    if state.attempt and (node.running == nil or self:is_silent(node, lease))
+        and self.list:is_service_answering(node) then
+        self:reissue_lease(node)
+    end
+    if node.transport == "ssh" and state.unrelayed_grant == newest_lease_number(lease) and not lease.is_revoked then
+        state.unrelayed_grant = nil
+        relay_request(node, "regrant", lease, newest_lease_number(lease))
     end
 end
 
@@ -276,7 +305,10 @@ function SelfFence:maintain_lease(node)
             if not report then
                 return nil, why
             end
-            self:reissue_lease(node, lease, report)
+            if report.grant and self:is_silent(node, lease) then
+                self:reissue_lease(node)
+            end
+            state.answered_at = now()
         end
     end
     if lease.is_revoked or not (state.report and state.report.grant) then
@@ -322,6 +354,9 @@ end
 function SelfFence:update_arming(node)
     local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
     local operation = self.list.host.operation_on(node)
+    if lease then
+        self:relay_new_lease(node, lease)
+    end
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
     if operation and not is_abandoned or node.is_controller and (operation or not lease) then
@@ -341,19 +376,6 @@ end
 
 -- The fence ---------------------------------------------------------------------------------------------------
 
--- Sends a lease revocation request to each other reachable node until one succeeds. Returns the same as
--- watcher.send_command.
-local function relay_revocation(node, verb, lease, attempt)
-    local report, why, result = nil, "no other node answers", {}
-    for _, other in ipairs(group.nodes) do
-        if other ~= node and other.running ~= nil and not report then
-            report, why, result = watcher.send_command(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
-            why = why and ("on %s: %s"):format(other.name, why)
-        end
-    end
-    return report, why, result
-end
-
 --- Revokes the node's self-fencing lease, and waits until it has expired. A call after a cancelled one continues the
 --- wait, unless there was a new lease, a reload or a restart.
 function SelfFence:fence_node(node)
@@ -368,7 +390,7 @@ function SelfFence:fence_node(node)
         local attempt = state.attempt or { number = self:next_lease_number(lease), grant = newest_lease_number(lease) }
         local verb = state.attempt and "confirm" or is_drill and node.transport == "ssh" and "drill" or "revoke"
         sleep(math.max((attempt.ends or 0) - now(), 0))
-        local report, why, result = relay_revocation(node, verb, lease, attempt.number)
+        local report, why, result = relay_request(node, verb, lease, attempt.number)
         if attempt.grant ~= newest_lease_number(lease) or result.code == 3 then
             state.attempt = nil
         elseif result.failed then

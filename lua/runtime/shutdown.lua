@@ -11,6 +11,7 @@ local shutdown = {}
 local PREPARE = script_file "shutdown/prepare.sh"
 local STATUS  = script_file "shutdown/status.sh"
 local ADDRESS = script_file "shutdown/address.sh"
+local NOTE    = script_file "linux/share_users.sh" .. "\n" .. script_file "shutdown/note.sh"
 
 --- The prefix of the names of the group's transient units.
 shutdown.UNIT_PREFIX = "baton-" .. group.name:gsub("[^%w]", function(c) return ("_%02x"):format(c:byte()) end)
@@ -28,9 +29,10 @@ local function is_standalone(command)
     return type(command) == "table" and type(command.command) == "table" and not command.secrets
 end
 
--- Returns a shell script that stops all resources, or nil if the node can't do that without the controller.
+-- Returns a shell script that stops all resources, or nil if the node can't do that without the controller. The
+-- second result is true if the script also checks each resource's status.
 local function format_stop_script(resources, shares, listeners)
-    local plain, has_disk = {}, false
+    local plain, has_disk, is_proof = {}, false, true
     for i, r in ipairs(resources) do
         local is_address = type(r.stop) == "table" and r.stop.op
         local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
@@ -38,12 +40,26 @@ local function format_stop_script(resources, shares, listeners)
         if not is_standalone(stop) or r.login or has_disk and not (is_checked or is_address) then
             return nil
         end
-        has_disk = has_disk or r.disk
+        has_disk, is_proof = has_disk or r.disk, is_proof and (is_checked or is_address)
         plain[i] = { name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
             kill = is_standalone(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
             status_is_proof = is_checked and r.status_is_proof }
     end
-    return stop_list.format_shutdown_script(plain, shares, listeners)
+    return stop_list.format_shutdown_script(plain, shares, listeners), is_proof
+end
+
+local function get_note_path(node)
+    return ("%s/.baton-fence/%s,%s.stopped"):format(group.share:gsub("/+$", ""), group.name, node.name)
+end
+
+--- Reads the note that a node leaves on the share when it has stopped all resources for a shutdown. Waits.
+---@param reader Node  a node that answers
+---@param node Node
+---@return string? boot  the ID of the boot that has ended in this way
+function shutdown.read_note(reader, node)
+    local result = group.share and node.transport == "ssh" and reader:exec { timeout = 2,
+        command = remote.shell(NOTE, "read", get_note_path(node)), query = node.name .. ".shutdown_note" }
+    return result and result.ok and result.out:match "^[%w-]+" or nil
 end
 
 --- Installs the shutdown unit on the node. Does nothing without root or systemd. Waits.
@@ -55,12 +71,13 @@ function shutdown.install_stop_unit(list, node, timeout)
     if node.transport ~= "ssh" then
         return true
     end
-    local has_watcher = list.self_fence ~= nil
-    local script = format_stop_script(list:list_started(node, has_watcher), list:shares_written_by(node),
-        has_watcher and list:make_port_commands(node, list:get_start_record().old[node]) or {})
-        or has_watcher and "exit 1"
-    return not script or (remote.to_outcome(node:exec { command = remote.shell(PREPARE, UNIT, script, WATCHER),
-        timeout = timeout, effect = "shutdown.prepare", housekeeping = true }))
+    local script, is_proof = format_stop_script(list:list_started(node, group.share ~= nil),
+        list:shares_written_by(node),
+        group.share and list:make_port_commands(node, list:get_start_record().old[node]) or {})
+    script = script or list.self_fence and "exit 1"
+    local note = group.share and is_proof and ("set -- write %s\n%s"):format(remote.quote(get_note_path(node)), NOTE)
+    return not script or (remote.to_outcome(node:exec { timeout = timeout, effect = "shutdown.prepare",
+        command = remote.shell(PREPARE, UNIT, script, WATCHER, group.name, note or ""), housekeeping = true }))
 end
 
 local prepared, retry_at = {}, {} -- by node: the boot ID for which the unit is installed; when to try again

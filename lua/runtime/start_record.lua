@@ -29,6 +29,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field recovery_ends table<string, number>  by requirement: when its outage recovery ends; math.huge in an outage
 ---@field outages table<string, integer|true>  `recovery_ends` in its saved form: a wall time, or true for math.huge
 ---@field leases table<string, Lease>  the self-fencing leases, by node name
+---@field programs table<string, integer>  by resource: the ID of the program that listens on its port
 ---@field power table<string, PowerRecord>  the power-on state, by node name
 ---@field share_boots table<string, string>  by node name: the last boot ID with which the node had access to the share
 ---@field only_copy table<string, string>  by replicated disk: the node that has written while the other was
@@ -111,6 +112,9 @@ end
 
 function Record:restore(saved)
     self.is_restored = true
+    for _, r in ipairs(self.list) do
+        self.programs[r.name] = (saved.programs or {})[r.name]
+    end
     for disk, name in pairs(saved.only_copy or {}) do
         self.only_copy[disk] = find_current_name(saved, name)
     end
@@ -148,7 +152,7 @@ end
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = snapshot_resources(list, host), old = {},
         passed = {}, changed = {}, recovery_ends = {}, outages = {}, leases = {}, power = {},
-        share_boots = {}, only_copy = {} }, Record)
+        share_boots = {}, only_copy = {}, programs = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode_record(text))
@@ -165,7 +169,8 @@ function Record:save()
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
-        leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy }))
+        leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy,
+        programs = self.programs }))
 end
 
 --- Waits until the policy's persistent state is durable in the journal, which it usually is already.
@@ -219,6 +224,16 @@ end
 function Record:set_boot_id(node, boot)
     if boot and boot ~= self.share_boots[node.name] then
         self.share_boots[node.name] = boot
+        self:save()
+    end
+end
+
+--- Stores which program listens on a resource's port; see listeners.lua.
+---@param name string  the resource's name
+---@param id? integer  nil: unknown, which keeps the stored ID
+function Record:set_program(name, id)
+    if id and id > 0 and id < 1 << 40 and id ~= self.programs[name] then
+        self.programs[name] = id
         self:save()
     end
 end

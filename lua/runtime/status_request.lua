@@ -4,7 +4,7 @@
 --- TEXT is a status line, unless the resource has its own parser:
 ---
 ---   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
----        [ watch=PID]…[ expires=S][ age=S]: detail
+---        [ started=N][ restarting][ upgrading][ unclean][ watch=PID]…[ expires=S][ age=S]: detail
 ---
 --- STATE is stopped, starting, running, stopping, failed or unknown. A port is "stopped: …", "running: LISTENER", or
 --- "stopping: PROCESS" if a former listener is still alive. The node is "running: BOOT_ID", or "stopped: BOOT_ID" if it
@@ -14,6 +14,9 @@
 ---   timed_out  The resource is present but did not respond in time. If it has probes, they decide.
 ---   crashed    The resource counts as failed on the node where Baton started it: at once, unless STATE is unknown.
 ---   unstarted  The check failed for a resource never started or seen here. It is stopped while an earlier one is.
+---   started    A number that changes with each start, so that a restart between two checks is noticed.
+---   restarting Somebody is restarting the resource.
+---   upgrading  A package manager is at work on the node. That explains a stop, unless the stop was `unclean`.
 ---   watch      The state is valid until one of these processes ends, or systemd starts or stops any unit.
 ---   expires    Limits `watch` to S seconds, for a resource that can also change otherwise.
 ---   age        The result is from a check that began S seconds ago.
@@ -29,6 +32,8 @@ local LISTENERS = script_file "linux/listeners.sh"
 
 local COMMAND_FRACTION = 0.8 -- fraction of the request's timeout that a user's status command gets
 
+local FLAGS = tables.to_set { "unready", "timed_out", "crashed", "unstarted", "restarting", "upgrading", "unclean",
+    "own", "other" }
 local STATES = { stopped = true, starting = true, running = true, stopping = true, failed = true, unknown = true }
 
 --- The result of a status check for one resource.
@@ -39,6 +44,10 @@ local STATES = { stopped = true, starting = true, running = true, stopping = tru
 ---@field timed_out? boolean
 ---@field crashed? boolean
 ---@field unstarted? boolean
+---@field started? number
+---@field restarting? boolean
+---@field upgrading? boolean
+---@field unclean? boolean
 ---@field age? number
 ---@field restarts? integer      an increasing counter of automatic restarts
 ---@field start_timeout? number  the timeout that the resource itself reports, in seconds
@@ -51,10 +60,10 @@ function status_request.parse_line(text)
     local status
     for state, flags, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
         if STATES[state] then
-            status = { state = state, detail = detail, unready = flags:find(" unready", 1, true) and true,
-                timed_out = flags:find(" timed_out", 1, true) and true,
-                crashed = flags:find(" crashed", 1, true) and true,
-                unstarted = flags:find(" unstarted", 1, true) and true }
+            status = { state = state, detail = detail }
+            for flag in flags:gmatch " ([a-z_]+)" do
+                status[flag] = FLAGS[flag] or status[flag]
+            end
             for name, value in flags:gmatch " ([a-z_]+)=([0-9.]+)" do
                 status[name] = status[name] or tonumber(value)
             end
@@ -67,20 +76,9 @@ end
 
 --- Returns the command that prints a status line for a port of a Linux node: "running" if a process listens on it.
 --- Only the node's and the group's addresses are checked: a listener on another address belongs to another group.
-function status_request.make_port_command(port, node, ...)
+function status_request.make_port_command(port, node)
     local addresses = { node.address, table.unpack(tables.list_field(group.addresses, "ip")) }
-    return remote.shell(LISTENERS, port, table.concat(addresses, " "), ...)
-end
-
---- Identifies the process that listens on a port of a Linux node. This is too slow for every status check. Waits.
----@param port integer
----@param node Node
----@return string? process  such as "pid 4711 (postgres)"; nil if unknown
-function status_request.find_listener(port, node)
-    local result = not remote.is_windows(node)
-        and node:exec { command = status_request.make_port_command(port, node, "-p", "remember"), timeout = 1 }
-    local status = result and result.ok and status_request.parse_line(result.out)
-    return status and status.state == "running" and status.detail or nil
+    return remote.shell(LISTENERS, port, table.concat(addresses, " "))
 end
 
 local function build_linux_request(items, node, sudo, timeout, may_reuse)

@@ -9,6 +9,7 @@
 ---   disarm(lease, grant)              stops the watcher, unless it has a newer grant
 ---   revoke(lease, attempt, grants)    runs on a standby; `grants` are numbers of equal length, without separators
 ---   drill(lease, attempt, grants)     like revoke, but the watcher skips its orderly stop; only for Linux
+---   regrant(lease, grant, grants)     runs on a standby; passes a newer grant through the share; only for Linux
 ---   confirm(lease, attempt, grants)   runs on a standby; exits with 3 if the share has no file of that revocation
 ---
 --- The first three print "none", or "armed|stopping GRANT STAMP AGE". The others print "done ATTEMPT". For the test
@@ -23,7 +24,7 @@ local watcher = {}
 
 local BUILDERS = { arm = system.make_arm_request, renew = system.make_renew_request,
     disarm = system.make_disarm_request, revoke = system.make_revoke_request,
-    drill = system.make_drill_request, confirm = system.make_confirm_request }
+    drill = system.make_drill_request, confirm = system.make_confirm_request, regrant = system.make_regrant_request }
 
 --- A placeholder for "no lease number or timestamp". Real ones are larger, and have 16 or 17 digits.
 watcher.NO_NUMBER = 1000000000000000
@@ -53,7 +54,7 @@ end
 --- Sends one request to a node's self-fencing watcher. Waits.
 ---@param node Node
 ---@param timeout number  seconds
----@param verb "arm"|"renew"|"disarm"|"revoke"|"drill"|"confirm"
+---@param verb "arm"|"renew"|"disarm"|"revoke"|"drill"|"regrant"|"confirm"
 ---@param lease Lease
 ---@param ... integer|string  further arguments of the request, such as the lease number
 ---@return WatcherReport? report  nil if the request has failed

@@ -6,12 +6,14 @@ local shutdown = require "shutdown"
 
 local watcher_linux = {}
 
+local USERS  = script_file "linux/share_users.sh" .. "\n"
 local COMMON = script_file "watcher/common.sh" .. "\n"
 local WATCH  = COMMON .. script_file "watcher/watch.sh"
 local ARM    = COMMON .. script_file "watcher/arm.sh"
-local DISARM = COMMON .. script_file "watcher/disarm.sh"
+local DISARM = COMMON .. USERS .. script_file "watcher/disarm.sh"
 local TIMER  = script_file "watcher/timer.pl"
 local REVOKE = script_file "watcher/revoke.sh"
+local RELAY  = USERS .. 'find_fence_path "$3" || path=$3 as=; exec $as sh -c "$1" sh "$2" "$path" "$4" "$5"'
 
 local WATCHDOG_MARGIN = 1 -- seconds from the watchdog's timeout to the reset
 
@@ -21,7 +23,7 @@ end
 
 function watcher_linux.make_arm_request(lease, grant)
     return { command = remote.shell(ARM, group.name, lease_directory(lease), grant, lease.seconds,
-        lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH, TIMER) }
+        lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH, TIMER, USERS) }
 end
 
 function watcher_linux.make_renew_request(_, grant, stamp)
@@ -32,16 +34,13 @@ function watcher_linux.make_disarm_request(lease, grant)
     return { command = remote.shell(DISARM, group.name, lease_directory(lease), grant) }
 end
 
-function watcher_linux.make_revoke_request(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "revoke", lease_directory(lease), attempt, grants) }
+local function relay(verb)
+    return function(lease, attempt, grants)
+        return { command = remote.shell(RELAY, REVOKE, verb, lease_directory(lease), attempt, grants) }
+    end
 end
 
-function watcher_linux.make_drill_request(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "drill", lease_directory(lease), attempt, grants) }
-end
-
-function watcher_linux.make_confirm_request(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "confirm", lease_directory(lease), attempt, grants) }
-end
+watcher_linux.make_revoke_request, watcher_linux.make_drill_request = relay "revoke", relay "drill"
+watcher_linux.make_confirm_request, watcher_linux.make_regrant_request = relay "confirm", relay "regrant"
 
 return watcher_linux

@@ -205,6 +205,36 @@ function run_outside_unit(node, service) end
 ---@return ScenarioAction
 function end_outside_unit(node, service) end
 
+--- Restarts a service by hand. Its unit is active at once, and its port opens after `seconds`. On a standby, the start
+--- bar prevents this.
+---@param node string
+---@param seconds number
+---@param service? string
+---@return ScenarioAction
+function restart_service(node, seconds, service) end
+
+--- Lets a package manager stop a service, run for `seconds`, and leave the service stopped.
+---@param node string
+---@param seconds number
+---@param service? string
+---@return ScenarioAction
+function upgrade_service(node, seconds, service) end
+
+--- Makes a firewall drop the controller's connections to the services of a node, until `recover`.
+---@param node string
+---@return ScenarioAction
+function hide_ports(node) end
+
+--- Makes another program listen on the ports of the node's stopped services, until `recover`.
+---@param node string
+---@return ScenarioAction
+function occupy_ports(node) end
+
+--- Leaves no space on the share, until `restore_share`.
+---@param node? string  default: all nodes
+---@return ScenarioAction
+function fill_share(node) end
+
 --- Makes each start of a service take `seconds`. The start continues if its command is cancelled.
 ---@param node string
 ---@param seconds number

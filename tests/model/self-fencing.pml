@@ -55,6 +55,7 @@ mtype:Renewal echo = unasked, mkdir = unasked;
 byte echo_left, mkdir_left;        /* remaining validity of each pending renewal */
 byte echo_grant, mkdir_grant;
 bool start_is_sent;                /* a start is in flight, and may arrive at any time */
+bool in_grace;                     /* the lease has ended, and the watcher uses the watchdog's tick */
 bool was_slow, is_suspended;       /* A's clock has lost a tick; A is a paused VM */
 
 /* ---- The file server ---- */
@@ -95,9 +96,9 @@ hidden byte i;
 
 inline lose_echo() { echo = unasked; echo_left = 0; echo_grant = 0 }
 inline lose_mkdir() { mkdir = unasked; mkdir_left = 0; mkdir_grant = 0 }
-inline end_watcher() { watcher = absent; held = 0; left = 0; lose_echo(); lose_mkdir() }
+inline end_watcher() { watcher = absent; held = 0; left = 0; in_grace = false; lose_echo(); lose_mkdir() }
 inline forget_attempt() { attempt = none; timer = 0; has_marker = false }
-inline renew(worth) { left = (!HAS(from_stamp) -> T : (worth > left -> worth : left)) }
+inline renew(worth) { in_grace = in_grace && worth == 0; left = (!HAS(from_stamp) -> T : (worth > left -> worth : left)) }
 inline count_down(ticks) { ticks = (ticks > 0 -> ticks - 1 : 0) }
 
 /* Resets A. No connection survives, and the controller misses a response before A is back. */
@@ -108,7 +109,8 @@ inline reset_node() {
     end_watcher()
 }
 
-/* arm.sh. The first lease counts from the watcher's start, even if the grant has been revoked. */
+/* arm.sh, or a grant that a standby has named on the share.
+ * The first lease counts from the watcher's start, even if the grant has been revoked. */
 inline arm(g) {
     if
     :: watcher == absent -> watcher = armed; held = g; left = T
@@ -155,8 +157,11 @@ active proctype world()
         :: d_step { FREE && !HAS(no_suspend) && WATCHES -> is_suspended = !is_suspended }
 
         /* ---- Its watcher: watch.sh, and renew_lease of node.sh ---- */
-        :: d_step { FREE && ON_A && WATCHES -> watcher = hung; left = 1; lose_echo(); lose_mkdir() }
+        :: d_step { FREE && ON_A && WATCHES && left >= in_grace -> /* It stalls or hangs. The watchdog follows the lease. */
+            watcher = hung; left = left + !in_grace; in_grace = false; lose_echo(); lose_mkdir() }
+        :: d_step { FREE && watcher == hung && left > 1 -> watcher = armed; left-- } /* The stall ends. */
         :: d_step { FREE && !HAS(no_restart) && watcher == hung -> watcher = armed; left = T }
+        :: d_step { FREE && ON_A && WATCHES && left == 0 && !in_grace -> in_grace = true; left = 1 }
         :: d_step { ON_A && WATCHES && left == 0 ->
             if
             :: HAS(reset) -> reset_node()
@@ -180,7 +185,8 @@ active proctype world()
             lose_echo() }
         :: d_step { FREE && echo != unasked -> lose_echo() }
 
-        :: d_step { HAS_LEASE && watcher == armed && (UP(F) -> has_tombstone[held] : !HAS(errors_ignored)) ->
+        :: d_step { HAS_LEASE && watcher == armed && (UP(F) -> has_tombstone[held] && left <= 1 : !HAS(errors_ignored)) ->
+            /* It has waited for a new grant. */
             watcher = stopping; start_is_sent = start_is_sent && !HAS(bar); lose_mkdir() }
         :: d_step { HAS_LEASE && watcher == stopping && service == runs -> service = dirty }
         :: d_step { HAS_LEASE && watcher == stopping && IS_WRITTEN -> end_watcher() }

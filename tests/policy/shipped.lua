@@ -306,11 +306,13 @@ local function check_autostart(host, policy, fields)
 end
 
 test("what a policy starts must not start by itself", function()
-    local function enabled() return { code = 3, failed = true, detail = "exit 3", out = "enabled" } end
+    local function enabled()
+        return { code = 3, failed = true, detail = "exit 3", out = "enabled: x.service\nsystemctl disable x.service\n" }
+    end
     local host, policy = unit({ name = "x.service" }, enabled)
     equal(check_autostart(host, policy), { false, "enabled: x.service", "on server02: systemctl disable x.service" })
     host, policy = postfix({ standby = "cold" }, enabled)
-    equal(check_autostart(host, policy)[3], "on server02: systemctl disable dovecot.service postfix.service")
+    equal(check_autostart(host, policy)[3], "on server02: systemctl disable x.service; systemctl disable x.service")
     host, policy = postfix({}, enabled) -- with a hot standby the services run on all nodes
     equal(check_autostart(host, policy), nil)
     host, policy = unit({ name = "x.service" }, function() return { ok = true, code = 0, detail = "" } end)

@@ -156,6 +156,46 @@ test("service: a missing service counts as stopped, and its start reports that i
     fails("start", missing, "the host has no service it's *")
 end)
 
+test("service: it is disabled on a standby, except in a pause", function()
+    model "mail.status = 'Stopped'"
+    local list = { service, is_status_current = function() return true end }
+    for _, paused in ipairs { false, true, false } do
+        host.group.paused = paused
+        host.require "start_bar".update(list, node, { runs = false, boot = "1" }, 10)
+        equal(model "return mail.start", paused and "Manual" or "Disabled")
+    end
+end)
+
+test("service: a stop is deliberate while it is pending, or while Windows Installer runs", function()
+    local fetch, powershell = resource.make_status_checker { service }, host.require "powershell"
+    model "mail.status = 'Stopped'"
+    equal(fetch(node)[1].upgrading, nil)
+    powershell.run(node, {}, "$global:installer = [Threading.Mutex]::new($false, 'Global\\_MSIExecute')")
+    equal(fetch(node)[1].upgrading, true)
+    powershell.run(node, {}, "$global:installer.Dispose()")
+    model "mail.status, host.faults['stop-service'] = 'Running', 'hung'"
+    waits("stop", service)
+    equal(fetch(node)[1].restarting, true)
+end)
+
+test("service: its own program on its port is ended, and another service is not", function()
+    local listeners, mail = host.require "listeners", windows.service { "MailService", port = 25 }
+    model [[mail.status, host.services.Other = "Stopped", { status = "Running", display = "x", pid = 8 }
+        host.ports = { { port = 25, pid = 8 } }]]
+    listeners.stop({}, mail, node, true, 10)
+    equal(listeners.identify({}, mail, node).other, true)
+    model [[mail.leftover, mail.pid, host.ports[1].pid = true, 12, 12]]
+    equal(listeners.identify({}, mail, node).own, true)
+    listeners.stop({}, mail, node, true, 10)
+    has_state(mail, "stopped")
+end)
+
+test("witness: a node connects to a port for the controller", function()
+    local list, target = { host = { operation_on = function() end }, probes = {} }, { address = "127.0.0.1" }
+    equal((host.require "witness".confirm(list, { port = tonumber(control_port) }, {}, target)), true)
+    equal((host.require "witness".confirm(list, { port = 1 }, {}, target)), false)
+end)
+
 test("pool: its stop is not awaited, and a start waits for that stop", function()
     model "host.delays.pool_cancel_request = 3600"
     succeeds("stop", pool)

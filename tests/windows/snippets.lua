@@ -80,6 +80,19 @@ local made = {
             settings = { ["server01/vm"] = HOSTILE } }
         return function(node) return m.from_xml(element, {})[1].run(node) end
     end,
+    listeners = function(_, m)
+        return function(node) m.identify({}, { kind = "service", name = HOSTILE, port = 25, sim_name = "x" }, node) end
+    end,
+    start_bar = function(_, m)
+        return function(node)
+            m.update({ { kind = "service", name = HOSTILE, exclusive = true } }, node, { runs = false })
+        end
+    end,
+    witness = function(_, m)
+        return function(node)
+            m.confirm({ host = { operation_on = function() end } }, { port = 25 }, { greeting = HOSTILE }, node)
+        end
+    end,
     windows_login = function(_, m) return m.check_login end,
     windows_commands = function(_, m)
         return function()

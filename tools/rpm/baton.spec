@@ -77,6 +77,10 @@ fi
 if [ "$1" -eq 0 ]; then
     systemctl disable --now batond.service baton-guardian.socket baton-runner.socket || :
     systemctl stop baton-guardian.service baton-runner.service || :
+    # Leave no armed watcher and no start bar on the nodes.
+    find /run/baton/standby -delete 2>/dev/null || :
+    [ ! -e /var/lib/baton/journal.db ] ||
+        runuser -u "$(stat -c %%U /var/lib/baton)" -- batond --config /etc/baton/baton.xml --release || :
 fi
 
 # An upgrade restarts the daemon and its guardian. The service stays where it is.

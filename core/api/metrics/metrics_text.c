@@ -369,7 +369,7 @@ static void write_resource_state(struct cursor *cursor)
 
     for (int i = 0; i < cursor->group->rules.n_resources; i++) {
         add_resource_labels(cursor, i);
-        for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_PENDING; each++) {
+        for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_WAITING; each++) {
             write_labelled_sample(
                 cursor, "state", group_resource_state_name((enum group_resource_state)each),
                 (int)cursor->shown->status.resource[i].shown == each);

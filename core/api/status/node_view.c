@@ -112,7 +112,8 @@ static int find_busy_resource(const struct controller *controller, int node)
 
     for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
         if (shown->status.resource[i].shown == GROUP_RESOURCE_STARTING ||
-            shown->status.resource[i].shown == GROUP_RESOURCE_STOPPING) {
+            shown->status.resource[i].shown == GROUP_RESOURCE_STOPPING ||
+            shown->status.resource[i].shown == GROUP_RESOURCE_WAITING) {
             return i;
         }
     }

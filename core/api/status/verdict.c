@@ -693,6 +693,7 @@ void verdict_compute(const json_t *group, struct verdict *verdict)
         describe_standbys(group, verdict);
     }
     verdict_warn_colocation(group, verdict);
+    verdict_warn_probe(group, verdict);
     verdict_warn_expiry(group, verdict);
 }
 

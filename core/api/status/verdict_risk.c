@@ -156,6 +156,31 @@ void verdict_warn_colocation(const json_t *group, struct verdict *verdict)
     }
 }
 
+/* A probe's warning is appended to any headline: a full share may be the cause of an outage. */
+void verdict_warn_probe(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *probe;
+    size_t i, k;
+
+    EACH_NODE(group, i, node)
+    {
+        json_array_foreach(json_object_get(node, "probes"), k, probe)
+        {
+            if (member_is_true(probe, "warning")) {
+                verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
+                APPEND(
+                    verdict->text, "On %s, the probe %s warns: %s.", get_string(node, "name"),
+                    get_string(probe, "name"), get_string(probe, "detail"));
+                verdict->busy = false;
+                if (verdict->advice[0] == '\0') {
+                    APPEND(verdict->advice, "Remove the cause: a move would not help.");
+                }
+                return;
+            }
+        }
+    }
+}
+
 /* The certificate warning is appended to any other headline: a pause may last for weeks and must
  * not hide it, and an expired certificate may be the cause of an outage. */
 void verdict_warn_expiry(const json_t *group, struct verdict *verdict)

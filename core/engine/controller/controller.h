@@ -182,6 +182,7 @@ struct controller_observation {
     int64_t latency_us;
     double value;
     const char *detail;
+    bool warning; /* the probe has passed, but `detail` names a problem */
 };
 void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation);

@@ -51,8 +51,9 @@ struct schedule_slot {
     uint64_t slow_request; /* repeats a timed-out probe with a longer timeout; 0: none */
     int64_t latency_ms;    /* latency of the last probe if it passed, else 0 */
     struct policy_task *task;
-    int64_t due_ms;      /* time of the probe's previous or next regular run */
-    int64_t expected_ms; /* when the timer is expected to fire */
+    struct policy_task *witness; /* repeats a timed-out probe from the nodes; NULL: none */
+    int64_t due_ms;              /* time of the probe's previous or next regular run */
+    int64_t expected_ms;         /* when the timer is expected to fire */
     int64_t began_ms;
     bool busy, again;
     /* While a probe is repeated rapidly: the outcome that the repeats are to confirm or refute.

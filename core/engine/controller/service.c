@@ -169,6 +169,8 @@ static void explain_resource(const struct controller *c, int i, struct controlle
         add_finding(
             service, SERVICE_IN_DOUBT, "On %s, the state of %s is unknown%s%s", n->name, name,
             colon, detail);
+    } else if (state == GROUP_RESOURCE_WAITING) {
+        add_finding(service, level, "On %s, %s is not running%s%s", n->name, name, colon, detail);
     } else if (state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING) {
         add_finding(
             service, level, "On %s, %s has been %s for %s", n->name, name,

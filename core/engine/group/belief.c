@@ -23,6 +23,7 @@ static const struct {
     [EVIDENCE_REBOOTED]    = { ANY,                  GROUP_CLEAR,     "confirmed stopped: nothing was started or seen since the node rebooted" },
     [EVIDENCE_STOPPED]     = { ANY,                  GROUP_CLEAR,     "confirmed stopped: Baton has stopped all resources" },
     [EVIDENCE_FENCED]      = { ANY,                  GROUP_CLEAR,     "confirmed stopped: by a fence or by an operator" },
+    [EVIDENCE_SHUT_DOWN]   = { ANY,                  GROUP_CLEAR,     "confirmed stopped: the node has noted its clean shutdown on the share" },
     [EVIDENCE_PAUSE_ENDED] = { BIT(GROUP_CLEAR),     GROUP_UNCHECKED, "the service may be running: the group was under manual control" },
     [EVIDENCE_NOT_MOVED]   = { BIT(GROUP_UNCHECKED), GROUP_CLEAR,     "confirmed stopped: the service has not moved here from the active node" },
     /* clang-format on */
@@ -114,13 +115,16 @@ static void set_resource_state(
 {
     const struct group_step_state *step = &g->operation.step;
 
-    r->status.state = state == GROUP_RESOURCE_PENDING ? GROUP_RESOURCE_RUNNING : state;
+    r->status.state = state == GROUP_RESOURCE_PENDING   ? GROUP_RESOURCE_RUNNING
+                      : state == GROUP_RESOURCE_WAITING ? GROUP_RESOURCE_STARTING
+                                                        : state;
     if (state == GROUP_RESOURCE_RUNNING && g->operation.row != NULL &&
         step->kind == GROUP_STEP_START && step->status == GROUP_STEP_RUNNING &&
         r == &g->node[step->node].status.resource[step->action]) {
         state = GROUP_RESOURCE_STARTING; /* The start step still waits for the resource's probe. */
     }
     if (r->shown != state) {
+        r->was_waiting = r->shown == GROUP_RESOURCE_WAITING;
         r->shown = state;
         r->since_ms = g->now_ms;
     }
@@ -209,7 +213,7 @@ void belief_set_resource_state(
     struct group_resource *r = &n->status.resource[resource];
 
     set_resource_state(g, r, state);
-    r->status.by_probe = false;
+    r->status.by_probe = r->was_waiting = false;
     SET_TEXT(r->status.detail, detail);
     if (state == GROUP_RESOURCE_STOPPED) {
         memset(r->restart_ms, 0, sizeof r->restart_ms);
@@ -290,13 +294,52 @@ void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node
     }
 }
 
+static uint32_t hash_boot(const char *boot)
+{
+    return boot[0] == '\0' ? 0 : (uint32_t)(text_hash(TEXT_HASH, boot) % UINT32_MAX) + 1;
+}
+
+void belief_apply_stop(
+    struct group *g, struct group_effects *fx, int node, enum evidence evidence, const char *why)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        belief_set_resource_state(g, node, i, GROUP_RESOURCE_STOPPED, why);
+    }
+    belief_apply(g, fx, node, evidence);
+    belief_invalidate_status(g, node, why);
+    node_reset_probes(g, node);
+}
+
+void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, const char *boot)
+{
+    const struct group_node *n = &g->node[node];
+
+    if (n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot) &&
+        n->status.running == GROUP_UNSURE && n->status.seen_ms != 0 &&
+        !group_is_node_reachable(g, node) && !g->paused &&
+        (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE))) {
+        belief_apply_stop(g, fx, node, EVIDENCE_SHUT_DOWN, "shut down");
+        node_update_health(g, node);
+    }
+}
+
+bool belief_is_waiting(const struct group *g, int node)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->node[node].status.resource[i].shown == GROUP_RESOURCE_WAITING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void apply_status_reply(
     struct group *g, int node, const struct group_status *status, const char *detail)
 {
     struct group_node *n = &g->node[node];
-    uint32_t boot = status->boot[0] == '\0'
-                        ? 0
-                        : (uint32_t)(text_hash(TEXT_HASH, status->boot) % UINT32_MAX) + 1;
+    uint32_t boot = hash_boot(status->boot);
+    bool was_waiting = belief_is_waiting(g, node);
+    bool was_starting = group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0;
     bool was_up = n->status.met && n->status.whole &&
                   group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
@@ -317,6 +360,13 @@ static void apply_status_reply(
     set_running(g, node, is_any_resource_running(g, n), detail);
     if (n->status.whole || was_up) {
         n->status.failing_ms = n->status.whole ? 0 : g->now_ms;
+    }
+    /* A deliberate stop is no failure: what it leaves stopped is started without a remediation. */
+    if (node == g->owner && !operation_is_on_node(g, node) &&
+        ((was_waiting && !belief_is_waiting(g, node)) ||
+         (was_starting && n->status.whole && facts_service_health(g, node) != GROUP_NO))) {
+        n->status.failing_ms = 0;
+        node_clear_stale_failures(g, node, false, -1);
     }
 }
 
@@ -340,6 +390,9 @@ static bool is_status_stale(
 {
     bool is_recent = requested_ms >= n->status.evidence_ms;
 
+    if (status == NULL && requested_ms < n->health.returned_ms) {
+        return true;
+    }
     if (!proves_shutdown(g, status)) {
         return !is_recent;
     }

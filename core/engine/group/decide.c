@@ -145,6 +145,19 @@ static bool is_crash_loop(struct review *r)
            belief_is_crash_loop(r->g, r->op->node, step->action);
 }
 
+/* A start that lacks the share would wait for its timeout, although another node could serve. */
+static bool has_lost_requirement(struct review *r)
+{
+    int probe = r->starts ? facts_find_lost_requirement(r->g, r->op->node) : -1;
+
+    if (probe >= 0) {
+        FORMAT_TEXT(
+            r->why, "the requirement %s has failed on %s: %s", r->g->rules.probe[probe].name,
+            r->n->name, r->n->health.probe[probe].detail);
+    }
+    return probe >= 0 && admission_find_target(r->g, r->op->node) != GROUP_NOBODY;
+}
+
 static bool is_fence_due(struct review *r)
 {
     FORMAT_TEXT(r->why, "%s does not answer any more", r->n->name);
@@ -194,6 +207,7 @@ static const struct {
     { runs_during_sync,        operation_interrupt, "a resource has started again while the shared storage was being flushed" },
     { has_conflict,            operation_interrupt, NULL },
     { is_crash_loop,           operation_abort,     NULL },
+    { has_lost_requirement,    operation_abort,     NULL },
     { is_fence_due,            operation_interrupt, NULL },
     { is_preempted,            operation_interrupt, NULL },
     /* clang-format on */

@@ -78,6 +78,8 @@ struct group_event {
     unsigned
         sightings; /* bit set of nodes on which an unfinished status check has seen a resource */
     int64_t recovery_ms; /* end of the recovery from a requirement's outage on all nodes; 0: none */
+    int shutdown_node;   /* its note on the share says that it has stopped all resources ... */
+    const char *shutdown_boot; /* ... at the end of this boot; NULL: there is no such note */
     union {
         struct {
             int64_t stalled_ms; /* lower bound of the time that the process was suspended */
@@ -88,6 +90,7 @@ struct group_event {
             int64_t latency_us;
             double value;
             const char *detail;
+            bool warning;
         } observed;
         struct {
             int node;

@@ -32,6 +32,19 @@ bool facts_has_unmet_requirement(const struct group *g, int node)
     return false;
 }
 
+int facts_find_lost_requirement(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, node) &
+                      ~(g->forced == node ? g->forced_failed | g->forced_unprobed : 0);
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (g->rules.probe[i].needed && (failed >> i & 1) != 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 /* Returns whether the service's own probes pass on the node; GROUP_UNSURE if none has a result. */
 enum group_answer facts_service_health(const struct group *g, int node)
 {
@@ -134,11 +147,30 @@ static int64_t start_deadline_ms(const struct group *g, int node)
                 ? -1
                 : group_find_resource(g, node, GROUP_RESOURCE_STARTING);
 
+    if (i >= 0 && belief_is_waiting(g, node)) {
+        return GROUP_NEVER_MS;
+    }
     if (i < 0 || n->failures.starts > 0 ||
         group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
     }
     return n->status.resource[i].since_ms + step_start_timeout_ms(g, node, i);
+}
+
+bool facts_is_start_overdue(const struct group *g, int node)
+{
+    int64_t deadline_ms = start_deadline_ms(g, node);
+
+    return deadline_ms != 0 && g->now_ms >= deadline_ms;
+}
+
+/* Returns true if the stop of a planned move has failed on an owner that can still serve. The move
+ * is then cancelled; only a failure to start the service there again justifies a fence. */
+static bool can_cancel_move(const struct group *g, const struct situation *now)
+{
+    return now->stuck != GROUP_NOBODY && now->stuck == g->owner &&
+           g->node[g->owner].failures.stop_was_planned && now->server[g->owner].seen &&
+           !now->server[g->owner].lacks && !now->server[g->owner].backs_off;
 }
 
 /* Returns when a failed stop may be retried. Each attempt on a serving node causes an outage, so
@@ -207,7 +239,7 @@ static void gather_server(
     s->stop_backs_off = facts_in_stop_backoff(g, node);
     s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
     s->maintenance = n->maintenance.why[0] != '\0' && !owns;
-    s->lacks = n->status.shutting_down ||
+    s->lacks = n->status.shutting_down || (owns && facts_find_lost_requirement(g, node) >= 0) ||
                (!commanded && (facts_has_unmet_requirement(g, node) || is_stop_suspended(g, node)));
     s->starting =
         g->now_ms < start_deadline_ms(g, node) && !s->lacks && (!intent->by_operator || commanded);
@@ -274,6 +306,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
     now->may_fence = g->rules.n_fences > 0 && g->now_ms >= g->fence_ms &&
+                     !can_cancel_move(g, now) &&
                      (g->now_ms >= g->recovery_ms || intent->by_operator);
     now->paused = facts_is_paused(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||

@@ -17,6 +17,7 @@ void failures_count_stop(struct group *g, int node, const char *why)
     struct group_failures *f = &g->node[node].failures;
 
     f->stops++;
+    f->stop_was_planned = intent_is_planned(g);
     f->stop_failed_ms = g->now_ms;
     SET_TEXT(f->stop_error, why);
 }
@@ -39,6 +40,13 @@ void failures_count_repair(struct group *g, int node, int remediation)
         f->first_repair_ms[remediation] = g->now_ms;
     }
     f->repairs[remediation]++;
+}
+
+void failures_refund_repair(struct group *g, int node, int remediation)
+{
+    int *count = &g->node[node].failures.repairs[remediation];
+
+    *count -= *count > 0;
 }
 
 void failures_exhaust_restarts(struct group *g, int node)

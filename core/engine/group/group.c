@@ -263,6 +263,9 @@ enum baton_err group_process_event(
     }
     err = is_foreign_observation(group, event) ? BATON_OK
                                                : dispatch_event(group, event, effects, error);
+    if (event->shutdown_boot != NULL) {
+        belief_apply_shutdown(group, effects, event->shutdown_node, event->shutdown_boot);
+    }
     advance_group(group, effects);
     if (group->owner != GROUP_NOBODY &&
         (group->home == GROUP_NOBODY || group->node[group->owner].fsm.state == FSM_ACTIVE)) {

@@ -84,12 +84,13 @@ void effects_format_text(char *to, size_t size, const char *format, ...)
 
 /* belief.c */
 enum evidence {
-    EVIDENCE_START,    /* a start or a remediation is about to be sent to the node */
-    EVIDENCE_SEEN,     /* a status check shows a resource or a listening process */
-    EVIDENCE_NOT_SEEN, /* a status check shows all resources as stopped */
-    EVIDENCE_REBOOTED, /* all resources are stopped, and the node has rebooted */
-    EVIDENCE_STOPPED,  /* all resources were stopped and checked, and the share is synced */
-    EVIDENCE_FENCED,   /* the node was fenced, or an operator confirmed it stopped */
+    EVIDENCE_START,     /* a start or a remediation is about to be sent to the node */
+    EVIDENCE_SEEN,      /* a status check shows a resource or a listening process */
+    EVIDENCE_NOT_SEEN,  /* a status check shows all resources as stopped */
+    EVIDENCE_REBOOTED,  /* all resources are stopped, and the node has rebooted */
+    EVIDENCE_STOPPED,   /* all resources were stopped and checked, and the share is synced */
+    EVIDENCE_FENCED,    /* the node was fenced, or an operator confirmed it stopped */
+    EVIDENCE_SHUT_DOWN, /* the node has noted its clean shutdown on the share */
     EVIDENCE_PAUSE_ENDED,
     EVIDENCE_NOT_MOVED, /* the active node still serves after a pause */
 };
@@ -115,6 +116,14 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
 /* Begins or ends the time in which the policy may react to a resource that is down. */
 void belief_set_failing(struct group *g, int node, bool failing);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
+/* Returns true if a resource waits for somebody's restart or upgrade. */
+bool belief_is_waiting(const struct group *g, int node);
+/* Marks all resources of an unreachable node as stopped. */
+void belief_apply_stop(
+    struct group *g, struct group_effects *fx, int node, enum evidence evidence, const char *why);
+/* Accepts the note of a clean shutdown if `boot` is the last boot in which a resource may have run.
+ */
+void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, const char *boot);
 
 /* failures.c */
 /* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
@@ -123,6 +132,7 @@ void failures_count_stop(struct group *g, int node, const char *why);
 /* Counts a stop that got no reply. Returns true if the stop before it got none either. */
 bool failures_count_unanswered(struct group *g, int node, int64_t began_ms);
 void failures_count_repair(struct group *g, int node, int remediation);
+void failures_refund_repair(struct group *g, int node, int remediation);
 /* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
 void failures_exhaust_restarts(struct group *g, int node);
 void failures_reset_starts(struct group *g, int node);
@@ -210,6 +220,10 @@ bool facts_is_unresponsive(const struct group *g, int node);
 bool facts_appears_to_serve(const struct group *g, int node);
 bool facts_is_reachable(const struct group *g, int node);
 bool facts_has_unmet_requirement(const struct group *g, int node);
+/* Returns a failed requirement that no operator has accepted by a forced move, or -1. */
+int facts_find_lost_requirement(const struct group *g, int node);
+/* Returns true if a resource is starting outside an operation, and its timeout has passed. */
+bool facts_is_start_overdue(const struct group *g, int node);
 enum group_answer facts_service_health(const struct group *g, int node);
 bool facts_needs_approval(const struct group *g);
 bool facts_is_paused(const struct group *g);

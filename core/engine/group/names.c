@@ -98,7 +98,7 @@ const char *group_step_status_name(enum group_step_status status)
 const char *group_resource_state_name(enum group_resource_state state)
 {
     static const char *const names[] = {"unknown",  "stopped", "starting", "running",
-                                        "stopping", "failed",  "pending"};
+                                        "stopping", "failed",  "pending",  "waiting"};
 
     return NAME(names, state);
 }

@@ -287,12 +287,12 @@ void node_clear_stale_failures(struct group *g, int node, bool all, int64_t heal
 
 /* Tracks whether the node answers other probes, and so is up, while it misses heartbeats. */
 static void track_replies(
-    struct group_node *n, const struct group_probe_rules *rules, enum group_outcome seen)
+    struct group_node *n, const struct group_probe_rules *rules, bool responds)
 {
     if (rules->heartbeat) {
         n->health.answered = n->health.answered && n->health.missed;
-        n->health.missed = seen != GROUP_OK;
-    } else if (rules->answers && seen == GROUP_OK) {
+        n->health.missed = !responds;
+    } else if (responds) {
         n->health.answered = n->health.missed;
     }
 }
@@ -317,16 +317,50 @@ void group_record_response(struct group *group, int node, int64_t at_ms)
     }
 }
 
+/* Returns true if the active node has not responded to anything for a while. */
+static bool is_silent(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (g->rules.probe[i].answers && n->health.probe[i].last == GROUP_OK) {
+            return false;
+        }
+    }
+    return node == g->owner && n->health.heard_ms != 0 &&
+           g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS &&
+           (n->status.running == GROUP_UNSURE || facts_is_unresponsive(g, node));
+}
+
+/* What has failed during a silence says nothing about the node once it responds again. */
+static void handle_return(struct group *g, struct group_effects *fx, int node)
+{
+    g->node[node].health.returned_ms = g->now_ms;
+    failures_mark_abandoned(g, node, false);
+    node_reset_failed_probes(g, node);
+    node_set_verdict(g, node, GROUP_UNSURE, "the node answers again");
+    effects_add_status_check(fx, node);
+}
+
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
     struct group_health *h = &n->health.probe[ev->u.observed.probe];
+    bool responds = ev->u.observed.outcome == GROUP_OK &&
+                    (rules->heartbeat || rules->answers || ev->u.observed.warning);
     enum group_outcome outcome;
     int needed;
 
-    track_replies(n, rules, ev->u.observed.outcome);
-    if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
+    if (responds && is_silent(g, ev->u.observed.node)) {
+        handle_return(g, fx, ev->u.observed.node);
+    } else if (
+        ev->u.observed.outcome != GROUP_OK && n->health.returned_ms != 0 &&
+        g->now_ms - ev->u.observed.latency_us / 1000 < n->health.returned_ms) {
+        return;
+    }
+    track_replies(n, rules, responds);
+    if (responds) {
         n->health.heard_ms = g->now_ms;
     }
     outcome = effective_outcome(n, rules, h, ev->u.observed.outcome);
@@ -336,6 +370,7 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
         h->run = rules->fall;
     }
     h->last = outcome;
+    h->warning = ev->u.observed.warning;
     h->seen_ms = g->now_ms;
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;

@@ -74,6 +74,10 @@ static int find_broken_resource(const struct group *g)
     for (int i = 0; i < none; i++) {
         enum group_resource_state state = get_resource_state(g, i);
 
+        if (g->node[g->operation.node].status.resource[i].was_waiting &&
+            (state == GROUP_RESOURCE_STOPPED || state == GROUP_RESOURCE_FAILED)) {
+            continue; /* Without Baton, an upgrade would not restart the later resources either. */
+        }
         if (state == GROUP_RESOURCE_STOPPED) {
             gap = gap == none && !can_start_independently(g, i) ? i : gap;
         } else if (gap != none && !can_start_independently(g, i)) {
@@ -347,6 +351,22 @@ static void end_failed_fence(struct group *g, struct group_effects *fx, const ch
     end_operation(g, fx, false, why);
 }
 
+/* Returns true for a repair that only puts addresses back. It interrupts nothing, so a successful
+ * one uses no attempt. */
+static bool only_restores_addresses(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+
+    for (int i = 0; i < op->count; i++) {
+        if (op->list[i].kind == GROUP_STEP_STOP ||
+            (op->list[i].kind == GROUP_STEP_START &&
+             !g->rules.resource[op->list[i].action].address)) {
+            return false;
+        }
+    }
+    return operation_has_kind(g, DECISION_REPAIR) && op->step.kind == GROUP_STEP_START;
+}
+
 /* Ends an operation that has run all its steps. `last` describes the result of the last step. */
 static void finish_operation(struct group *g, struct group_effects *fx, const char *last)
 {
@@ -361,6 +381,9 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
     } else if (op->error[0] != '\0') {
         end_failed_stop(g, fx, op->error);
     } else if (!operation_has_kind(g, DECISION_STOP)) {
+        if (only_restores_addresses(g)) {
+            failures_refund_repair(g, op->node, g->move.remediation);
+        }
         if (op->step.kind != GROUP_STEP_GRANT && op->step.kind != GROUP_STEP_RELEASE) {
             node_clear_stale_failures(
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
@@ -461,15 +484,8 @@ static void handle_status_result(struct group *g, struct group_effects *fx, cons
 /* Marks the fenced node as stopped, and ends the operation. */
 static void finish_fence(struct group *g, struct group_effects *fx, const char *why)
 {
-    int node = g->operation.node;
-
     g->fence_fails = 0;
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        belief_set_resource_state(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
-    }
-    belief_apply(g, fx, node, EVIDENCE_FENCED);
-    belief_invalidate_status(g, node, "fenced");
-    node_reset_probes(g, node);
+    belief_apply_stop(g, fx, g->operation.node, EVIDENCE_FENCED, "fenced");
     end_operation(g, fx, true, why);
 }
 

@@ -15,6 +15,7 @@ struct group_health {          /* state of one probe on one node */
     enum group_outcome status; /* result after the rise and fall thresholds; initially UNKNOWN */
     enum group_outcome last;   /* result of the probe's most recent run */
     bool resting;              /* the probe is inactive on this node in its current role */
+    bool warning;              /* the last run passed, but `detail` names a problem */
     int run;                   /* number of consecutive probe results that equal `last` */
     int64_t since_ms;          /* when the probe's status last changed */
     int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
@@ -31,6 +32,8 @@ enum group_resource_state {
     GROUP_RESOURCE_STOPPING,
     GROUP_RESOURCE_FAILED,  /* the resource is at least partly present, but does not work */
     GROUP_RESOURCE_PENDING, /* for display: the resource is new or renamed, and not started yet */
+    /* like STARTING, without a deadline: the runtime waits for somebody's restart or upgrade */
+    GROUP_RESOURCE_WAITING,
 };
 
 /* The status of one resource, as reported by a status check. */
@@ -60,7 +63,8 @@ struct group_resource {
     struct group_resource_status status;
     int64_t since_ms;                     /* when the displayed state last changed */
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
-    enum group_resource_state shown;      /* for display; unlike `status`, it may be PENDING */
+    enum group_resource_state shown; /* for display; unlike `status`, also PENDING or WAITING */
+    bool was_waiting;                /* it was WAITING before `shown`, so its stop was deliberate */
 };
 
 struct group_fsm {
@@ -77,6 +81,7 @@ struct group_node_health {
     char why[GROUP_TEXT_MAX];
     struct group_health *probe; /* array of rules.n_probes entries */
     int64_t heard_ms;           /* time of the node's last response of any kind; 0: never */
+    int64_t returned_ms;        /* when the node last responded after a silence; 0: never */
     bool missed;                /* the last heartbeat probe failed */
     bool answered;              /* another probe has succeeded since the missed heartbeat */
 };
@@ -112,8 +117,9 @@ struct group_failures {
     bool instance_reported; /* an unexpected instance on this node has been reported */
     int stops;              /* number of consecutive failed stops */
     int64_t stop_failed_ms, stop_unanswered_ms; /* last failed and last unanswered stop; 0: none */
-    char stop_error[GROUP_TEXT_MAX];            /* error message of the last failed stop */
-    int starts, start_timeouts;                 /* counts since the node last served for a minute */
+    bool stop_was_planned;           /* the last failed stop was part of a planned move */
+    char stop_error[GROUP_TEXT_MAX]; /* error message of the last failed stop */
+    int starts, start_timeouts;      /* counts since the node last served for a minute */
     int64_t start_backoff_ms; /* end of the back-off after a failed start; operators override it */
     bool proven;              /* the node has served without failure for a minute */
     bool given_up; /* the policy failed over from this node, which has not served well since */

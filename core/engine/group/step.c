@@ -102,7 +102,9 @@ bool step_has_timed_out(const struct group *g)
 static int64_t earliest_fence_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int64_t no_status_ms = node_unreachable_since_ms(g, node) + NO_STATUS_MS;
+    int64_t since_ms = node_unreachable_since_ms(g, node);
+    int64_t no_status_ms =
+        (since_ms > n->health.returned_ms ? since_ms : n->health.returned_ms) + NO_STATUS_MS;
     int64_t silent_ms = n->health.heard_ms + GROUP_SILENT_MS;
 
     if (n->status.belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {

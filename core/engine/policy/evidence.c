@@ -1,8 +1,11 @@
 /* C functions with which the runtime reports evidence to the engine, and learns what is going on.
  */
+#include "base/text.h"
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
+
+#define NOTE_VALID_MS 1000
 
 /* Implements operation_on(node): pushes the operation in progress on the node ("start", "fence" and
  * so on) or nil, and whether the operation is a fence drill. [-0, +2] MAY_THROW */
@@ -48,9 +51,27 @@ static int report_recovery(lua_State *L)
     return 0;
 }
 
+/* Implements report_shutdown(node, boot): the node has noted on the share that it ended this boot
+ * with all resources stopped. [-0, +0] MAY_THROW */
+static int report_shutdown(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    int node = view_to_node(L, 1);
+
+    luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
+    text_copy(policy->shutdown_boot, sizeof policy->shutdown_boot, luaL_checkstring(L, 2));
+    policy->shutdown_node = node;
+    policy->shutdown_ms = world_now_ms(policy->world);
+    return 0;
+}
+
 void policy_add_evidence(const struct policy *policy, struct group_event *event)
 {
     event->recovery_ms = policy->recovery_ms;
+    if (policy->shutdown_boot[0] != '\0' && event->now_ms - policy->shutdown_ms < NOTE_VALID_MS) {
+        event->shutdown_node = policy->shutdown_node;
+        event->shutdown_boot = policy->shutdown_boot;
+    }
     for (int i = 0; i < policy->site->n_nodes; i++) {
         event->sightings |= (unsigned)(event->now_ms < policy->sighted_ms[i]) << i;
     }
@@ -70,11 +91,9 @@ static int probe_stub(lua_State *L)
 void evidence_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"operation_on", operation_on},
-        {"report_sighting", report_sighting},
-        {"report_recovery", report_recovery},
-        {"probe_stub", probe_stub},
-        {NULL, NULL},
+        {"operation_on", operation_on},       {"report_sighting", report_sighting},
+        {"report_recovery", report_recovery}, {"report_shutdown", report_shutdown},
+        {"probe_stub", probe_stub},           {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

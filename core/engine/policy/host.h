@@ -255,6 +255,9 @@ struct policy {
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
     bool wrong_result; /* the last verdict or dry run has returned a value of the wrong type */
+    int shutdown_node; /* with the next two: the last note of a shutdown, and when it was read */
+    char shutdown_boot[GROUP_NAME_MAX];
+    int64_t shutdown_ms;
     int64_t sighted_ms[GROUP_NODES_MAX], recovery_ms; /* end times; see policy_add_evidence */
 
     /* The following fields are used only during loading. */

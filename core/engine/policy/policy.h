@@ -84,6 +84,8 @@ struct policy_probe {
     int64_t every_ms, timeout_ms;
     bool scripted;        /* the probe runs a Lua function; otherwise `request` is sent as it is */
     bool warn_only;       /* a failure does not make the node unhealthy */
+    bool fills;           /* the exit code 28, "no space left", is only a warning */
+    bool confirmable;     /* after a timeout, the probe's Lua task connects from the nodes */
     bool floating;        /* the target is the floating address, not the node's own */
     bool tripwire;        /* between probes, also watch the active service for a sudden exit */
     const char *pid_file; /* pid file of the watched service; NULL: watch a connection instead */
@@ -291,7 +293,7 @@ struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error);
 
-/* Fills in `sightings` and `recovery_ms` of an event, as the runtime has reported them. */
+/* Fills in the evidence of an event that the runtime has reported: `sightings` and what follows. */
 void policy_add_evidence(const struct policy *policy, struct group_event *event);
 
 /* Cancels a task and its requests, without calling its `done` callback. */

@@ -178,6 +178,8 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
         into->request = policy->request[probe * policy->site->n_nodes];
     }
     rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
+    into->fills = probes_type_has_flag(L, index, "fills");
+    into->confirmable = rules->response_timeout_ms > 0 && into->request.kind != WORLD_SSH;
     rules->answers = uses_node_address(policy, into);
     lua_pushstring(L, name);
     view_add_probe(L, probe);

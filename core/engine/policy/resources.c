@@ -105,7 +105,7 @@ bool resources_parse_status(lua_State *L, int index, struct group_status *status
         int first = STATUS_HEAD + i * STATUS_FIELDS + 1;
 
         one->state =
-            (enum group_resource_state)read_number_item(L, index, first, GROUP_RESOURCE_PENDING);
+            (enum group_resource_state)read_number_item(L, index, first, GROUP_RESOURCE_WAITING);
         one->restarts = (int)read_number_item(L, index, first + 1, 1e9);
         one->start_timeout_ms = (int64_t)(read_number_item(L, index, first + 2, 1e7) * 1000);
         one->stop_timeout_ms = (int64_t)(read_number_item(L, index, first + 3, 1e7) * 1000);

@@ -235,7 +235,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
     return control_new(&control, &daemon->control, error);
 }
 
-static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *error)
+static enum baton_err prepare_daemon(struct daemon *daemon, struct baton_error *error)
 {
     enum baton_err err = daemon_config_load(&daemon->setup, &daemon->config, error);
 
@@ -253,9 +253,17 @@ static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *er
         err = open_io(daemon, error);
     }
     if (err == BATON_OK) {
-        err = daemon_start_groups(daemon, error);
+        release_removed_groups(daemon);
     }
+    return err;
+}
+
+static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *error)
+{
+    enum baton_err err = daemon_start_groups(daemon, error);
+
     if (err == BATON_OK) {
+        release_save_config(daemon);
         daemon->trial = reload_trial_new(daemon);
         err = add_events(daemon, error);
     }
@@ -332,9 +340,12 @@ enum baton_err daemon_run(const struct daemon_setup *setup, struct baton_error *
     enum baton_err err;
 
     daemon->setup = *setup;
-    err = start_daemon(daemon, error);
-    if (err == BATON_OK) {
-        err = run_event_loop(daemon, error);
+    err = prepare_daemon(daemon, error);
+    if (err == BATON_OK && setup->release) {
+        release_groups(daemon, NULL);
+    } else if (err == BATON_OK) {
+        err = start_daemon(daemon, error);
+        err = err == BATON_OK ? run_event_loop(daemon, error) : err;
     }
     free_daemon(daemon);
     return err;

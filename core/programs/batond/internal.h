@@ -20,6 +20,7 @@ struct daemon_setup { /* the strings are borrowed */
     const char *config_file;
     const char *node; /* name of the local node in peer mode; NULL: see config_load_for_daemon */
     bool shadow;
+    bool release; /* only release the nodes of all groups, and exit */
 };
 
 /* A reference-counted configuration. The I/O layer and the groups' policies point into it. */
@@ -155,5 +156,15 @@ enum baton_err reload_check_changes(
 /* Refuses a reload that points a node at another machine, for a group monitored elsewhere. */
 enum baton_err reload_check_machines(
     const struct config_group *wanted, const struct config_group *was, struct baton_error *error);
+
+/* ---- release.c. The daemon must have no groups while it releases some. ---- */
+
+/* Saves the configuration, for release_removed_groups at the next start. */
+void release_save_config(const struct daemon *daemon);
+/* Releases the nodes of the configured groups that `kept`, which may be NULL, lacks. Blocks for up
+ * to 30 s. */
+void release_groups(struct daemon *daemon, const struct config *kept);
+/* Does the same for the groups that only the saved configuration has. */
+void release_removed_groups(struct daemon *daemon);
 
 #endif

@@ -22,14 +22,15 @@ enum {
 #define DESCRIPTORS_MIN 4096
 
 static const char usage[] =
-    "usage: batond --config FILE [--node NAME] [--shadow] [--check]\n\n"
+    "usage: batond --config FILE [--node NAME] [--shadow] [--check] [--release]\n\n"
     "Keeps a service running on exactly one of several servers.\n\n"
     "  -c, --config FILE   the configuration file\n"
     "      --node NAME     with <peers> or <controllers>: the name of this machine,\n"
     "                      instead of the file's \"self\" or the host name\n"
     "      --shadow        only monitor, and log the actions that batond would take\n"
-    "      --check         load the configuration and its policies, simulate single\n"
-    "                      faults for some seconds, report problems, and exit\n"
+    "      --check         load the configuration and its policies, report\n"
+    "                      problems, and exit\n"
+    "      --release       disarm self-fencing, remove the start bars, and exit\n"
     "  -V, --version       print the version and exit\n"
     "  -h, --help          print this help and exit\n\n"
     "batond runs in the foreground and exits on SIGTERM; the service keeps running.\n"
@@ -104,6 +105,7 @@ int main(int argc, char **argv)
         {"node", required_argument, NULL, 'n'},
         {"shadow", no_argument, NULL, 's'},
         {"check", no_argument, NULL, 'k'},
+        {"release", no_argument, NULL, 'e'},
         {"for-reload", required_argument, NULL, 'r'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
@@ -124,6 +126,9 @@ int main(int argc, char **argv)
             break;
         case 's':
             setup.shadow = true;
+            break;
+        case 'e':
+            setup.release = true;
             break;
         case 'k':
             only_check = true;

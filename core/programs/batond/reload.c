@@ -177,6 +177,7 @@ static void switch_config(struct daemon *daemon, struct daemon_config *config)
     }
     daemon_config_unref(daemon->config);
     daemon->config = daemon_config_ref(config);
+    release_save_config(daemon);
 }
 
 /* Adds the new groups. This runs last, because the I/O layer and the guardian must already have

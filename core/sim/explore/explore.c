@@ -30,10 +30,15 @@ struct search {
 const char *explore_failure_name(enum explore_failure_kind kind)
 {
     static const char *const names[] = {
-        [EXPLORE_SPLIT_BRAIN] = "split-brain", [EXPLORE_UNSAFE_START] = "unsafe-start",
-        [EXPLORE_FROZEN] = "frozen",           [EXPLORE_NOT_SERVED] = "not-served",
-        [EXPLORE_LIVELOCK] = "livelock",       [EXPLORE_LOST_DATA] = "lost-data",
-        [EXPLORE_BROKEN] = "policy-error",     [EXPLORE_FAILED_MOVE] = "failed-move",
+        [EXPLORE_SPLIT_BRAIN] = "split-brain",
+        [EXPLORE_UNSAFE_START] = "unsafe-start",
+        [EXPLORE_FROZEN] = "frozen",
+        [EXPLORE_NOT_SERVED] = "not-served",
+        [EXPLORE_LIVELOCK] = "livelock",
+        [EXPLORE_LOST_DATA] = "lost-data",
+        [EXPLORE_HARM] = "harm",
+        [EXPLORE_BROKEN] = "policy-error",
+        [EXPLORE_FAILED_MOVE] = "failed-move",
         [EXPLORE_BLOCKED] = "blocked",
     };
 

@@ -79,6 +79,8 @@ enum explore_failure_kind {
     EXPLORE_FAILED_MOVE,
     /* the group waits for an operator even without a fault, so the search would test nothing */
     EXPLORE_BLOCKED,
+    EXPLORE_HARM, /* Baton stopped or fenced a service that was only restarted, upgraded or hidden
+                   */
 };
 
 struct explore_failure {

@@ -25,14 +25,17 @@ static const struct fault_spec specs[] = {
     {SIM_JUMP_CLOCK, -3600}, {SIM_DRIFT_CLOCK, 50000},
     {SIM_VETO, 0},           {SIM_FILL_DISK, 0},
     {SIM_POSTPONE, 1.5},     {SIM_POSTPONE, 12},
+    {SIM_HIDE_PORTS, 0},     {SIM_OCCUPY_PORTS, 0},
 };
 #define N_FAULT_SPECS (sizeof specs / sizeof specs[0])
 
 /* Faults of systemd units. The 90 s stop and the 400 s queue wait exceed the default timeouts. */
 static const struct fault_spec lifecycle_specs[] = {
-    {SIM_SHUT_DOWN, 0},        {SIM_DELAY_WRITES, 0},  {SIM_CRASH_LOOP, 0},   {SIM_FAIL_UNIT, 0},
-    {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},   {SIM_SLOW_STOP, 20},   {SIM_SLOW_STOP, 90},
-    {SIM_QUEUE_START, 45},     {SIM_QUEUE_START, 400}, {SIM_SURVIVE_STOP, 0}, {SIM_SURVIVE_KILL, 0},
+    {SIM_SHUT_DOWN, 0},        {SIM_DELAY_WRITES, 0},     {SIM_CRASH_LOOP, 0},
+    {SIM_FAIL_UNIT, 0},        {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},
+    {SIM_SLOW_STOP, 20},       {SIM_SLOW_STOP, 90},       {SIM_QUEUE_START, 45},
+    {SIM_QUEUE_START, 400},    {SIM_SURVIVE_STOP, 0},     {SIM_SURVIVE_KILL, 0},
+    {SIM_RESTART_SERVICE, 10}, {SIM_UPGRADE_SERVICE, 40},
 };
 
 #define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */

@@ -166,6 +166,7 @@ struct history {
     bool served;       /* the current owner has served the client */
     unsigned affected; /* bit mask of the nodes that any fault so far may have affected */
     bool by_hand;      /* a fault may have started a service without Baton */
+    bool harmless;     /* the service was served, and nothing since has been a reason to stop it */
     bool filled;       /* a journal's disk has been full at some time */
 };
 
@@ -214,8 +215,9 @@ struct player {
     struct sequence *sequence;      /* the fault sequence being run; repairs are appended */
     char (*effect)[SIM_NAME_MAX];   /* collects the policy's command names; may be NULL */
     int n_effects;
-    char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node, or "" */
-    int failed;                 /* target node of a failover that just failed, or GROUP_NOBODY */
+    char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node or did harm, or "" */
+    enum explore_failure_kind wrong_kind;
+    int failed; /* target node of a failover that just failed, or GROUP_NOBODY */
     char failed_why[GROUP_TEXT_MAX]; /* error message of the last failed failover */
     sim_trace_fn *on_trace;          /* the simulator's original trace callback */
     void *on_trace_arg;
@@ -294,6 +296,8 @@ unsigned invariants_affected_nodes(
     const struct player *player, const struct scenario_action *action);
 /* Returns true if, after this action, a node that Baton believes stopped may run the service. */
 bool invariants_may_start_unnoticed(const struct scenario_action *action);
+/* Returns true if the action, which is about to be injected, is no reason to stop the service. */
+bool invariants_is_harmless(const struct player *player, const struct scenario_action *action);
 /* Records that a failover to `node` was rolled back. The message `notice` ends with the reason. */
 void invariants_record_rollback(struct player *player, int node, const char *notice);
 /* Checks that a daemon's request stops or fences only the node that its failover step targets. */

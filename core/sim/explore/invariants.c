@@ -4,7 +4,9 @@
 #include <string.h>
 
 #define UNSAFE_WAIT_MS 1000 /* delay before an unsafe start fails; a split brain may follow */
-#define ENDLESS_MOVES  100  /* more service moves than a simulation's faults can explain */
+#define SETTLED_MS                                                                                 \
+    3000 /* after this time, the runtime knows the service and the start bar is set */
+#define ENDLESS_MOVES 100 /* more service moves than a simulation's faults can explain */
 
 static void fail_run(
     struct player *player, struct verdict *verdict, enum explore_failure_kind kind,
@@ -103,8 +105,56 @@ bool invariants_may_start_unnoticed(const struct scenario_action *action)
         return action->command == GROUP_CMD_PAUSE;
     }
     return action->kind == SCENARIO_FAULT &&
-           (kind == SIM_BRING_UP || kind == SIM_RUN_OUTSIDE_UNIT || kind == SIM_REPLACE ||
-            kind == SIM_LOSE_FENCING_TOKEN);
+           (kind == SIM_BRING_UP || kind == SIM_RESTART_SERVICE || kind == SIM_RUN_OUTSIDE_UNIT ||
+            kind == SIM_REPLACE || kind == SIM_LOSE_FENCING_TOKEN);
+}
+
+/* Returns true if a probe of the service, from the controller, passes on the active node. */
+static bool is_port_watched(const struct group *group)
+{
+    for (int i = 0; i < group->rules.n_probes; i++) {
+        if (group->rules.probe[i].own && group->rules.probe[i].answers &&
+            group->node[group->owner].health.probe[i].status == GROUP_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the first fault of a settled group is judged: two harmless ones may look like a failure. */
+bool invariants_is_harmless(const struct player *player, const struct scenario_action *action)
+{
+    const struct sim *sim = run_get_sim(player->run);
+    const struct sim_fault *fault = &action->fault;
+    int owner = run_get_owner(player->run, NULL);
+    const struct group *group =
+        owner >= 0 ? instance_group(player->run, sim->peers ? owner : 0) : NULL;
+
+    if (player->history.faults > 0 || group == NULL || group->owner != owner ||
+        group_is_busy(group) || sim->count.running != 1 ||
+        group->node[owner].health.ok != GROUP_YES ||
+        group->now_ms - group->node[owner].status.since_ms < SETTLED_MS) {
+        return false;
+    }
+    if (action->kind != SCENARIO_FAULT) {
+        return action->kind == SCENARIO_RELOAD || (action->kind == SCENARIO_KILL && !sim->peers);
+    }
+    switch (fault->kind) {
+    case SIM_RESTART_SERVICE:
+    case SIM_UPGRADE_SERVICE: /* An address leaves a required service that is down, by design. */
+        return liveness_start_fits_timeouts(player, fault->ms) &&
+               names_find(NAMES_OF(group->rules.resource, group->rules.n_resources), fault->what) >=
+                   0;
+    case SIM_HIDE_PORTS:
+        return true;
+    case SIM_CUT:
+    case SIM_REFUSE_LOGIN:
+        return !sim->peers && sim->home == GROUP_NOBODY && fault->other != SIM_SHARE &&
+               is_port_watched(group);
+    default: /* Any fault of a standby, except a second address, which takes clients away. */
+        return fault->place >= SIM_NODE && fault->place != SIM_NODE + owner &&
+               fault->other == SIM_NOWHERE && fault->kind != SIM_BRING_UP;
+    }
 }
 
 unsigned invariants_affected_nodes(
@@ -265,7 +315,7 @@ bool invariants_check(struct player *player, struct verdict *verdict)
         return true;
     }
     if (player->wrong[0] != '\0') {
-        fail_run(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
+        fail_run(player, verdict, player->wrong_kind, "%s", player->wrong);
         return true;
     }
     if (history->moves > history->moves_max) {
@@ -419,10 +469,19 @@ void invariants_check_stop_target(
         return;
     }
     node = find_stop_target(group, request, what);
+    if (node != GROUP_NOBODY && node == group->owner && player->history.harmless &&
+        group->intent.kind != GROUP_MOVE_FAILBACK) {
+        player->wrong_kind = EXPLORE_HARM;
+        snprintf(
+            player->wrong, sizeof player->wrong,
+            "%s was done to %s at %.3f s, though the service had not failed", what,
+            group->node[node].name, ms_to_seconds(run_now_ms(player->run)));
+    }
     if (node == GROUP_NOBODY ||
         (group->operation.row != NULL && group->operation.step.node == node)) {
         return;
     }
+    player->wrong_kind = EXPLORE_LOST_DATA;
     snprintf(
         player->wrong, sizeof player->wrong,
         "%s was done to %s at %.3f s, though no step of a running move acts on that node", what,

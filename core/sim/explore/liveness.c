@@ -55,16 +55,12 @@ static bool is_node_usable(const struct sim_node *node)
 }
 
 /* Returns true if only an operator may fence the node: if its machine may have been replaced, if it
- * refuses logins while all its services run, or if it is on and its health is unknown, or somebody
- * runs the service there outside its unit. */
+ * refuses logins while all its services run, or if it is on and its health is unknown. */
 static bool needs_manual_fence(const struct sim_node *node, enum group_answer verdict)
 {
     bool runs = node->locked && !node->hung;
 
     for (int i = 0; i < node->n_resources; i++) {
-        if (node->resource[i].outside && node->on && !node->hung) {
-            return true;
-        }
         runs = runs && (node->resource[i].up || sim_is_address_resource(node->resource[i].name));
     }
     return runs || node->old.exists || (node->on && !node->hung && verdict == GROUP_UNSURE);
@@ -196,9 +192,9 @@ int liveness_find_startable_node(const struct player *player)
         const struct sim_node *n = &sim->node[i];
         bool could = can_start_node(player, sim, i) && is_node_usable(n) &&
                      !is_move_forbidden(instance_group(player->run, sim->peers ? i : 0), i) &&
-                     n->share == SIM_SHARE_OK && !n->share_cut && n->jumped_ms == 0 &&
-                     can_control_resources(n, true) && !sim_is_requirement_down(sim, i) &&
-                     can_start_in_time(player, n) &&
+                     n->share == SIM_SHARE_OK && !n->ports_occupied && !n->share_cut &&
+                     n->jumped_ms == 0 && can_control_resources(n, true) &&
+                     !sim_is_requirement_down(sim, i) && can_start_in_time(player, n) &&
                      is_link_usable(sim, SIM_GATEWAY, SIM_NODE + i) &&
                      is_link_usable(sim, SIM_SHARE, SIM_NODE + i);
 

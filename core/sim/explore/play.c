@@ -202,6 +202,8 @@ void player_inject_action(
         verdict->end = PLAY_SKIPPED;
         return;
     }
+    player->history.harmless =
+        repair ? player->history.harmless : invariants_is_harmless(player, action);
     player->history.affected |= invariants_affected_nodes(player, action);
     if (run_execute_action(player->run, action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_SKIPPED;

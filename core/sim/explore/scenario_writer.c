@@ -161,6 +161,7 @@ static void write_expectation(
     case EXPLORE_LIVELOCK:
         fprintf(out, "  expect.moves { at_most = %d },\n", count_allowed_moves(sequence));
         break;
+    case EXPLORE_HARM:
     case EXPLORE_LOST_DATA:
         if (command_text != NULL) {
             scenario_format_seconds(sequence->end_ms, time[0]);
@@ -291,7 +292,7 @@ char *scenario_writer_format(
 
     player_reset(player, SEQUENCE_ONE);
     text = format_scenario(player, sequence, verdict, seed, NULL);
-    if (verdict->kind == EXPLORE_LOST_DATA) {
+    if (verdict->kind == EXPLORE_LOST_DATA || verdict->kind == EXPLORE_HARM) {
         command_text = find_misdirected_stop(player, text, sequence->end_ms);
         free(text);
         text = format_scenario(player, sequence, verdict, seed, command_text);

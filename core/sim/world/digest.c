@@ -62,7 +62,11 @@ static uint64_t hash_lifecycle(
             (uint64_t)resource->copy << 24 |
             (uint64_t)(resource->orphaned | resource->outside << 1 | resource->survives_stop << 2 |
                        resource->survives_kill << 3 | resource->loops << 4));
+    if (resource->upgrade_ms > sim->now_ms) {
+        hash = digest_mix(hash, (uint64_t)(resource->upgrade_ms - sim->now_ms));
+    }
     if (resource->job != SIM_JOB_NONE) {
+        hash = digest_mix(hash, resource->restarted_ms != 0);
         hash = digest_mix(hash, (uint64_t)(resource->job_ms - sim->now_ms));
     }
     if ((resource->start_ms | resource->stop_ms | resource->queue_ms) != 0) {
@@ -83,7 +87,9 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
         hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
                          node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
                          node->excused << 13 | node->stopped_at_shutdown << 14 |
-                         node->reboots << 15 | node->share_cut << 16 | node->arp_reply_lost << 17) |
+                         node->reboots << 15 | node->share_cut << 16 | node->arp_reply_lost << 17 |
+                         node->hides_ports << 18 | node->ports_occupied << 19 | node->barred << 20 |
+                         (node->noted_boot > node->boots) << 21) |
                   (uint64_t)node->share << 2);
     if (node->shuts_down || node->reboots) {
         hash = digest_mix(

@@ -111,6 +111,11 @@ static bool apply_verb(
 {
     bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
+    if (strcmp(verb, "evict") == 0) {
+        lifecycle_apply_fault(
+            sim, event->node, resource, &(struct sim_fault){.kind = SIM_END_OUTSIDE_UNIT});
+        return true;
+    }
     /* Only a command with a version suffix "#N" is affected by a configuration edit. */
     if (event->payload->version > 0 &&
         edit_model_version_differs(resource, event->payload->version)) {
@@ -118,6 +123,9 @@ static bool apply_verb(
             exclusion_report_double_start(sim, event->node, resource->name);
         }
         return true;
+    }
+    if (sim_is_service_resource(resource->name) && model_is_resource_movable(sim, resource->name)) {
+        sim->node[event->node].barred = sim_is_stop_verb(verb);
     }
     if (sim_is_stop_verb(verb)) {
         return lifecycle_stop_resource(sim, event->node, resource, strcmp(verb, "kill") == 0);
@@ -300,6 +308,10 @@ static void apply_effect(struct sim *sim, struct event *event)
     if (strcmp(event->payload->action, "shutdown.prepare") == 0) {
         return;
     }
+    if (strcmp(resource, "bar") == 0) {
+        sim->node[event->node].barred = strcmp(verb, "set") == 0;
+        return;
+    }
     if (strcmp(event->payload->action, "share.sync") == 0) {
         event->applied = lifecycle_flush_writes(sim, event->node);
         event->end = event->applied ? event->end : END_TIMEOUT;
@@ -427,6 +439,36 @@ static bool is_arp_answered(struct sim *sim, struct event *event, const char *re
     return has_reply;
 }
 
+/* Answers a query whose result is more than yes or no. Returns false for any other query. */
+static bool query_facts(
+    struct sim *sim, struct event *event, const char *resource, const char *verb)
+{
+    const char *action = event->payload->action;
+
+    if (strcmp(action, "clock") == 0) {
+        event->end = END_CLOCK;
+        event->value = model_wall_ms(sim, event->node);
+        return true;
+    }
+    if (event->node == GROUP_NOBODY) {
+        return false;
+    }
+    if (strcmp(action, "status") == 0) {
+        status_build_output(sim, event);
+    } else if (strncmp(action, "connect:", 8) == 0) {
+        sim_request_connect(sim, event);
+    } else if (verb != NULL && strcmp(verb, "listener") == 0) {
+        status_identify_listener(sim, event, resource);
+    } else if (
+        verb != NULL && strcmp(verb, "shutdown_note") == 0 &&
+        names_find(NODES_OF(sim), resource) >= 0) {
+        status_read_note(sim, event, names_find(NODES_OF(sim), resource));
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void evaluate_query(struct sim *sim, struct event *event)
 {
     static const char *const reversed[] = {"stopped", "down", "gone", "free", NULL};
@@ -434,16 +476,8 @@ static void evaluate_query(struct sim *sim, struct event *event)
     const char *verb = exec_split_action(event->payload->action, resource);
     bool yes = true;
 
-    if (strcmp(event->payload->action, "clock") == 0) {
-        event->end = END_CLOCK;
-        event->value = model_wall_ms(sim, event->node);
-        return;
-    }
-    if (strcmp(event->payload->action, "status") == 0 && event->node != GROUP_NOBODY) {
-        status_build_output(sim, event);
-        return;
-    }
-    if (verb == NULL || watcher_handle_request(sim, event) || replica_handle_request(sim, event)) {
+    if (query_facts(sim, event, resource, verb) || verb == NULL ||
+        watcher_handle_request(sim, event) || replica_handle_request(sim, event)) {
         return;
     }
     if (query_other_node(sim, event, resource, verb, &yes)) {
@@ -460,7 +494,7 @@ static void evaluate_query(struct sim *sim, struct event *event)
         event->code = 1;
     } else if (event->node != GROUP_NOBODY && strcmp(resource, "share") == 0) {
         yes = model_is_share_usable(sim, event->node);
-        event->code = 1;
+        event->code = sim->node[event->node].share == SIM_SHARE_FULL ? 28 : 1;
     } else if (
         event->node != GROUP_NOBODY && strcmp(resource, "disk") == 0 && strcmp(verb, "ok") == 0) {
         yes = !sim->node[event->node].disk_full;

@@ -430,6 +430,12 @@ uint64_t watcher_hash(uint64_t hash, const struct sim *sim, int node);
 
 /* Sets the output of a status check. */
 void status_build_output(struct sim *sim, struct event *event);
+/* Sets the output of the query for the listener on the port of the resource `name`. */
+void status_identify_listener(struct sim *sim, struct event *event, const char *name);
+/* Sets the output of the query for the note of the clean shutdown of `node`. */
+void status_read_note(const struct sim *sim, struct event *event, int node);
+/* Executes "connect:PORT:HOST", a connection from a node, as lua/scripts/probe/connect.sh does. */
+void sim_request_connect(struct sim *sim, struct event *event);
 
 /* Records a violation: after a configuration edit, a resource was started twice on one node. */
 void exclusion_report_double_start(struct sim *sim, int node, const char *resource);

@@ -65,7 +65,8 @@ bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *re
     if (resource->up || (resource->job != SIM_JOB_NONE && resource->job != SIM_JOB_STOPPING)) {
         return true;
     }
-    if (resource->keeps_down) {
+    if (resource->keeps_down ||
+        (sim->node[node].ports_occupied && sim_is_service_resource(resource->name))) {
         resource->crashed = false;
         return false;
     }
@@ -115,6 +116,23 @@ bool lifecycle_flush_writes(struct sim *sim, int node)
 
 /* ---- Faults ------------------------------------------------------------------------------ */
 
+static void restart_by_hand(struct sim *sim, int node, struct sim_resource *resource, int64_t ms)
+{
+    enum sim_manual_start manual = resource->up ? resource->manual : SIM_MANUAL_UNSEEN;
+    int version = resource->version;
+
+    if ((sim->node[node].barred && model_is_resource_movable(sim, resource->name)) ||
+        sim->node[node].shuts_down || resource->outside || resource->orphaned) {
+        return;
+    }
+    model_set_resource_state(sim, node, resource, false);
+    begin_job(sim, resource, SIM_JOB_STARTING, ms);
+    resource->restarted_ms = sim->now_ms;
+    resource->auto_restart = true;
+    resource->manual = manual;
+    resource->version = version;
+}
+
 void lifecycle_apply_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
@@ -133,6 +151,13 @@ void lifecycle_apply_fault(
         break;
     case SIM_SURVIVE_KILL:
         resource->survives_kill = true;
+        break;
+    case SIM_RESTART_SERVICE:
+        restart_by_hand(sim, node, resource, fault->ms);
+        break;
+    case SIM_UPGRADE_SERVICE:
+        lifecycle_stop_resource(sim, node, resource, false);
+        resource->upgrade_ms = sim->now_ms + fault->ms;
         break;
     case SIM_FAIL_UNIT:
         resource->orphaned = resource->up && !resource->outside;
@@ -193,6 +218,7 @@ static void advance_shutdown(struct sim *sim, int node)
     }
     if (watcher_may_disarm(sim, node)) {
         watcher_disarm(&at->watcher);
+        at->noted_boot = model_is_share_usable(sim, node) ? at->boots + 1 : at->noted_boot;
     }
     /* A Windows node's shutdown does not wait for the controller to see that it has stopped. */
     at->stopped_at_shutdown = lifecycle_flush_writes(sim, node) && at->system != SIM_WINDOWS;

@@ -269,6 +269,7 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
     resource->job = SIM_JOB_NONE;
     if (!up) {
         resource->orphaned = resource->outside = false;
+        resource->restarted_ms = 0;
         resource->manual = SIM_MANUAL_NONE;
         resource->version = sim->inside->edited ? SIM_ANY_VERSION : 0;
     }
@@ -317,7 +318,7 @@ void model_power_off_node(struct sim *sim, int node)
 
     at->on = at->hung = false;
     at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
-    at->arp_reply_lost = false;
+    at->arp_reply_lost = at->barred = false;
     at->newest_operation_ms = 0;
     at->watcher.stopping = false;
     watcher_disarm(&at->watcher);

@@ -102,6 +102,8 @@ enum sim_fault_kind {
     SIM_DELAY_WRITES,   /* a node's writes stay in its cache until a sync */
     SIM_SHUT_DOWN,      /* a node stops its resources, waits 10 s and powers off */
     SIM_HANG_WATCHER,   /* the self-fencing watcher hangs, so systemd resets the node */
+    SIM_HIDE_PORTS,     /* a firewall drops the controller's connections to the services */
+    SIM_OCCUPY_PORTS,   /* another program takes the ports of stopped services */
     SIM_RECOVER,        /* a node boots or resumes; its disk and login work again */
     SIM_CRASH_SERVICE,
     SIM_HANG_SERVICE,  /* a service accepts connections, but never responds */
@@ -110,6 +112,8 @@ enum sim_fault_kind {
     SIM_BREAK_SERVICE, /* a service responds with errors, even after a restart */
     SIM_CRASH_LOOP,    /* a service crashes after each start, and systemd restarts it */
     SIM_RECOVER_SERVICE,
+    SIM_RESTART_SERVICE,  /* by a person; the unit is active at once, its port after `ms` */
+    SIM_UPGRADE_SERVICE,  /* a package manager stops a service, and runs for `ms` */
     SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
     SIM_RUN_OUTSIDE_UNIT, /* a service is started outside systemd; only its open port reveals it */
     SIM_END_OUTSIDE_UNIT,
@@ -129,6 +133,7 @@ enum sim_fault_kind {
     SIM_RESTORE_LINK,
     SIM_LOSE_SHARE, /* the share is unavailable on one node or, with SIM_NOWHERE, on all */
     SIM_READ_ONLY_SHARE,
+    SIM_FILL_SHARE,
     SIM_RESTORE_SHARE,
     SIM_JUMP_CLOCK,   /* the clock of a node or the controller jumps by `ms` */
     SIM_DRIFT_CLOCK,  /* the clock drifts by `value` parts per million from now on */
@@ -161,7 +166,7 @@ enum sim_fault_kind {
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
     SIM_LOSE_FENCING_TOKEN,
 };
-#define SIM_FAULTS          65
+#define SIM_FAULTS          70
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -238,12 +243,14 @@ struct sim_resource {
     bool orphaned, outside; /* running although its systemd unit failed; running outside systemd */
     bool port_checked;      /* a status check has seen the resource's port open */
     enum sim_manual_start manual;
-    bool auto_restart; /* systemd restarted the service by itself */
-    int64_t seen_ms;   /* time when a status check reported the manual start */
-    int version;       /* configuration version that started the resource; see edit_model.c */
-    bool optional;     /* a configuration edit has added or removed the resource */
-    bool was_up;       /* the resource ran on the node's old machine, before SIM_REPLACE */
-    uint8_t copy;      /* state flags of a replicated disk; see replica.c */
+    bool auto_restart;    /* systemd restarted the service by itself */
+    int64_t seen_ms;      /* time when a status check reported the manual start */
+    int version;          /* configuration version that started the resource; see edit_model.c */
+    bool optional;        /* a configuration edit has added or removed the resource */
+    bool was_up;          /* the resource ran on the node's old machine, before SIM_REPLACE */
+    uint8_t copy;         /* state flags of a replicated disk; see replica.c */
+    int64_t restarted_ms; /* when a person restarted the service; 0: it was started otherwise */
+    int64_t upgrade_ms;   /* a package manager runs until this time */
     /* Injected life cycle faults: */
     int64_t start_ms, stop_ms, queue_ms;
     bool survives_stop, survives_kill, loops;
@@ -269,6 +276,7 @@ struct sim_address {
 enum sim_share {
     SIM_SHARE_OK = 0,
     SIM_SHARE_READ_ONLY,
+    SIM_SHARE_FULL,
     SIM_SHARE_GONE
 };
 
@@ -307,6 +315,9 @@ struct sim_node {
     bool on, hung;
     int boots;
     bool disk_hangs, disk_full, locked; /* node faults until SIM_RECOVER; locked: refuses logins */
+    bool hides_ports, ports_occupied;   /* likewise */
+    bool barred;                        /* the start bar keeps people from starting a unit */
+    int noted_boot; /* 1 + the boot whose clean shutdown is noted on the share; 0: none */
     enum sim_share share;
     enum sim_system system;    /* operating system; programs for the other system fail */
     bool delays_writes, dirty; /* dirty: cached writes have not reached the share yet */

@@ -47,6 +47,24 @@ static enum event_end connect_result(const struct sim *sim, int place, int port,
                                     : ports_connect(sim, place - SIM_NODE, port, connect_only);
 }
 
+void sim_request_connect(struct sim *sim, struct event *event)
+{
+    char *host;
+    int port = (int)strtol(event->payload->action + strlen("connect:"), &host, 10);
+    int place = *host == ':' ? find_host(sim, host + 1, strlen(host + 1)) : SIM_NOWHERE;
+
+    if (place < SIM_NODE || model_is_host_unresponsive(sim, place) ||
+        !model_is_link_up(sim, event->to, place)) {
+        event->late_ms += 2000;
+        event->code = 4;
+    } else if (
+        connect_result(sim, place, port, false) != END_ANSWERED ||
+        sim->node[place - SIM_NODE].disk_hangs) {
+        event->code = 1;
+    }
+    event->end = event->code == 0 ? END_DONE : END_NO;
+}
+
 enum depth { /* how much a probe requires of the service */
     WANTS_CONNECTION = 0,
     WANTS_GREETING,
@@ -65,6 +83,8 @@ static void start_port_probe(
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_host_unresponsive(sim, place) ||
+        (place >= SIM_NODE && place != event->from && sim->node[event->node].hides_ports &&
+         !is_login_port(sim, port)) ||
         !model_send_reliably(sim, event->from, place, &delay_ms)) {
         sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
         return;

@@ -16,7 +16,9 @@ static void format_port_status(struct sim *sim, int node, int port, char *text, 
     const struct sim_resource *resource = ports_find_listener(sim, node, port);
 
     if (resource == NULL) {
-        snprintf(text, size, "stopped: nobody listens");
+        snprintf(
+            text, size, "%s",
+            sim->node[node].ports_occupied ? "running: a process" : "stopped: nobody listens");
         return;
     }
     model_ensure_resource(sim, node, resource->name)->port_checked = true;
@@ -44,12 +46,21 @@ static void format_resource_status(
         snprintf(
             text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
             (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");
+    } else if (resource->restarted_ms != 0 && !resource->orphaned) {
+        snprintf(text, size, "running started=%lld: active", (long long)resource->restarted_ms);
+    } else if (
+        resource->upgrade_ms > sim->now_ms && !resource->up && !resource->crashed &&
+        (resource->job == SIM_JOB_NONE || resource->job == SIM_JOB_STOPPING)) {
+        snprintf(
+            text, size, "%s",
+            resource->job == SIM_JOB_NONE ? "stopped upgrading: inactive"
+                                          : "stopping upgrading: deactivating");
     } else if (resource->job != SIM_JOB_NONE) {
         snprintf(text, size, "%s", jobs[resource->job]);
     } else if (resource->orphaned) {
         snprintf(text, size, "failed: processes remain without an active unit");
     } else if (resource->up && !resource->outside) {
-        snprintf(text, size, "running: active");
+        snprintf(text, size, "running started=0: active");
     } else {
         snprintf(text, size, "stopped: inactive");
     }
@@ -110,6 +121,29 @@ static void format_line(struct sim *sim, struct event *event, char *item, char *
     if (seen != NULL && seen->manual == SIM_MANUAL_UNSEEN) {
         event->payload->reported[(seen - at->resource) / 8] |=
             (uint8_t)(1u << (seen - at->resource) % 8);
+    }
+}
+
+void status_identify_listener(struct sim *sim, struct event *event, const char *name)
+{
+    const struct sim_resource *resource = find_resource(sim, event->node, name);
+
+    /* A peer has no permission to inspect the processes of other users. */
+    if (!sim->peers && resource != NULL &&
+        (resource->outside || sim->node[event->node].ports_occupied)) {
+        memory_replace_string(
+            &event->payload->out,
+            resource->outside ? "running own: pid 4711" : "running other: pid 4712");
+    }
+}
+
+void status_read_note(const struct sim *sim, struct event *event, int node)
+{
+    char boot[32];
+
+    if (sim->node[node].noted_boot > 0 && model_is_share_usable(sim, event->node)) {
+        snprintf(boot, sizeof boot, "boot-%d", sim->node[node].noted_boot - 1);
+        memory_replace_string(&event->payload->out, boot);
     }
 }
 

@@ -19,17 +19,25 @@ static bool is_on_windows(const struct sim *sim, int node)
     return sim->node[node].system == SIM_WINDOWS;
 }
 
+static int64_t renewed_ms(const struct sim_watcher *w)
+{
+    return w->echoed_ms > w->share_ms ? w->echoed_ms : w->share_ms;
+}
+
 static int64_t lease_expiry_ms(const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
-    int64_t since_ms = w->echoed_ms > w->share_ms ? w->echoed_ms : w->share_ms;
+    int64_t span_ms = w->lease_ms;
 
     if (w->grant == 0 || w->renews || w->kills) {
         return GROUP_NEVER_MS;
     }
-    return w->hung_ms != 0
-               ? w->hung_ms + w->watchdog_ms
-               : since_ms + (int64_t)((double)w->lease_ms / (1 + sim->node[node].drift_ppm / 1e6));
+    /* On Linux the deadline is 2 s before the end of the controller's allowance for the watchdog,
+     * and systemd's watchdog a second later. */
+    if (!is_on_windows(sim, node)) {
+        span_ms += w->watchdog_ms - (w->hung_ms != 0 ? 1000 : 2000);
+    }
+    return renewed_ms(w) + (int64_t)((double)span_ms / (1 + sim->node[node].drift_ppm / 1e6));
 }
 
 bool watcher_is_overdue(const struct sim *sim, int node)
@@ -115,8 +123,11 @@ int64_t watcher_update(struct sim *sim, int node)
     if (!works || (!w->stopping && (w->renews || !uses_share || w->grant < w->drilled))) {
         w->stop_ms = 0;
     } else if (w->stop_ms == 0) {
-        /* At its next renewal, the self-fencing watcher finds that its lease is revoked. */
         w->stop_ms = sim->now_ms + w->lease_ms / 5;
+    }
+    /* A watcher whose grant is revoked waits for a new one for most of its lease. */
+    if (w->stop_ms != 0 && !w->stopping && w->stop_ms < renewed_ms(w) + w->lease_ms * 9 / 10) {
+        w->stop_ms = renewed_ms(w) + w->lease_ms * 9 / 10;
     }
     if (sim->node[node].hung) {
         return GROUP_NEVER_MS;
@@ -230,6 +241,10 @@ static void handle_remote_request(
         !model_is_share_usable(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
         !lists_lease(request, w->last_created)) {
         fail_request(event, 1);
+    } else if (has_verb(request, "regrant")) {
+        if (w->stop_ms != 0 && !w->stopping && request->number > w->grant) {
+            w->grant = request->number;
+        }
     } else if (!has_verb(request, "confirm")) {
         w->drilled = has_verb(request, "drill") ? request->number : w->drilled;
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
@@ -274,7 +289,7 @@ static void handle_local_request(
             watcher_disarm(w);
         }
     } else if (w->grant != 0 && w->grant <= request->number && stamp_ms >= w->echoed_ms) {
-        w->echoed_ms = stamp_ms;
+        w->echoed_ms = w->hung_ms == 0 ? stamp_ms : w->echoed_ms;
         w->was_seen = true;
     }
     if (w->grant == 0) {

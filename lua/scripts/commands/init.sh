@@ -4,5 +4,7 @@
 if [ -d /run/systemd/system ]; then
     unit_status=$(sh -c "$2" sh "$1") || exit
     case $unit_status in starting* | stopping* | failed*) printf '%s\n' "$unit_status" && exit 0 ;; esac
+    # shellcheck disable=SC2034  # for status.sh
+    for flag in ${unit_status%%:*}; do case $flag in started=* | upgrading | unclean) flags="${flags:-} $flag" ;; esac; done
 fi
 shift 2

@@ -8,7 +8,7 @@ if unit_has_processes "$stop_unit"; then
     echo 'stopping: the stop command runs'
 elif [ $code = 0 ]; then
     ! $systemd || unit_has_processes "$unit" || true 2>/dev/null >"$outside"
-    echo 'running: the status command exits with 0'
+    echo "running${flags:-}: the status command exits with 0"
 elif [ $code = 137 ]; then
     state=unknown
     if [ -e "$outside" ] || unit_has_processes "$unit"; then state='failed timed_out'; fi
@@ -20,7 +20,7 @@ elif unit_has_processes "$unit"; then
     *) echo "failed: the status command exits with $code, but $left" ;;
     esac
 elif [ $code = 3 ]; then
-    echo 'stopped: the status command exits with 3'
+    echo "stopped${flags:-}: the status command exits with 3"
 elif $systemd && { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }; then
     
     echo "failed: it was started, but the status command exits with $code"

@@ -240,5 +240,5 @@ print_state() {
     [ -n "$unready" ] || unready=${watchable:+$watch}
     [ "$start_timeout" = 0 ] || unready="$unready start_timeout=$start_timeout"
     [ "$stop_timeout" = 0 ] || unready="$unready stop_timeout=$stop_timeout"
-    printf '%s\n' "$state restarts=$restarts$unready: $detail"
+    printf '%s\n' "$state restarts=$restarts${flags:-}$unready: $detail"
 }

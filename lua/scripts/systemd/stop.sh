@@ -1,6 +1,17 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows state.sh; $present is a list
+# shellcheck disable=SC2154,SC2086  # follows state.sh and bar.sh; $present is a list
 # Stops the unit $1 with its members and triggers, and prints its state. A stop job replaces a queued start job.
+
+# Prints a process that keeps the mount unit $1 busy.
+print_mount_user() {
+    set +f
+    directory=$(systemctl show --value -p Where -- "$1")
+    pid=$(find /proc/[0-9]*/cwd /proc/[0-9]*/exe /proc/[0-9]*/fd -lname "$directory" -o -lname "$directory/*" |
+        cut -d / -f 3 | head -n 1)
+    read -r program <"/proc/${pid:-none}/comm" && echo "$directory is in use by pid $pid ($program)"
+} 2>/dev/null
+
+set_bar "$1"
 error=$(stop_units -- "$1" 2>&1)
 code=$?
 read_state "$1"
@@ -10,4 +21,9 @@ if [ -n "$present" ]; then
     read_state "$1"
 fi
 # The stop of a unit that is not installed fails with 5.
-case $code:$state in 0:* | 5:stopped) print_state ;; *) printf '%s\n' "$error" >&2 && exit $code ;; esac
+case $code:$state:$1 in
+0:* | 5:stopped:*) print_state && exit ;;
+*.mount) error=$(print_mount_user "$1" || echo "$error") ;;
+esac
+printf '%s\n' "$error" >&2
+exit $code

@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
 # Starts the self-fencing watcher, or gives the running one a newer grant. $2 to $5 are as in watch.sh, $6 is the prefix
-# of the unit names, $7 the share, $8 the text of watch.sh, and $9 that of timer.pl. A trial grant has 16 digits, and
-# gets its directory but no watcher.
-directory=$2 grant=$3 unit=$6-watcher share=$7 timer=${9-}
+# of the unit names, $7 the share, $8 the text of watch.sh, $9 that of timer.pl, and $10 that of
+# linux/share_users.sh. A trial grant has 16 digits, and gets its directory but no watcher.
+directory=$2 grant=$3 unit=$6-watcher share=$7 timer=${9-} share_users=${10-} as=''
 
 check_node() {
     has_own_kernel || fail 'the node has no kernel of its own: a reset would hit its host'
@@ -31,9 +31,12 @@ check_share() {
 }
 
 # Creates the grant's directory on the share, and removes older grants. No watcher is running, so none of them is held.
-# shellcheck disable=SC2016  # for the inner shell
+# shellcheck disable=SC2016,SC2086  # for the inner shell; $as is a list
 create_grant() {
-    timeout -s KILL 5 sh -ec '
+    found=$(timeout -s KILL 5 sh -c "$share_users"'
+        find_fence_path "$0" create && echo "$as|$path"' "$directory") || { [ $? != 137 ] || fail "$share hangs"; exit 1; }
+    as=${found%%|*} directory=${found#*|}
+    timeout -s KILL 5 $as sh -ec '
         cd -P -- "$1"
         expected=${PWD%/}${2#"$1"}
         mkdir -p -- "$2"
@@ -49,16 +52,17 @@ create_grant() {
 # and disarms it. FailureAction=reboot-immediate would sync.
 start_watcher() {
     while [ -h "/run/systemd/units/invocation:$unit.service" ]; do sleep 0.1; done
-    rm -f "$state/stopping"
+    rm -f "$state/stopping" "$state/poweroff"
     printf '%s' "$8" >"$state/watch" && printf '%s' "$timer" >"$state/timer" || exit
-    reset="echo '<0>baton: the watcher of $group has ended' >/dev/kmsg; echo b >/proc/sysrq-trigger"
+    reset="echo '<0>baton: the watcher of $group has ended' >/dev/kmsg"
+    reset="$reset; [ ! -e $state/poweroff ] || { echo o >/proc/sysrq-trigger; sleep 0.7; }; echo b >/proc/sysrq-trigger"
     systemd-run --quiet --collect --unit "$unit" --description="Reset this machine if the lease of $group ends" \
         --service-type=notify -p WatchdogSec="$5" -p WatchdogSignal=SIGKILL -p KillSignal=SIGKILL \
         -p TimeoutStopSec=10 -p TimeoutAbortSec=100ms -p SendSIGKILL=no -p KillMode=process \
         -p RefuseManualStop=yes -p IgnoreOnIsolate=yes -p OOMScoreAdjust=-1000 -p Nice=-20 -p Slice=-.slice \
         -p After='network.target network-online.target remote-fs.target' -p Before="$6-shutdown.service" \
         -p ExecStopPost="/bin/sh -c \"[ ! -e $state/grant ] || { $reset; }\"" \
-        --setenv=PATH="$PATH" --setenv=HOME="$HOME" --setenv=DIRECTORY="$directory" --setenv=LANG=C \
+        --setenv=PATH="$PATH" --setenv=HOME="$HOME" --setenv=DIRECTORY="$directory" --setenv=AS="$as" --setenv=LANG=C \
         perl "$state/timer" "$group" /bin/sh "$state/watch" "$group" "\${DIRECTORY}" "$grant" "$4" "$5" \
         "/run/$6-shutdown/stop" 9<&- || exit
 }

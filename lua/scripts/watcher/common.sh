@@ -6,6 +6,7 @@
 #   controller  the last timestamp that the controller has echoed; see renew_lease in node.sh
 #   share       the time just before the last successful mkdir on the share
 #   stopping    the node has stopped the resources by itself, or is doing so; node.sh refuses starts
+#   poweroff    the machine is powering off, so it must not boot again
 #   barred      when that stop began, in milliseconds; node.sh refuses starts that were sent earlier
 group=$1 state=/run/baton-watcher/$1
 

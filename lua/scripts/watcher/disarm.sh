@@ -1,10 +1,11 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# shellcheck disable=SC2154,SC2086  # follows common.sh and linux/share_users.sh; $as is a list
 # Disarms the watcher, unless it has a newer grant than $3 or is stopping the resources. A trial grant is checked and
 # removed from the directory $2.
 if [ ${#3} = 16 ]; then
-    mkdir "$2/$3/alive/1" 2>/dev/null && echo renewed || echo revoked
-    exec rm -rf -- "${2:?}/$3"
+    find_fence_path "$2" || path=$2 as=''
+    $as mkdir "$path/$3/alive/1" 2>/dev/null && echo renewed || echo revoked
+    exec $as rm -rf -- "${path:?}/$3"
 fi
 if [ -d "$state" ]; then
     exec 9<"$state" && flock 9 || exit

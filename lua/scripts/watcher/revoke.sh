@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Revokes another node's grants on the share. $1 is "revoke", "drill" or "confirm", $2 that node's directory, $3 the
 # number of this attempt, which is above all grants, and $4 the grants that the node may hold, without separators.
+# With "regrant", $3 is a new grant, which the node finds beside the tombstones; see await_grant in watch.sh.
 verb=$1 attempt=$3 rest=$4 grants='' found=''
 
 fail() {
@@ -26,7 +27,9 @@ revoke_grant() (
 umask 022
 while [ -n "$rest" ]; do
     grant=$(printf "%.${#attempt}s" "$rest")
-    grants="$grants $grant" rest=${rest#"$grant"}
+    rest=${rest#"$grant"}
+    [ "$grant" != "$attempt" ] || continue # NFS would cache that the new grant does not exist yet.
+    grants="$grants $grant"
     [ ! -d "$2/$grant" ] || found=yes
 done
 [ -n "$found" ] && cd -P -- "$2" || fail "the grant is not in $2: is the same share mounted on all nodes?"
@@ -35,6 +38,8 @@ if [ "$1" = confirm ]; then
     for grant in $grants; do
         mktemp -d "$grant/attempt-$attempt/XXXXXX" >/dev/null && [ -f "$grant/alive" ] || exit 3
     done
+elif [ "$1" = regrant ]; then
+    for grant in $grants; do mkdir -p "$grant/new-$attempt" || exit; done
 else
     # Also revoke older grants on the share: a journal that was restored from a backup may lack some.
     for grant in ?????????????????; do

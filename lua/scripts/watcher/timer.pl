@@ -1,11 +1,13 @@
-# timer.pl GROUP COMMAND...: the main process of the watcher. It runs watch.sh, which repeatedly prints the lease's end
-# as an uptime in hundredths of a second. It resets the machine at that time, or if watch.sh exits while armed.
+# timer.pl GROUP COMMAND...: the main process of the watcher. It runs watch.sh, which repeatedly prints a deadline as an
+# uptime, and how long after the lease's end that is, in hundredths of a second. It resets the machine at the deadline,
+# or if watch.sh exits while armed. systemd does so a second later if this process hangs.
 #
 # A machine that is out of memory can stall for minutes, with systemd and every shell, and then resume writing. So this
 # process is locked in memory, and opens no file and starts no process once it runs.
 use strict;
 my ($group, @command) = @ARGV;
 my $grant = "/run/baton-watcher/$group/grant";
+my $poweroff = "/run/baton-watcher/$group/poweroff";
 $0 = "baton-watcher";
 
 sub open_file { open my $file, $_[0], $_[1] or die "$_[1]: $!\n"; $file }
@@ -34,14 +36,18 @@ sub reset_if_armed {
 }
 
 open my $lease, "-|", @command or die "$command[0]: $!\n";
-my ($end, $input, $is_armed) = (undef, "", 0);
+my ($end, $grace, $input, $is_armed) = (undef, 0, "", 0);
 while (1) {
     my $left = defined $end ? $end - read_clock() : 100;
     reset_if_armed("neither the controller nor the share has renewed the lease of $group") if $left <= 0;
+    # A machine that is powering off must not boot again. The reset remains in case the power stays on.
+    syswrite $trigger, "o" if $left <= $grace && -e $poweroff && -e $grant;
     # The timeout of select does not count time in suspend, so it is kept short.
     vec(my $ready = "", fileno $lease, 1) = 1;
     next if select($ready, undef, undef, $left < 25 ? $left / 100 : 0.25) <= 0;
     sysread $lease, $input, 512, length $input or reset_if_armed("the watcher of $group has ended");
-    $end = $1 while $input =~ s/^(\d+)\n//;
-    send $systemd, "READY=1\nWATCHDOG=1", 0x40 if $is_armed ||= -e $grant; # MSG_DONTWAIT
+    ($end, $grace) = ($1, $2) while $input =~ s/^(\d+) (\d+)\n//;
+    my $watchdog_us = 10000 * int($end + 100 - read_clock());
+    send $systemd, "READY=1\nWATCHDOG_USEC=$watchdog_us\nWATCHDOG=1", 0x40 # MSG_DONTWAIT
+        if $watchdog_us > 0 and $is_armed ||= -e $grant;
 }

@@ -1,18 +1,20 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
-# Renews the lease, and prints its end for timer.pl. The arguments are the group, the node's directory on the share, the
-# first grant, the lease and the watchdog interval in seconds, and the stop script of shutdown.lua.
-directory=$2 lease=$(($4 * 100)) tick=$(($5 * 25)) stop_list=$6
+# shellcheck disable=SC2154,SC2086  # follows common.sh; $AS is a list
+# Renews the lease, and prints the deadline for timer.pl. The arguments are the group, the node's directory on the share, the
+# first grant, the lease and the watchdog interval in seconds, and the stop script of shutdown.lua. $AS is the command
+# prefix for the share. The controller waits for the lease and the watchdog interval, so the deadline is $grace after the
+# lease's end, and systemd's watchdog one second after that.
+directory=$2 lease=$(($4 * 100)) grace=$(($5 * 100 - 100)) tick=$(($5 * 25)) stop_list=$6
 
 sleep_centiseconds() { sleep "$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10))"; }
 
-# Sets $since to the time of the newest renewal, and $left to the remaining time of the lease.
+# Sets $since to the time of the newest renewal, and $left to the time until the deadline.
 read_lease() {
     for source in controller share; do
         read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ] && since=$stamp
     done
     read_clock
-    left=$((since + lease - now))
+    left=$((since + lease + grace - now))
 }
 
 # True while a request of the controller is changing something on this node; see record_operation in node.sh.
@@ -37,7 +39,7 @@ stop_resources() {
     "$@" && [ $was_idle = 1 ] && sh "$stop_list" sync
 }
 
-# Stops the resources and disarms the watcher. Half of the remaining lease is reserved for the kill and the sync. If
+# Stops the resources and disarms the watcher. Half of the remaining time is reserved for the kill and the sync. If
 # those fail and the controller has replaced the grant $1, the stop is left to the controller.
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
@@ -50,6 +52,23 @@ stop_and_disarm() {
     flock "$state" rm -f "$state/grant" # arm.sh must not write it again after this.
 }
 
+# Waits for the controller to replace the revoked grant $1, which it does if this node was only stalled or cut off for a
+# moment. A standby also names the new grant on the share, because a new login may take too long.
+# Fails when it is time to stop the resources instead: that gets a quarter of the lease, but at least 5 s.
+await_grant() {
+    read_clock
+    earliest=$((now + lease / 5)) reserve=$((lease > 2000 ? lease / 4 : 500))
+    while read_grant && [ "$held" = "$1" ]; do
+        # A change of the directory defeats its cache. Reading a file could earn a delegation, which delays a revocation.
+        # shellcheck disable=SC2016  # for the inner shell
+        offer=$($AS sh -c 'cd "$0" && mkdir poll; rmdir "$0/poll" && echo new-*' "$directory/$1") offer=${offer##*new-}
+        ! (exec 9<"$state" && flock 9 && read_grant && [ "$offer" -gt "$held" ] && write_state grant "$offer") || return 0
+        read_lease
+        [ "$now" -lt $earliest ] || [ $left -gt $reserve ] || return 1
+        sleep_centiseconds 20
+    done
+}
+
 # Renews the lease by creating directories on the share. Only this process touches the share, so only it can hang. The
 # file server answers each mkdir itself, whereas a stat may be cached. mkdir -p is avoided, because it would succeed in
 # the mount point of a missing share.
@@ -57,15 +76,16 @@ renew_on_share() {
     last=
     while read_clock && read_grant; do
         alive=$directory/$held/alive
-        if mkdir "$alive/$now" || { mkdir "${alive%/*}"; mkdir "$alive" && mkdir "$alive/$now"; }; then
+        if $AS mkdir "$alive/$now" || { $AS mkdir "${alive%/*}"; $AS mkdir "$alive" && $AS mkdir "$alive/$now"; }; then
             write_state share "$now"
-            [ -z "$last" ] || rmdir "$last"
+            [ -z "$last" ] || $AS rmdir "$last"
             last=$alive/$now
-        elif [ -f "$alive" ] && [ ! -d "$directory/$held/drill" ] && block_starts "$held"; then
+        elif $AS test -f "$alive" && $AS test ! -d "$directory/$held/drill"; then
+            ! await_grant "$held" && block_starts "$held" || continue
             stop_and_disarm "$held" 2>&1
             return
         fi
-        sleep_centiseconds $((lease / 5))
+        sleep_centiseconds $((lease / 10))
     done 2>/dev/null
 }
 
@@ -74,12 +94,12 @@ has_own_kernel || fail 'this node has no kernel of its own'
 # The controller relies on this first lease only after it has seen the watcher, so a revocation comes later.
 read_clock
 since=$now
-echo $((since + lease)) >&3 && echo "$now" >"$state/controller" && echo "$now" >"$state/share" &&
+echo $((since + lease + grace)) $grace >&3 && echo "$now" >"$state/controller" && echo "$now" >"$state/share" &&
     write_state grant "$3" || exit
 renewal=none
 while [ -e "$state/grant" ]; do
     read_lease
-    echo $((since + lease)) >&3
+    echo $((since + lease + grace)) $grace >&3
     if [ ! -e "/proc/$renewal" ]; then # Restart the renewal process: a shell exits when it can't fork.
         renew_on_share 3>&- &
         renewal=$!

@@ -41,4 +41,14 @@ elseif ($detail -eq 'Stopped') {
         }
     }
 }
-"$state restarts=$($restarts): $detail"
+# Windows has no restart request, so each stop may be the first half of one. Windows Installer holds this mutex while it
+# installs: https://learn.microsoft.com/windows/win32/msi/-msiexecute-mutex
+$flags = ''; $mutex = $null
+if ($state -eq 'running') { $flags = " started=$($service.ProcessId)" }
+elseif ($state -eq 'stopping') { $flags = ' restarting' }
+elseif ($detail -eq 'Stopped') {
+    try {
+        if ([Threading.Mutex]::TryOpenExisting('Global\_MSIExecute', [ref]$mutex)) { $mutex.Dispose(); $flags = ' upgrading' }
+    } catch [UnauthorizedAccessException] { $flags = ' upgrading' } catch { }
+}
+"$state restarts=$restarts$($flags): $detail"

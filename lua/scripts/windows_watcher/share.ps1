@@ -39,6 +39,6 @@ function Start-Renewal {
             Write-State 'error' ($_.Exception.GetBaseException().Message)
             if ([IO.File]::Exists($alive)) { Write-State 'revoked' $held }
         }
-        Start-Sleep -Milliseconds (200 * [int](Read-State 'lease'))
+        Start-Sleep -Milliseconds (100 * [int](Read-State 'lease'))
     }
 }

@@ -95,8 +95,9 @@ function Watch-Lease {
             Stop-Group $now
             return 'neither the controller nor the share has renewed the lease'
         }
-        if ((Read-State 'revoked') -eq $held) {
-            Stop-Group (($now + $since + $leaseMs) / 2)
+        # After a short stall or outage, the controller replaces a revoked grant.
+        if (((Read-State 'revoked') -eq $held) -and ($now -ge $since + 0.9 * $leaseMs)) {
+            Stop-Group ($since + $leaseMs)
             return 'the controller has revoked the grant'
         }
         if (($held.Length -eq 16) -and ($now -gt $began + 60000)) { return }  # a trial that was abandoned

@@ -23,5 +23,6 @@ extend_unit server01 KillMode=none
 require "systemctl is not run on idle server02" wait_for 30 is_idle server02
 lab_by_hand server02 ip address add "$LAB_FLOATING/32" dev lo || lab_broken "can't add the address"
 check "Baton removes an address from the standby" wait_for 10 not lab_has_address server02
-notices "a listener on the standby" server02 "${START_DAEMON% *} /tmp" '.listener != null'
+notices "a listener on the standby" server02 "systemd-run --quiet python3 -m http.server $SERVICE_PORT" \
+    '.listener != null or .healthy == "no"'
 notices "that a unit has ended, while its port answers" server01 "systemctl stop records" '.resources[1].state == "failed"'

@@ -31,7 +31,7 @@ cut_controller() { lab_cut "$active" controller && persist "$1" && restore_link;
 cut_share() { lab_cut "$active" files && persist $(($1 * 4)) && restore_link; }
 cut_both() { isolate_active && persist "$1" && restore_link; }
 kill_watcher() { signal_watcher "$active" KILL && wait_for 30 has_rebooted "$active" "$boot"; }
-freeze_watcher() { signal_watcher "$active" STOP && wait_for 30 has_rebooted "$active" "$boot"; }
+freeze_watcher() { signal_watcher "$active" STOP && wait_for 50 has_rebooted "$active" "$boot"; }
 reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
 # Without swap the kernel evicts all program pages, and the node stalls until the OOM killer ends the memory hog.
 exhaust_memory() {
@@ -45,7 +45,7 @@ stall_programs() {
     lab_on "$active" sh -ec 'cd /sys/fs/cgroup; main=$(systemctl show --value -p MainPID "$0")
         mkdir stalled; echo 1 >stalled/cgroup.procs; echo 1 >stalled/cgroup.freeze
         kill -s STOP $(grep -vx "$main" "$0/cgroup.procs") || :' "$WATCHER" </dev/null &&
-        lab_cut "$active" controller && await_standby && restore_link
+        lab_cut "$active" controller && lab_cut server01 server02 && await_standby && restore_link
 }
 kill_controller_in_wait() {
     isolate_active && await_revocation && persist $(($1 * WAIT / 37)) || return
@@ -69,7 +69,8 @@ reset_had_a_reason() {
     echo "fault at $began, mended at $mended, reset at $reset"
     case $1 in
     power_cut | kernel_panic | exhaust_memory | stall_programs) ;;
-    *_watcher) is_before "$reset" "$signalled" $WATCHDOG ;;
+    kill_watcher) is_before "$reset" "$signalled" $WATCHDOG ;;
+    freeze_watcher) is_before "$reset" "$signalled" $((LEASE + WATCHDOG)) ;;
     cut_share) log_has_new "on $active: \(fail\|unknown\)" && log_has_new 'is revoked' ;;
     cable | cut_both | *_in_wait) ! is_before "$reset" "$began" $((LEASE * 3 / 5)) && is_before "$reset" "$mended" $RECONNECT ;;
     *) false ;;

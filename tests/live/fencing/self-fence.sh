@@ -36,7 +36,7 @@ lab_reconnect
 require "server01 is protected" wait_for 180 is_protected server01
 
 boot=$(boot_of server01)
-lab_cut server01 controller
+lab_cut server01 controller && lab_cut server01 server02
 require "server02 takes over from a server that has only the share" wait_for 150 lab_is_active server02
 check "server01 has stopped without a reset" not has_rebooted server01 "$boot"
 lab_reconnect

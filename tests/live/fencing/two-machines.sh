@@ -53,7 +53,10 @@ check "the JSON status has the warning" lab_status '.nodes[1].is_controller and 
 check "a fence drill is refused" not lab_baton drill mail --fence --yes
 check "the refusal says why" output_has "$WARNING"
 
-require "the service moves back" lab_baton failback mail --wait
+lab_on server02 systemctl poweroff </dev/null
+require "the controller's machine shuts down" wait_for 180 lab_is_off server02
+require "it has handed the service over" wait_for 10 lab_served_by server01
+lab_boot server02
 require "the primary is armed again" wait_for 120 is_protected server01
 check "the warning has gone" not lab_headline_has "$WARNING"
 

@@ -98,6 +98,8 @@ allow_root_login server02 prohibit-password
 
 # One after the other, because the first creates the shared data files.
 for host in "${LAB_NODES[@]}"; do lab_by_hand "$host" systemctl start redis-server || exit 2; done
+printf '[Socket]\nListenStream=/run/redis.sock\n[Install]\nWantedBy=sockets.target\n' |
+    lab_write server02 /etc/systemd/system/redis-server.socket && lab_on server02 systemctl --quiet enable redis-server.socket || exit 2
 process=$(lab_on server01 systemctl show -p MainPID redis-server)
 check "--yes does not take over a running service" refuses 2 --take-over "${flags[@]}" --yes
 check "a port that does not answer is refused" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
@@ -106,6 +108,7 @@ check "... it says that there is no fence" grep -F "The group has no fence" "$LA
 check "... server01 serves alone" serves server01 server02
 check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
 check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-server
+check "... and so is its socket" not lab_on server02 systemctl is-enabled redis-server.socket
 check "... the key has a line of its own" lab_on server02 sh -c 'grep "^restrict ssh-ed25519" ~/.ssh/authorized_keys'
 check "... Baton can move it" lab_baton failover redis-server --wait
 check "... server02 serves alone" serves server02 server01

@@ -11,7 +11,7 @@ on_server() { lab_on server01 "$@"; }
 write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
 # shellcheck disable=SC2086  # a list of files
 run_scripts() { on_server sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat $1)" sh "${@:2}"; }
-unit() { run_scripts "linux/cgroup.sh systemd/state.sh systemd/journal.sh systemd/$1.sh" "$2"; }
+unit() { run_scripts "linux/cgroup.sh linux/packages.sh systemd/state.sh systemd/bar.sh systemd/journal.sh systemd/$1.sh" "$2"; }
 commands() { run_scripts "linux/cgroup.sh commands/unit.sh commands/tag.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
 prints() { # PATTERN COMMAND…
     local output
@@ -98,7 +98,7 @@ on_server rm /usr/local/bin/ss
 # "systemctl soft-reboot" keeps /run and the boot ID, so a stale proof of a stop can survive it.
 on_server sh -c 'mkdir /run/handover && : >/run/handover/stopped'
 check "the proof of an earlier shutdown is ignored" prints ^running run_scripts shutdown/status.sh handover
-run_scripts shutdown/prepare.sh handover true /run/no-watcher
+run_scripts shutdown/prepare.sh handover true /run/no-watcher mail true
 check "also with a new unit" prints ^running run_scripts shutdown/status.sh handover
 on_server systemctl isolate default.target
 check "the unit outlives systemctl isolate" on_server systemctl is-active handover

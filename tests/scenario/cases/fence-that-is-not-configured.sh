@@ -7,7 +7,7 @@ HOOKS=$work configure smartermail-nlb.lua windows
 simulate <<'END' || exit
 return scenario "a silent server, and no power switch" {
     set { fence = "hook", failback = false },
-    at(60, cut("controller", "server01")),
+    at(60, cut("controller", "server01"), cut("server01", "server02")),
     expect.never "a move",
     ends(600),
 }
@@ -22,7 +22,7 @@ END
 simulate <<'END'
 return scenario "a silent server, and only its NLB node could be stopped" {
     set { fence = "hook" },
-    at(60, cut("controller", "server01")),
+    at(60, cut("controller", "server01"), cut("server01", "server02")),
     expect.logged "is not seen stopped, and may still write",
     expect.never "a move",
     ends(600),

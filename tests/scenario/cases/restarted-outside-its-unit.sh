@@ -1,5 +1,5 @@
 #!/bin/bash
-# The unit is stopped, but a process listens on its port. That blocks a start elsewhere, and causes no fence.
+# The unit is stopped, but a process listens on its port. It is the service's program, so Baton restarts it in its unit.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure - <"$root/tests/policy/one-resource.lua"
@@ -8,10 +8,9 @@ simulate <<'END'
 return scenario "the service is restarted by hand, outside its unit" {
     set { failback = false, fence = "hook" },
     at(60, run_outside_unit "server01"),
-    at(600, end_outside_unit "server01"),
-    expect.logged("pid 4711", { from = 60, to = 600 }),
+    expect.logged { "pid 4711", "evict" },
     expect.not_logged("server02 is granted", { to = 600 }),
-    expect.outage { at_most = 0, from = 900 },
+    expect.outage { at_most = 0, from = 80 },
     expect.never "a fence",
     ends(1000),
 }

@@ -8,7 +8,7 @@ simulate <<'END'
 return scenario "the old server still serves after the fence" {
     set { fence = "hook", fall = 2, restarts = 0 },
     at(59, fence_lies()),
-    at(61, cut("controller", "server01")),
+    at(61, cut("controller", "server01"), cut("server01", "server02")),
     at(step("grant", { on = "server02", after = 1 }), restore_link("controller", "server01")),
     expect.serves("server02", { from = 80, to = 200 }),
     ends(200),

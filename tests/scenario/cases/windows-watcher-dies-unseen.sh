@@ -7,7 +7,7 @@ configure smartermail-nlb.lua windows
 simulate <<'END' && fail 'the simulator hides that two nodes run the service'
 return scenario "the watcher dies, and the node is cut off" {
     set { fence = "self" },
-    at(60, hang_watcher "server01", cut("controller", "server01")),
+    at(60, hang_watcher "server01", cut("controller", "server01"), cut("server01", "server02")),
     ends(200),
 }
 END

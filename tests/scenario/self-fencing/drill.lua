@@ -2,7 +2,7 @@ return scenario "a fence drill resets the active node, and moves back" {
     at(60, fence_drill()),
     expect.logged("is revoked", { by = 62 }),
     expect.serves("server01", { from = 10, to = 75 }),
-    expect.logged("the watcher resets", { by = 82 }),
+    expect.logged("the watcher resets", { by = 85 }),
     expect.not_logged("on server02 is up", { by = 88 }),
     expect.serves("server02", { by = 95 }),
     expect.logged "server01 was fenced, and has booted again",

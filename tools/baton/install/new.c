@@ -156,7 +156,7 @@ static void print_plan(const struct wizard *wizard)
         if (must_change_autostart(wizard, server)) {
             fprintf(
                 out, "  - %s %s at boot on %s\n", server->enabled ? "disable" : "enable",
-                wizard->unit, server->name);
+                server->boot_units, server->name);
         }
     }
     fprintf(out, "  - check the servers, and undo these changes if a check fails\n");

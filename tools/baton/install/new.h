@@ -38,6 +38,7 @@ struct new_server {
     char name[64];
     char *password; /* The sudo password; NULL if none is needed. */
     json_t *facts;  /* Properties found by inspecting the server: name -> list of strings. */
+    char boot_units[4 * NEW_WORD_SIZE]; /* the units whose start at boot is changed */
     bool runs, enabled, has_address, has_disk, stopped;
     bool key_added, boot_changed; /* An ssh key was added; autostart was changed. */
 };

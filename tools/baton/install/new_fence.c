@@ -101,7 +101,7 @@ bool new_review_fencing(struct wizard *wizard, bool *offered)
             wizard->out,
             "With self-fencing (--fence self) the standby replaces a dead server automatically.\n"
             "The drawback: the active server %s when it has reached neither batond nor the share "
-            "for 20 seconds%s.\n",
+            "for over 20 seconds%s.\n",
             wizard->on_windows ? "kills the service" : "resets itself, as in a power cut,",
             wizard->on_windows ? ". baton-fencing(7) describes the limits of this on Windows"
                                : ", or when it fails to stop the service");

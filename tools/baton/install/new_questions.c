@@ -368,6 +368,17 @@ static bool check_unmanaged(struct wizard *wizard, const struct new_server *serv
     return true;
 }
 
+/* A service also starts at boot if its socket or another of its units does. */
+static void read_autostart(const struct wizard *wizard, struct new_server *server)
+{
+    const char *units = new_get_property(server, "boots", 0);
+
+    units = units != NULL && units[0] != '\0' ? units : NULL;
+    server->enabled = units != NULL || new_has_property(server, "UnitFileState", "enabled");
+    snprintf(
+        server->boot_units, sizeof server->boot_units, "%s", units != NULL ? units : wizard->unit);
+}
+
 static bool set_service(struct wizard *wizard, const char *answer)
 {
     int i;
@@ -408,7 +419,7 @@ static bool set_service(struct wizard *wizard, const char *answer)
         }
         server->runs = !new_has_property(server, "ActiveState", "inactive") &&
                        !new_has_property(server, "ActiveState", "failed");
-        server->enabled = new_has_property(server, "UnitFileState", "enabled");
+        read_autostart(wizard, server);
         if (!check_unmanaged(wizard, server)) {
             return false;
         }

@@ -110,8 +110,10 @@ bool new_revoke_key(struct wizard *wizard, struct new_server *server)
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
 {
     struct new_output output;
-    char what[2 * NEW_WORD_SIZE];
+    bool at_boot = strcmp(verb, "enable") == 0 || strcmp(verb, "disable") == 0;
+    const char *units = at_boot ? server->boot_units : wizard->unit;
+    char what[5 * NEW_WORD_SIZE];
 
-    snprintf(what, sizeof what, "%s %s", verb, wizard->unit);
-    return run_function(wizard, server, what, "control_unit", verb, wizard->unit, &output);
+    snprintf(what, sizeof what, "%s %s", verb, units);
+    return run_function(wizard, server, what, "control_unit", verb, units, &output);
 }

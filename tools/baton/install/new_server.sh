@@ -1,7 +1,10 @@
 # shellcheck shell=sh
-# The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh, and is
-# followed by the call of one function. A report consists of lines of "KIND TEXT".
+# shellcheck disable=SC2154,SC2086  # state.sh and boot.sh set lists of units
+# The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh and of
+# lua/scripts/systemd, and is followed by the call of one function.
+# A report consists of lines of "KIND TEXT".
 export LC_ALL=C
+set +f
 
 # Prints "unit UNIT" for each listening unit, and "listens UNIT PORT" if other machines can reach the port.
 list_listening_units() {
@@ -54,6 +57,7 @@ print_server_facts() {
 # Reports a unit's state, and "hollow yes" if it only pulls in other units, as Debian's postgresql.service does.
 print_unit_state() {
     systemctl show -p Id,LoadState,ActiveState,UnitFileState -- "$1" | sed 's/=/ /'
+    (find_enabled_units "$1" && echo "boots$enabled") 2>/dev/null
     systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true ' &&
         echo 'hollow yes' || echo 'hollow no'
 }
@@ -128,8 +132,10 @@ remove_authorized_key() {
     [ $? -le 1 ] && mv "$keys.baton" "$keys" || { rm -f "$keys.baton"; exit 1; }
 }
 
+# control_unit VERB "UNIT…"
 control_unit() {
-    systemctl "$1" -- "$2"
+    [ "$1" != stop ] || { read_state "$2" && set -- stop "$2 $present"; }
+    systemctl "$1" -- $2
 }
 
 # Terminates a login banner that lacks a final newline.

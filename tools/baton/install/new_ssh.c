@@ -21,6 +21,9 @@
 #define SUDO_TRIES 3
 
 EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
+EMBED_TEXT(new_cgroup_sh, BATON_CGROUP_SH);
+EMBED_TEXT(new_unit_state_sh, BATON_UNIT_STATE_SH);
+EMBED_TEXT(new_unit_boot_sh, BATON_UNIT_BOOT_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 
 static void read_captured_output(int fd, char *text, size_t size)
@@ -390,8 +393,8 @@ bool new_ssh_run(
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s", server->password != NULL ? server->password : "", functions, new_server_sh,
-        call);
+        "%s\n%s\n%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
+        new_cgroup_sh, new_unit_state_sh, new_unit_boot_sh, new_server_sh, call);
     bool ok = run_as_user(wizard, server, command, input, output);
 
     frame_free_string(input);

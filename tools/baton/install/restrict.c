@@ -215,9 +215,10 @@ static void allow_node_requests(struct recorder *recorder, struct context_group 
     for (int i = 0; i < table->rules.n_probes; i++) {
         struct group_health *health = &group->state->node[node].health.probe[i], before = *health;
 
-        if (table->probe[i].scripted) {
+        if (table->probe[i].scripted || table->probe[i].confirmable) {
             dry_run_function(recorder, policy, node, POLICY_PROBE, i);
-        } else if (!table->rules.probe[i].external) {
+        }
+        if (!table->probe[i].scripted && !table->rules.probe[i].external) {
             request = policy_probe_request(policy, i, node);
             allow_request(recorder, &request);
         }
@@ -251,6 +252,7 @@ static void allow_saved_commands(struct recorder *recorder, struct context_group
         policy_bind_group(policy, group->state);
         policy_bind_start_record(policy, &record);
         dry_run_function(recorder, policy, node, POLICY_STATUS, 0);
+        dry_run_function(recorder, policy, node, POLICY_STATUS, 1);
         dry_run_function(recorder, policy, node, POLICY_SYNC, 0);
         record.changed = false; /* else a resource's start would wait for a journal write */
         for (int i = 0; i < policy_definition(policy)->rules.n_resources; i++) {

@@ -177,6 +177,9 @@ static enum baton_err execute_pause(
     SET_TEXT(g->paused_why, why);
     effects_add_record(g, fx, GROUP_REC_PAUSE, why);
     effects_add_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
+    for (int i = g->first_node; i < g->end_node; i++) {
+        effects_add_status_check(fx, i); /* The runtime then lifts the start bar. */
+    }
     return BATON_OK;
 }
 

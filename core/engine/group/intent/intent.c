@@ -130,6 +130,9 @@ void intent_resolve_move(
     }
     if (g->owner == target && (!group_manages(g, target) || node_runs_all_resources(g, target))) {
         intent_end_move(g, fx, true, row->why);
+    } else if (g->owner == target && facts_is_start_overdue(g, target)) {
+        failures_count_start(g, target, true); /* A start from before a restart of batond. */
+        intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (g->owner == target && g->node[target].status.failing_ms != 0) {
         intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (

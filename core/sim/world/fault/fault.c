@@ -16,6 +16,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_DELAY_WRITES, "delay_writes", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_SHUT_DOWN, "shut_down", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_HANG_WATCHER, "hang_watcher", SIM_SHAPE_NODE, false, SIM_HANG_WATCHER, false, 0, 0 },
+    { SIM_HIDE_PORTS, "hide_ports", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
+    { SIM_OCCUPY_PORTS, "occupy_ports", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0 },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_HANG_SERVICE, "hang_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
@@ -24,6 +26,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_BREAK_SERVICE, "break_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_CRASH_LOOP, "crash_loop", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_RECOVER_SERVICE, "recover_service", SIM_SHAPE_SERVICE, true, SIM_RECOVER_SERVICE, false, 0, 0 },
+    { SIM_RESTART_SERVICE, "restart_service", SIM_SHAPE_SERVICE_TIME, false, SIM_RESTART_SERVICE, true, 0, 86400 },
+    { SIM_UPGRADE_SERVICE, "upgrade_service", SIM_SHAPE_SERVICE_TIME, false, SIM_UPGRADE_SERVICE, true, 0, 86400 },
     { SIM_FAIL_UNIT, "fail_unit", SIM_SHAPE_SERVICE, false, SIM_FAIL_UNIT, false, 0, 0 },
     { SIM_RUN_OUTSIDE_UNIT, "run_outside_unit", SIM_SHAPE_SERVICE, false, SIM_END_OUTSIDE_UNIT, false, 0, 0 },
     { SIM_END_OUTSIDE_UNIT, "end_outside_unit", SIM_SHAPE_SERVICE, true, SIM_END_OUTSIDE_UNIT, false, 0, 0 },
@@ -43,6 +47,7 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_RESTORE_LINK, "restore_link", SIM_SHAPE_LINK, true, SIM_RESTORE_LINK, false, 0, 0 },
     { SIM_LOSE_SHARE, "lose_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_READ_ONLY_SHARE, "read_only_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
+    { SIM_FILL_SHARE, "fill_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_RESTORE_SHARE, "restore_share", SIM_SHAPE_SHARE, true, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_JUMP_CLOCK, "jump_clock", SIM_SHAPE_CLOCK, false, SIM_JUMP_CLOCK, true, -3e8, 3e8 },
     { SIM_DRIFT_CLOCK, "drift_clock", SIM_SHAPE_CLOCK, false, SIM_DRIFT_CLOCK, false, -1e5, 1e5 },
@@ -227,7 +232,8 @@ static enum baton_err check_resource(
     enum baton_err err;
 
     fault_resolve_resource(sim, fault, name);
-    if ((fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT) &&
+    if ((fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT ||
+         fault->kind == SIM_RESTART_SERVICE) &&
         (!node->on || node->hung)) {
         return baton_fail(
             error, BATON_INVALID, "no resource can be started on %s: it %s", node->name,
@@ -318,6 +324,7 @@ static enum baton_err check_fault(
 static bool is_manual_start(const struct sim *sim, const struct sim_fault *fault)
 {
     return fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT ||
+           fault->kind == SIM_RESTART_SERVICE ||
            (fault->kind == SIM_RECOVER_SERVICE && sim->n_addresses == 0);
 }
 

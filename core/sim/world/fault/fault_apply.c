@@ -33,6 +33,7 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     if (fault->kind == SIM_RECOVER) {
         sim->node[node].disk_hangs = sim->node[node].disk_full = sim->node[node].locked = false;
         sim->node[node].delays_writes = false;
+        sim->node[node].hides_ports = sim->node[node].ports_occupied = false;
         sim->node[node].reboots = sim->node[node].shuts_down;
     }
     if (fault->kind == SIM_CRASH) {
@@ -45,6 +46,10 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         lifecycle_begin_shutdown(sim, node);
     } else if (fault->kind == SIM_HANG_WATCHER) {
         watcher_hang(sim, node);
+    } else if (fault->kind == SIM_HIDE_PORTS) {
+        sim->node[node].hides_ports = true;
+    } else if (fault->kind == SIM_OCCUPY_PORTS) {
+        sim->node[node].ports_occupied = true;
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -185,6 +190,7 @@ static void apply_share_fault(struct sim *sim, const struct sim_fault *fault)
 {
     enum sim_share share = fault->kind == SIM_LOSE_SHARE        ? SIM_SHARE_GONE
                            : fault->kind == SIM_READ_ONLY_SHARE ? SIM_SHARE_READ_ONLY
+                           : fault->kind == SIM_FILL_SHARE      ? SIM_SHARE_FULL
                                                                 : SIM_SHARE_OK;
     int i;
 

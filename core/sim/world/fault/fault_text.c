@@ -152,6 +152,12 @@ static const struct {
     [SIM_DELAY_WRITES] = {"", " keeps written data in its page cache, unflushed", NULL},
     [SIM_SHUT_DOWN] = {"", " shuts down", NULL},
     [SIM_HANG_WATCHER] = {"", " has a self-fencing watcher that hangs", NULL},
+    [SIM_HIDE_PORTS] = {"", " hides its services' ports from the controller", NULL},
+    [SIM_OCCUPY_PORTS] = {"", " runs another program on its services' ports", NULL},
+    [SIM_RESTART_SERVICE] =
+        {"is restarted by hand, which takes ", " s", "are restarted by hand, which takes "},
+    [SIM_UPGRADE_SERVICE] =
+        {"is stopped for an upgrade of ", " s", "are stopped for an upgrade of "},
     [SIM_RECOVER] = {"", " resumes", NULL},
     [SIM_CRASH_SERVICE] = {"crashes", "", "crash"},
     [SIM_HANG_SERVICE] = {"hangs", "", "hang"},
@@ -188,6 +194,7 @@ static const struct {
     [SIM_RESTORE_LINK] = {"is repaired", "", NULL},
     [SIM_LOSE_SHARE] = {"the share is gone", "", NULL},
     [SIM_READ_ONLY_SHARE] = {"the share is read-only", "", NULL},
+    [SIM_FILL_SHARE] = {"the share is full", "", NULL},
     [SIM_RESTORE_SHARE] = {"the share is available again", "", NULL},
     [SIM_JUMP_CLOCK] = {"jumps by ", " s", NULL},
     [SIM_DRIFT_CLOCK] = {"drifts by ", " ppm", NULL},

@@ -74,7 +74,11 @@ static const struct {
     const char *expected[2];
 } cases[] = {
     /* clang-format off */
-    {"generic-address", "at(60, cut('server01', 'controller'))", 70, 120,
+    {"generic-address", "at(60, hide_ports 'server01')", 70, 120,
+     {"files runs on server01.", "answers server02, but not the controller"}},
+    {"generic-address", "at(60, upgrade_service('server01', 100))", 70, 120,
+     {"files is DOWN for", "stopped during a package upgrade; Baton waits for up to 600 s"}},
+    {"generic-address", "at(60, cut('server01', 'controller'), cut('server01', 'server02'))", 70, 120,
      {"files may be DOWN for", "server01 does not answer."}},
     {"generic-address", "at(60, refuse_login 'server01')", 20, 120,
      {"files runs on server01."}},

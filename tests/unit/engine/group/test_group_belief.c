@@ -304,6 +304,7 @@ TEST(no_node_is_fenced_in_favour_of_one_that_does_not_answer)
 TEST_EACH(after_a_pause_a_clear_node_needs_a_status_unless_the_active_node_serves, 2)
 {
     run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    fixture_advance(&s, 100);
     s.node[1].up = false;
     fixture_set_running(&s, 0, _i == 1);
     run_command(GROUP_CMD_RESUME, GROUP_NOBODY);
@@ -319,6 +320,7 @@ TEST_EACH(after_a_pause_a_clear_node_needs_a_status_unless_the_active_node_serve
 TEST(a_status_that_was_requested_in_the_pause_does_not_count_after_it)
 {
     run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    fixture_advance(&s, 100);
     s.status_check_ms = 500;
     fixture_run_until(&s, s.check[1].busy);
     fixture_advance(&s, 100);

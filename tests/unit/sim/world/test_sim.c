@@ -758,7 +758,7 @@ static const char *run_text_request(const char *question)
     return end.failed[0] != '\0' ? end.failed : "written";
 }
 
-#define RUNNING  "1 running: active\n2 running: service:postfix\n"
+#define RUNNING  "1 running started=0: active\n2 running: service:postfix\n"
 #define ORPHANED "1 failed: processes remain without an active unit\n2 running: service:postfix\n"
 #define CLOSED   "\n2 stopped: nobody listens\n"
 #define STOPPED  "1 stopped: inactive" CLOSED
@@ -844,6 +844,22 @@ static const struct fault_case {
     {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "stop server01", ORPHANED, ORPHANED},
     {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "kill server01", STOPPED, STOPPED},
     {{.kind = SIM_SURVIVE_KILL, .place = NODE(0)}, "kill server01", ORPHANED, STOPPED},
+    {{.kind = SIM_RESTART_SERVICE, .place = NODE(0), .ms = 9000},
+     "ask server01 service.running",
+     "service.running: no",
+     NULL},
+    {{.kind = SIM_UPGRADE_SERVICE, .place = NODE(0), .ms = 9000},
+     "status server01",
+     "1 stopped upgrading: inactive" CLOSED,
+     NULL},
+    {{.kind = SIM_OCCUPY_PORTS, .place = NODE(1)},
+     "status server02",
+     "1 stopped: inactive\n2 running: a process\n",
+     STOPPED},
+    {{.kind = SIM_FILL_SHARE, .place = SIM_NOWHERE},
+     "ask server01 share.ok",
+     "share.ok: no",
+     "done"},
     {{.kind = SIM_FAIL_UNIT, .place = NODE(0)}, "stop server01", ORPHANED, NULL},
     {{.kind = SIM_FAIL_UNIT, .place = NODE(0)}, "kill server01", STOPPED, NULL},
     {{.kind = SIM_CRASH_LOOP, .place = NODE(0)},
@@ -972,6 +988,7 @@ TEST(every_fault_has_a_case)
         seen[fault_cases[i].fault.kind] = true;
         seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
+    seen[SIM_HIDE_PORTS] = true;   /* tests/scenario/generic-address/firewall-hides-the-port.lua */
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
     for (i = 0; i < SIM_FAULTS; i++) {
@@ -1640,6 +1657,12 @@ static const struct text_case {
     {{.kind = SIM_HANG_WATCHER, .place = NODE(0)},
      "hang_watcher \"server01\"",
      "server01 has a self-fencing watcher that hangs"},
+    {{.kind = SIM_HIDE_PORTS, .place = NODE(0)},
+     "hide_ports \"server01\"",
+     "server01 hides its services' ports from the controller"},
+    {{.kind = SIM_OCCUPY_PORTS, .place = NODE(0)},
+     "occupy_ports \"server01\"",
+     "server01 runs another program on its services' ports"},
     {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 resumes"},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service:postfix"},
      "crash_service(\"server01\", \"postfix\")",
@@ -1662,6 +1685,12 @@ static const struct text_case {
     {{.kind = SIM_RECOVER_SERVICE, .place = NODE(1), .what = "postfix"},
      "recover_service(\"server02\", \"postfix\")",
      "postfix on server02 recovers"},
+    {{.kind = SIM_RESTART_SERVICE, .place = NODE(0), .what = "db", .ms = 9000},
+     "restart_service(\"server01\", 9, \"db\")",
+     "db on server01 is restarted by hand, which takes 9 s"},
+    {{.kind = SIM_UPGRADE_SERVICE, .place = NODE(0), .what = "db", .ms = 9000},
+     "upgrade_service(\"server01\", 9, \"db\")",
+     "db on server01 is stopped for an upgrade of 9 s"},
     {{.kind = SIM_FAIL_UNIT, .place = NODE(0), .what = "db"},
      "fail_unit(\"server01\", \"db\")",
      "db on server01 keeps running, but its unit has failed"},
@@ -1719,6 +1748,9 @@ static const struct text_case {
     {{.kind = SIM_READ_ONLY_SHARE, .place = NODE(0)},
      "read_only_share \"server01\"",
      "the share is read-only on server01"},
+    {{.kind = SIM_FILL_SHARE, .place = SIM_NOWHERE},
+     "fill_share()",
+     "the share is full everywhere"},
     {{.kind = SIM_RESTORE_SHARE, .place = NODE(0)},
      "restore_share \"server01\"",
      "the share is available again on server01"},

@@ -2,8 +2,8 @@
 -- primary keeps serving, and no action is needed when the link is restored.
 return scenario "the controller can't reach the primary" {
     set { fence = "none" },
-    at(60,  cut("controller", "server01")),
-    at(360, restore_link("controller", "server01")),
+    at(60,  cut("controller", "server01"), cut("server01", "server02")),
+    at(360, restore_link("controller", "server01"), restore_link("server01", "server02")),
     expect.serves("server01", { from = 10, to = 500 }),
     expect.outage { at_most = 0 },
     expect.blocked("unconfirmed", { from = 120, to = 359 }),

@@ -2,9 +2,11 @@
 -- off until an operator starts it.
 return scenario "the primary loses its network" {
     set { fence = "hook", failback = false },
-    at(60,  cut("controller", "server01"), cut("client", "server01"), cut("gateway", "server01"),
+    at(60,  cut("controller", "server01"),
+        cut("server01", "server02"), cut("client", "server01"), cut("gateway", "server01"),
             cut("share", "server01")),
-    at(300, restore_link("controller", "server01"), restore_link("client", "server01"),
+    at(300, restore_link("controller", "server01"),
+        restore_link("server01", "server02"), restore_link("client", "server01"),
         restore_link("gateway", "server01"),
             restore_link("share", "server01")),
     at(400, recover "server01"),

@@ -1,0 +1,51 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154,SC2086  # the script that follows sets $runtime to docker or podman; IDs are lists
+# Functions that find containers, and check their restart policies.
+
+# False while dockerd is down. A request would start it through its socket, even in the middle of its upgrade.
+is_runtime_up() {
+    [ "$runtime" != docker ] || { read -r pid </run/docker.pid; [ -e "/proc/${pid:-none}" ]; } 2>/dev/null ||
+        find /proc -maxdepth 2 -name comm -exec grep -sx dockerd {} + 2>/dev/null | grep -q .
+}
+
+# list_containers FORMAT [OPTION…]: also lists the stopped ones.
+list_containers() { ! is_runtime_up || "$runtime" ps --all --format "$@"; }
+
+# Prints the IDs of the Compose project in the directory $1. The project's name can be set in too many ways.
+list_project() {
+    resolved=$(timeout -s KILL 1 readlink -f -- "$1" 2>/dev/null)
+    [ "${resolved:-$1}" = "$1" ] || set -- "$1" "$resolved"
+    for path; do list_containers '{{.ID}}' --filter "label=com.docker.compose.project.working_dir=$path" || return; done
+}
+
+# Prints the ID of a running container that publishes the TCP port $1.
+find_publisher() { list_containers '{{.ID}} {{.Ports}}' --filter status=running | grep -m 1 ":$1->" | cut -d ' ' -f 1; }
+
+report_autostart() { printf '%s\n' "$@" && exit 3; }
+
+# on-failure counts too, because a power cut is a failure.
+report_restart_policy() {
+    report_autostart "$1 has a restart policy that starts it at boot" \
+        'set the restart policy to "no", and create the container again; Baton restarts it after a crash'
+}
+
+check_restart_policy() { # "ID…"
+    name=$([ -z "$1" ] || "$runtime" inspect --format '{{.Name}} {{.HostConfig.RestartPolicy.Name}}' $1 |
+        sed -n 's,^/*\([^ ]*\) [auo].*,\1,p' | head -n 1)
+    [ -z "$name" ] || report_restart_policy "the container $name"
+}
+
+check_compose_files() {
+    for file; do
+        ! grep -Eqs '^[^#]*(restart|condition): *[^ #]*(always|unless-stopped|on-failure|any)' "$file" ||
+            report_restart_policy "a service in $file"
+    done
+}
+
+# A standby has no containers, so the project's files are checked too.
+check_project() { # DIRECTORY
+    for base in compose compose.override docker-compose docker-compose.override; do
+        check_compose_files "$1/$base.yml" "$1/$base.yaml"
+    done
+    check_restart_policy "$(list_project "$1")"
+}

@@ -1,0 +1,26 @@
+# shellcheck shell=sh
+# The start bar keeps systemd from starting a guarded unit on a standby. A drop-in skips the start while BARS/UNIT
+# exists. That is a link to the file GROUP.group, so one file bars all units of a group, and needs no daemon-reload.
+BARS=/run/baton-standby
+[ -w /run ] || BARS=/run/baton/standby
+
+# set_bar UNIT and lift_bar UNIT do nothing unless the unit has such a link.
+set_bar() {
+    [ ! -h "$BARS/$1" ] || echo 'Baton runs this service on another server. See THE START BAR in baton-resources(7).' >"$BARS/$1"
+} 2>/dev/null
+lift_bar() { [ ! -e "$BARS/$1" ] || rm -f "$BARS/$(readlink "$BARS/$1")"; }
+
+# install_drop_ins UNIT…: needs root. A condition, unlike an assertion, lets the scripts of a package succeed.
+install_drop_ins() {
+    for name; do
+        drop_in=/run/systemd/system/$name.d/50-baton-standby.conf
+        [ -s "$drop_in" ] || { mkdir -p "${drop_in%/*}" && cat >"$drop_in"; } <<'END' || return
+# Baton bars the start of this unit on a standby. `baton pause` lifts the bar.
+[Unit]
+Documentation=man:baton-resources(7)
+ConditionPathExists=!/run/baton-standby/%n
+ConditionPathExists=!/run/baton/standby/%n
+END
+    done
+    case $(systemctl show -p NeedDaemonReload -- "$@") in *=yes*) systemctl daemon-reload ;; esac
+}

@@ -1,0 +1,22 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154,SC2086,SC3013  # follows state.sh and bar.sh; $members is a list; all shells have -ef
+# Updates the start bar of the group $1 for the units $3, $4 … and their members. The last digit of $2 is 0 to remove
+# the bar, 1 to lift it until the next stop, and 2 to set it.
+[ -d /run/systemd/system ] && [ -w "${BARS%/*}" ] || exit 0
+file=$1.group mode=$2 members=''
+shift 2
+case $mode in *0) set -- ;; esac
+case $mode in *2) ;; *) rm -f "$BARS/$file" ;; esac
+umask 022
+for unit; do read_state "$unit" && members="$members $seen"; done
+
+set +f
+for link in "$BARS"/*; do
+    is_in "${link##*/}" "$members $*" || [ "$(readlink "$link")" != "$file" ] || rm -f "$link"
+done
+set -f
+[ $# -gt 0 ] || exit 0
+mkdir -p $BARS || exit
+for unit in $members "$@"; do [ "$(readlink "$BARS/$unit")" = "$file" ] || ln -sfn "$file" "$BARS/$unit" || exit; done
+case $mode in *2) set_bar "$1" ;; esac
+[ ! -w /run/systemd/system ] || install_drop_ins $members # Without root, batond.service has installed them.

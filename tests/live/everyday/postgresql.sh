@@ -1,0 +1,45 @@
+#!/bin/bash
+# People and dpkg touch PostgreSQL, on the standby and on the active node.
+# shellcheck source=tests/live/everyday/common
+. "$(dirname "$0")/common"
+download_postgresql || exit 2
+lab_enter systemd "$@"
+postgresql_up
+lab_guard fence=hook upgrade_wait=40
+unit=${SERVICE_UNITS[0]}
+
+require "the standby gets the start bar" wait_for 20 is_barred server02
+check "a restart on the standby starts nothing" start_is_skipped server02
+check "systemctl status says why" on server02 "systemctl status --full $unit | grep 'ConditionPathExists=!/run/baton-standby'"
+check "an upgrade on the standby succeeds" install_debs server02 postgresql
+lab_baton pause >/dev/null
+check "a pause lifts the bar" wait_for 10 not is_barred server02
+lab_baton resume >/dev/null
+lab_reboot server02
+check "the bar is back after a reboot" wait_for 30 is_barred server02
+
+for round in 1 2; do
+    check "upgrade $round on the active node succeeds" lab_ask install_debs server01 postgresql
+    require "server01 serves again" settles_on server01 15
+done
+check "the new program runs" on server01 "! readlink /proc/\$(cat /run/postgresql/*-lab.pid)/exe | grep deleted"
+
+# apt holds this lock while it waits for an answer.
+lab_on server01 systemd-run --quiet python3 -c 'import fcntl, os, signal
+fcntl.lockf(lock := open("/var/lib/dpkg/lock-frontend", "w"), fcntl.LOCK_EX); os.mkdir("/run/locked"); signal.pause()'
+wait_for 10 on server01 'test -d /run/locked'
+lab_ask on server01 "systemctl stop $unit"
+check "the status says that Baton waits" wait_for 15 lab_headline_has 'package upgrade.*up to 40 s'
+require "the wait has a bound" settles_on server01 55
+check "no restart attempt was used" has_not_intervened
+lab_ask lab_kill_service server01
+check "a crash during an upgrade is not waited for" wait_for 15 lab_log_has 'restart in place done'
+require "server01 serves after the crash" settles_on server01
+
+require "the service moves" lab_ask lab_baton failover --wait
+check "the old node is barred at once" start_is_skipped server01
+lab_stop_batond
+lab_ask on server02 "systemctl stop $unit; ip address del $LAB_FLOATING/24 dev $LAB_INTERFACE"
+lab_lift_bar server01
+check "without the controller, one command lifts the bar" lab_serve_on server01
+check "the service runs there" on server01 "systemctl is-active $unit"

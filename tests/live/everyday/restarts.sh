@@ -1,0 +1,23 @@
+#!/bin/bash
+# restarts.sh BUILD [peers]: a person restarts a service that stops slowly, and opens its port 8 s after its start.
+# shellcheck source=tests/live/everyday/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+[ $# = 1 ] || { LAB_SERVERS+=(server03) && lab_load peers; }
+lab_up records
+lab_each extend_unit Type=simple Environment=SHUTDOWN=5 ExecStart= "ExecStart=/bin/sh -c 'sleep 8; exec /opt/record-server 7000 $LAB_SHARE'"
+if [ $# = 1 ]; then lab_guard; else peers_guard; fi
+require "the service's probe has passed" wait_for 30 lab_log_has 'service [a-z]* → ok'
+require "the standby gets the start bar" wait_for 20 is_barred server02
+check "a restart on the standby starts nothing" start_is_skipped server02
+for round in 1 2; do
+    lab_ask on server01 'systemctl restart records'
+    require "server01 serves after restart $round" settles_on server01 15
+done
+check "Baton has only waited" has_not_intervened
+
+printf '[Socket]\nListenStream=/run/records.sock\n[Install]\nWantedBy=sockets.target\n' |
+    lab_write server02 /etc/systemd/system/records.socket
+on server02 'systemctl --quiet enable records.socket'
+[ $# != 1 ] || check "preflight finds an enabled socket" grep '^autostart server02 fail .*records.socket' <(lab_preflight)
+check "the bar does not hold up a move" lab_ask lab_baton failover --to server02 --wait
