@@ -10,6 +10,8 @@
 /* The notice that a move has ended normally arrives in the same event loop iteration. If none
  * arrives within this timeout, the move's result is derived from the active node's state. */
 static const struct timeval final_notice_timeout = {0, 200000};
+/* The end of a status check causes no record. */
+static const struct timeval pause_poll_interval = {0, 20000};
 
 void control_wait_reset(struct control_client *client)
 {
@@ -133,8 +135,23 @@ static bool describe_running_move(const struct group *group, char *text, size_t 
     return false;
 }
 
+/* Returns true while the status check that lifts a node's start bar has not ended. */
+static bool awaits_status(const struct control_client *client, const struct group *group)
+{
+    int64_t since_ms = client->wait.began_ms;
+
+    for (int i = group->first_node; i < group->end_node; i++) {
+        if (group->node[i].status.running != GROUP_UNSURE &&
+            group->node[i].status.evidence_ms < since_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Sends the deferred response once the command is in the journal and, for a pause, no move is
- * running. If `why_not` has a journal error, responds at once with a warning. */
+ * running and the start bars are lifted. If `why_not` has a journal error, responds at once with a
+ * warning. */
 static void try_respond(struct control_client *client, const char *why_not)
 {
     struct control_wait *wait = &client->wait;
@@ -144,7 +161,8 @@ static void try_respond(struct control_client *client, const char *why_not)
 
     if (why_not == NULL &&
         (group->recorded_seq < wait->record_seq ||
-         (wait->awaits_idle && describe_running_move(group, words, sizeof words)))) {
+         (wait->awaits_idle &&
+          (describe_running_move(group, words, sizeof words) || awaits_status(client, group))))) {
         return;
     }
     answer = json_incref(wait->answer);
@@ -174,6 +192,13 @@ void control_wait_for_journal(
     client->wait.answer = answer != NULL ? answer : json_object();
 }
 
+static void on_pause_timer(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    try_respond(arg, NULL);
+}
+
 void control_wait_for_pause(
     struct control_client *client, const struct controller *controller, json_t *answer,
     bool reports_move)
@@ -181,11 +206,7 @@ void control_wait_for_pause(
     const struct group *group = controller_group(controller);
     char words[GROUP_TEXT_MAX];
 
-    if (!describe_running_move(group, words, sizeof words)) {
-        control_wait_for_journal(client, controller, answer);
-        return;
-    }
-    if (reports_move) {
+    if (reports_move && describe_running_move(group, words, sizeof words)) {
         control_send_progress(
             client, json_pack(
                         "{s:s,s:s,s:o}", "event", "waiting", "group", group->name, "text",
@@ -198,6 +219,10 @@ void control_wait_for_pause(
     client->wait.record_seq = group->seq;
     client->wait.answer = answer;
     client->wait.awaits_idle = true;
+    client->wait.began_ms = group->now_ms;
+    client->wait.timer =
+        event_new(client->control->setup.base, -1, EV_PERSIST, on_pause_timer, client);
+    evtimer_add(client->wait.timer, &pause_poll_interval);
 }
 
 void control_wait_on_write(

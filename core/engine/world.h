@@ -403,7 +403,8 @@ struct world_result {
     /* Details of a failure. TCP request: the host is up, but nothing listens on the port. Lease
      * request: etcd rejects all writes. Guardian query: it has no hardware watchdog. */
     bool refused;
-    int64_t value; /* a forwarded command's id, the guardian's deadline, or an etcd revision */
+    bool unreachable; /* a connection has failed with an ICMP error, as some firewalls send */
+    int64_t value;    /* a forwarded command's id, the guardian's deadline, or an etcd revision */
     /* After this node has published or verified its state: how its configuration differs from the
      * one that the peers agreed on; NULL if they are equal. */
     const char *difference;

@@ -5,6 +5,9 @@
 
 local remote = {}
 
+--- The exit code of probe.share if the share is full.
+remote.NO_SPACE = 28
+
 --- Returns true if the node runs Windows, so that its commands are PowerShell.
 ---@param node Node
 ---@return boolean

@@ -28,7 +28,8 @@ local function list_commands(list, node, mode)
         end
     end
     -- A reload may have removed the last unit, whose bar must go.
-    if units[1] or not remote.is_windows(node) and tables.list_field(list:list_started(node), "unit")[1] then
+    if units[1] or not remote.is_windows(node) and (list:get_start_record().had_units
+        or tables.list_field(list:list_started(node), "unit")[1]) then
         commands[1] = remote.shell(ON_LINUX, group.name, remote.encode_number(MODES[mode]), table.unpack(units))
     end
     return commands

@@ -1,4 +1,4 @@
---- Repeats a probe of the service from the nodes when the controller's connection times out. A firewall or a broken
+--- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall or a broken
 --- route may hide a working service from the controller alone.
 
 local powershell = require "powershell"
@@ -37,7 +37,7 @@ end
 --- Returns whether the service answers somebody else. Waits.
 ---@param list ResourceList
 ---@param p Probe
----@param request table  the probe's request, whose connection has timed out
+---@param request table  the probe's request, which got no connection
 ---@param node Node
 ---@return boolean answers
 ---@return string detail

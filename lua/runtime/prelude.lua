@@ -348,7 +348,7 @@ end
 --   script     `run` calls the policy's own code, which may keep state
 --   patient    a service that has accepted the connection may answer late
 --   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
---   fills      the exit code 28 means "no space left". That is the same for all nodes, and so only a warning
+--   warning    an exit code that is only a warning. A full share, for example, is full for all nodes
 --   heartbeat  the probe shows whether the server is up at all
 --   external   a monitoring system reports the result; Baton does not run the probe
 local kinds = {
@@ -365,7 +365,7 @@ local kinds = {
                 request = build_exec_request, run = run_exec_probe, command = true },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, fills = true },
+    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, warning = remote.NO_SPACE },
     clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe },
     custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
     alert   = { keys = { "kind", "expires", "on", "warn_only" }, external = true },
@@ -406,7 +406,7 @@ end
 
 local resources -- the policy's ResourceList
 
--- For a probe that connects to a port, the host calls this after a timeout.
+-- For a probe that connects to a port, the host calls this if it gets no connection.
 local function run_lua_probe(p, node)
     if kinds[p.kind].patient then
         return require("witness").confirm(resources, p, build_probe_request(p, node), node)
@@ -414,10 +414,13 @@ local function run_lua_probe(p, node)
     return kinds[p.kind].run(p, node)
 end
 
+-- The fourth result is true if the connection was rejected.
 local function run_probe_once(p, node)
     local wanted = build_probe_request(p, node)
     if wanted then
-        return normalise_script_result(core.wait(wanted.kind, wanted))
+        local result = core.wait(wanted.kind, wanted)
+        local ok, detail = normalise_script_result(result)
+        return ok, detail, nil, result.refused or result.unreachable
     end
     return run_lua_probe(p, node)
 end

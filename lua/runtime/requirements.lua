@@ -12,7 +12,6 @@ local requirements = {}
 --- By resource: a function of the ResourceList that returns the requirements which the resource brings along.
 requirements.of = {}
 
-local NO_SPACE = 28  -- the value of probe.share if the share is full
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 
 local COMMAND = script_file "requirement/command.sh"
@@ -138,7 +137,7 @@ end
 ---@return string?
 function requirements.explain_full_share(list, node)
     for _, name in ipairs(node.running and not list:find_broken_resource(node) and list.shared_requirements or {}) do
-        if list.probes[name].kind == "share" and node[name].last == "ok" and node[name].value == NO_SPACE then
+        if list.probes[name].kind == "share" and node[name].last == "ok" and node[name].value == remote.NO_SPACE then
             return "the share is full: " .. node[name].detail
         end
     end

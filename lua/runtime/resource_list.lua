@@ -19,6 +19,7 @@ local ADDRESSES_MAX, OTHERS_MAX = 64, 32
 local CLIENTS_TIMEOUT = 2 -- seconds for other hosts to update their ARP caches after a move
 local CONFLICT_EVERY  = 5 -- seconds between two checks whether another machine has the floating address
 local RESTART_WAIT    = 60 -- seconds for the stop in somebody's restart, if the resource has no stop timeout
+local WITNESS_EVERY   = 1.5 -- seconds between two tries from another node while a start's probe is rejected
 local SILENCE_MAX     = 30 -- seconds without a status after which a node counts as hung, not as slow
 
 -- The values of enum group_resource_state.
@@ -162,7 +163,8 @@ end
 function List:apply_deliberate_stop(node, i, status)
     local old = self.seen[node][i] or { state = "running" }
     local since, why, seconds = old.waits_since or now(), nil, 0
-    if status.upgrading and (old.waits_since or not status.unclean) then
+    if status.upgrading and (old.was_clean or not status.unclean) then
+        status.was_clean = old.was_clean or status.state ~= "stopping" -- A crash shows only at the end of the stop.
         why, seconds = "stopped during a package upgrade", self.settings.upgrade_wait
     elseif status.restarting and (status.state ~= "running" or self:has_failing_probe(node, i)) then
         why, seconds = "somebody is restarting it", self[i].stop_timeout or status.stop_timeout or RESTART_WAIT
@@ -210,6 +212,7 @@ function List:store_status(node, i, status)
     end
     self.seen[node][i] = { state = state, since = since, began = began, count = count, detail = status.detail,
         is_queued = status.is_queued, unready = status.unready, waits_since = status.waits_since,
+        was_clean = status.was_clean,
         started = status.started or state ~= "running" and old.started or nil, awaits_probe = state == "starting"
             or state == "running" and (is_restarted or old.awaits_probe) and now() - since < timeout }
 end
@@ -668,8 +671,8 @@ function List:list_start_probes(index)
 end
 
 -- Runs a probe now. On a slow link the timeout grows with the round-trip time, as for a scheduled probe. Waits.
--- The result is "error" if the probe's function fails.
-function List:run_probe(name, node)
+-- The result is "error" if the probe's function fails. `may_be_rejected`: suspect a firewall even without a timeout.
+function List:run_probe(name, node, may_be_rejected)
     local p, login = self.probes[name], self.login and node[self.login]
     local timeout = login and login.last == "ok" and math.min(2 * login.latency, resource.status_timeout) or 0
     if timeout > (p.timeout or 1) then
@@ -682,9 +685,10 @@ function List:run_probe(name, node)
         return self.host.isolate(name, self.host.run_probe, p, node)
     end
     local began = now()
-    local ok, detail = self.host.run_probe(p, node)
+    local ok, detail, _, is_rejected = self.host.run_probe(p, node)
     local seconds = now() - began
-    local has_no_connection = seconds >= 0.99 * (p.timeout or 1) and seconds < 0.99 * (p.response_timeout or 0)
+    local has_no_connection = may_be_rejected and is_rejected
+        or seconds >= 0.99 * (p.timeout or 1) and seconds < 0.99 * (p.response_timeout or 0)
     if ok == false and p.kind ~= "ssh" and has_no_connection then
         ok = self.host.confirm_probe(p, node)
     end
@@ -694,7 +698,7 @@ end
 -- Returns the `is_ready` callback for resource.start, which reports whether the probes have passed.
 function List:make_readiness_poller(index, node)
     local names, next_name, conflict_at = self:list_start_probes(index), 1, -math.huge
-    local warning, clients_since
+    local warning, clients_since, witness_at
     local conflict -- set if another machine has the floating address; failed probes of that address are then ignored
     local function has_address_conflict(name)
         if self.probes[name].via ~= "floating" or not self.conflict then
@@ -713,7 +717,10 @@ function List:make_readiness_poller(index, node)
             clients_since = clients_since or name == "clients" and now() or nil
             local ok, detail = false, "not tried"
             if not (conflict and self.probes[name].via == "floating") then
-                ok, detail = self:run_probe(name, node)
+                witness_at = witness_at or now() + WITNESS_EVERY
+                local is_due = now() >= witness_at
+                ok, detail = self:run_probe(name, node, is_due)
+                witness_at = is_due and not ok and now() + WITNESS_EVERY or witness_at
             end
             local excuse = not ok and (has_address_conflict(name)
                 or not self:has_ever_passed(name) and "it has never passed"

@@ -25,6 +25,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration
+---@field had_units boolean?  the previous configuration had a systemd unit
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
 ---@field recovery_ends table<string, number>  by requirement: when its outage recovery ends; math.huge in an outage
 ---@field outages table<string, integer|true>  `recovery_ends` in its saved form: a wall time, or true for math.huge
@@ -111,7 +112,7 @@ local function find_current_name(saved, name)
 end
 
 function Record:restore(saved)
-    self.is_restored = true
+    self.is_restored, self.had_units = true, tables.list_field(saved.today, "unit")[1] ~= nil
     for _, r in ipairs(self.list) do
         self.programs[r.name] = (saved.programs or {})[r.name]
     end

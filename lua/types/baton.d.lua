@@ -552,6 +552,7 @@ function from_base64(text) end
 ---@field truncated boolean  the output was truncated
 ---@field terminated boolean  the node terminated the command, up to a second before its timeout
 ---@field refused boolean for tcp: the host is reachable, but refused the connection
+---@field unreachable boolean  the connection has failed with an ICMP error, as some firewalls send
 
 --- The keys of `exec`.
 ---@class ExecRequest

@@ -3,6 +3,7 @@
  *   controller.c      creation, reload, commands, and the dispatch of events to the group
  *   schedule.c        schedules probes and status checks, and reports their results
  *   tripwire.c        detects immediately that the active node's service has ended
+ *   witness.c         repeats a timed-out probe from the nodes
  *   evaluate.c        evaluates the policy: health, remediations and moves
  *   executor.c        executes the group's effects: steps, notices
  *   alert.c           alarms from external monitoring systems
@@ -409,6 +410,11 @@ void schedule_alert_expiry(struct controller *c, int node, int probe);
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
+
+/* witness.c: witness_update starts or cancels the witness after a probe. It returns true if the
+ * witness's result replaces the probe's. */
+bool witness_update(struct schedule_slot *slot, const struct world_result *result);
+void witness_cancel(struct schedule_slot *slot);
 
 /* evaluate.c: the array of guard results is allocated at startup, and again after each policy
  * reload. */

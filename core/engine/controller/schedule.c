@@ -8,8 +8,6 @@
 #include <string.h>
 
 #define HTTP_TOO_MANY_REQUESTS 429
-#define NO_SPACE               28 /* exit code of the share probe */
-#define WITNESS_MS             15000
 
 static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result);
 
@@ -153,8 +151,9 @@ static void report_probe(
     const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
     bool missed = rules->heartbeat && outcome == GROUP_FAIL && health->last == GROUP_OK;
     enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
+    int warning_code = policy_definition(c->policy)->probe[slot->probe].warning_code;
 
-    if (policy_definition(c->policy)->probe[slot->probe].fills && (int)value == NO_SPACE) {
+    if (warning_code != 0 && (int)value == warning_code) {
         observation.outcome = GROUP_OK;
         observation.warning = true;
     }
@@ -322,62 +321,6 @@ static void track_latency(struct schedule_slot *slot, const struct world_result 
     }
 }
 
-/* ---- Witnesses ----
- * If the controller gets no connection to the service, the nodes try too. They do so beside the
- * regular probes, so that a real failure is not delayed. While they succeed, their result counts.
- */
-
-static bool is_witnessed(const struct schedule_slot *slot)
-{
-    return slot->controller->group->node[slot->node].health.probe[slot->probe].warning;
-}
-
-static void on_witness_done(void *arg, const struct policy_result *result)
-{
-    struct schedule_slot *slot = arg;
-    bool passed = result->outcome == GROUP_OK;
-
-    slot->witness = NULL;
-    if (passed || is_witnessed(slot)) {
-        controller_report_probe(
-            slot->controller, &(struct controller_observation){
-                                  slot->node, slot->probe, passed ? GROUP_OK : GROUP_FAIL,
-                                  result->latency_us, 0, result->detail, passed});
-    }
-}
-
-static void cancel_witness(struct schedule_slot *slot)
-{
-    if (slot->witness != NULL) {
-        policy_cancel_task(slot->witness);
-        slot->witness = NULL;
-    }
-}
-
-/* Starts or cancels the witness after a probe. Returns true if its result replaces the probe's. */
-static bool update_witness(struct schedule_slot *slot, const struct world_result *result)
-{
-    struct controller *c = slot->controller;
-    const struct policy_probe *probe = &policy_definition(c->policy)->probe[slot->probe];
-    int64_t now_ms = world_now_ms(c->world), elapsed_ms = now_ms - slot->began_ms + 1;
-    /* An ICMP error, such as "no route to host", may come sooner than the timeout. */
-    bool has_no_connection = result->outcome == WORLD_FAIL &&
-                             elapsed_ms < probe->request.response_timeout_ms &&
-                             (elapsed_ms >= probe->timeout_ms || is_witnessed(slot));
-
-    if (!probe->confirmable || !has_no_connection || result->refused || result->code > 1 ||
-        !(probe->floating || c->group->rules.probe[slot->probe].own)) {
-        cancel_witness(slot);
-        return false;
-    }
-    if (slot->witness == NULL) {
-        slot->witness = policy_start_task(
-            c->policy, POLICY_PROBE, slot->probe, slot->node, now_ms + WITNESS_MS, on_witness_done,
-            slot, NULL);
-    }
-    return slot->witness != NULL && is_witnessed(slot);
-}
-
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
@@ -394,7 +337,7 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
-    if (update_witness(slot, result)) {
+    if (witness_update(slot, result)) {
         slot->busy = false;
         slot->request = 0;
         return;
@@ -628,7 +571,7 @@ void schedule_stop_probes(struct controller *c)
         controller_cancel_request(c, &slot->request);
         controller_cancel_request(c, &slot->slow_request);
         controller_cancel_request(c, &slot->wire);
-        cancel_witness(slot);
+        witness_cancel(slot);
         if (slot->task != NULL) {
             policy_cancel_task(slot->task);
         }

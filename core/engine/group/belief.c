@@ -6,10 +6,11 @@
 
 #include <string.h>
 
-#define CRASH_LOOP_MS 120000
+#define CRASH_LOOP_MS   120000
+#define NOTE_SILENCE_MS 5000
 
-#define BIT(belief)   (1u << (unsigned)(belief))
-#define ANY           (~0u)
+#define BIT(belief)     (1u << (unsigned)(belief))
+#define ANY             (~0u)
 
 static const struct {
     unsigned from;
@@ -313,8 +314,12 @@ void belief_apply_stop(
 void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, const char *boot)
 {
     const struct group_node *n = &g->node[node];
+    /* The note may be old, and the node may have booted since. Probes get time to show that. */
+    bool is_gone =
+        g->now_ms - (n->health.heard_ms > g->born_ms ? n->health.heard_ms : g->born_ms) >=
+        NOTE_SILENCE_MS;
 
-    if (n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot) &&
+    if (is_gone && n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot) &&
         n->status.running == GROUP_UNSURE && n->status.seen_ms != 0 &&
         !group_is_node_reachable(g, node) && !g->paused &&
         (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE))) {

@@ -84,7 +84,7 @@ struct policy_probe {
     int64_t every_ms, timeout_ms;
     bool scripted;        /* the probe runs a Lua function; otherwise `request` is sent as it is */
     bool warn_only;       /* a failure does not make the node unhealthy */
-    bool fills;           /* the exit code 28, "no space left", is only a warning */
+    int warning_code;     /* an exit code that passes with a warning; 0: none */
     bool confirmable;     /* after a timeout, the probe's Lua task connects from the nodes */
     bool floating;        /* the target is the floating address, not the node's own */
     bool tripwire;        /* between probes, also watch the active service for a sudden exit */

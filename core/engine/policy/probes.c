@@ -178,7 +178,9 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
         into->request = policy->request[probe * policy->site->n_nodes];
     }
     rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
-    into->fills = probes_type_has_flag(L, index, "fills");
+    push_probe_type(L, index);
+    into->warning_code = table_get_int(L, lua_gettop(L), "warning", 0, 0, 255);
+    lua_pop(L, 1);
     into->confirmable = rules->response_timeout_ms > 0 && into->request.kind != WORLD_SSH;
     rules->answers = uses_node_address(policy, into);
     lua_pushstring(L, name);

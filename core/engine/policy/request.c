@@ -447,7 +447,7 @@ void request_read(lua_State *L, enum world_kind kind, int node, struct world_req
 void request_push_result(lua_State *L, const struct world_result *result)
 {
     luaL_checkstack(L, 3, NULL);
-    lua_createtable(L, 0, 11);
+    lua_createtable(L, 0, 12);
     lua_pushboolean(L, result->outcome == WORLD_OK);
     lua_setfield(L, -2, "ok");
     lua_pushboolean(L, result->outcome == WORLD_FAIL);
@@ -469,4 +469,6 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "terminated");
     lua_pushboolean(L, result->refused);
     lua_setfield(L, -2, "refused");
+    lua_pushboolean(L, result->unreachable);
+    lua_setfield(L, -2, "unreachable");
 }

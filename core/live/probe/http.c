@@ -4,6 +4,7 @@
 #include "live/secret.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,8 +62,11 @@ static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
         .out = http->transfer.body,
         .out_len = http->transfer.body_len,
         .truncated = http->transfer.truncated};
-    long status = 0;
+    long status = 0, error = 0;
 
+    curl_easy_getinfo(http->transfer.easy, CURLINFO_OS_ERRNO, &error);
+    result.refused = code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED;
+    result.unreachable = code == CURLE_COULDNT_CONNECT && error == EHOSTUNREACH;
     secrets_redact(http->secrets, http->transfer.body, http->transfer.body_len);
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     if (status > 0) {

@@ -66,6 +66,7 @@ void tcp_client_fail_request(struct live_request *request, int error)
         .code = -1,
         .detail = tcp_client_strerror(error),
         .refused = error == ECONNREFUSED,
+        .unreachable = error == EHOSTUNREACH,
     };
 
     live_request_end(request, &result);

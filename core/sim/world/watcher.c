@@ -40,6 +40,18 @@ static int64_t lease_expiry_ms(const struct sim *sim, int node)
     return renewed_ms(w) + (int64_t)((double)span_ms / (1 + sim->node[node].drift_ppm / 1e6));
 }
 
+/* Returns until when a watcher whose grant is revoked waits for a new one; see await_grant in
+ * watch.sh. */
+static int64_t grant_wait_end_ms(const struct sim *sim, int node)
+{
+    const struct sim_watcher *w = &sim->node[node].watcher;
+
+    if (is_on_windows(sim, node)) {
+        return renewed_ms(w) + w->lease_ms * 9 / 10;
+    }
+    return lease_expiry_ms(sim, node) - (w->lease_ms > 20000 ? w->lease_ms / 4 : 5000);
+}
+
 bool watcher_is_overdue(const struct sim *sim, int node)
 {
     return sim->node[node].hung && lease_expiry_ms(sim, node) <= sim->now_ms;
@@ -125,9 +137,8 @@ int64_t watcher_update(struct sim *sim, int node)
     } else if (w->stop_ms == 0) {
         w->stop_ms = sim->now_ms + w->lease_ms / 5;
     }
-    /* A watcher whose grant is revoked waits for a new one for most of its lease. */
-    if (w->stop_ms != 0 && !w->stopping && w->stop_ms < renewed_ms(w) + w->lease_ms * 9 / 10) {
-        w->stop_ms = renewed_ms(w) + w->lease_ms * 9 / 10;
+    if (w->stop_ms != 0 && !w->stopping && w->stop_ms < grant_wait_end_ms(sim, node)) {
+        w->stop_ms = grant_wait_end_ms(sim, node);
     }
     if (sim->node[node].hung) {
         return GROUP_NEVER_MS;

@@ -21,13 +21,15 @@ run_compose() (
 
 has_process() { grep -Ealqs "$1" /proc/[0-9]*/cmdline; } # Any character of the pattern matches between arguments.
 
-# Prints "STATE FLAGS: DETAIL" for $ids. A container that has exited with 0 beside running ones has done its job.
+# Prints "STATE FLAGS: DETAIL" for $ids. A container that has exited with 0 beside running ones has done its job,
+# and so has any container of `compose run` that has exited.
 summarize() {
-    format='{{.State.Status}} {{.State.ExitCode}} {{.State.Pid}} {{.RestartCount}} {{.Name}}'
+    format='{{with index .Config.Labels "com.docker.compose.oneoff"}}{{.}}{{end}}:{{.State.Status}} {{.State.ExitCode}} {{.State.Pid}} {{.RestartCount}} {{.Name}}'
     [ "$runtime" != docker ] || format="$format {{with index .State \"Health\"}}{{.Status}}{{end}}"
     facts=$("$runtime" inspect --format "$format" $ids 2>&1) || { echo "unknown: ${facts##*: }" && return; }
     echo "$facts" | awk '
-        { sub("^/", "", $5); restarts += $4 }
+        /^True:(exited|created|removing) / { next }
+        { sub(/^[A-Za-z]*:/, ""); sub("^/", "", $5); restarts += $4 }
         $1 == "running" && $6 != "unhealthy" { up++; started += $3; watch = watch " watch=" $3; next }
         $1 == "restarting" { state = state ? state : "starting"; detail = $5 " is restarting"; next }
         $1 ~ /^(stopping|removing)$/ { state = "stopping"; detail = $5 " is " $1; next }
@@ -39,6 +41,12 @@ summarize() {
             print state " restarts=" restarts flags ": " (detail ? detail : up + 0 " of " NR " containers run")
         }'
 }
+
+# A restart of dockerd stops all containers. A quick one may be over before the next status check.
+is_runtime_restarting() {
+    [ "$runtime" = docker ] &&
+        [ -n "$(systemctl list-jobs --no-legend docker.service | grep start; find /run/docker.pid -newermt '-5 seconds')" ]
+} 2>/dev/null
 
 print_status() {
     find_containers
@@ -54,6 +62,7 @@ print_status() {
     # The runtime does not show that a stop is part of a restart, but the command that waits for it does.
     flags=''
     ! has_process '^[^ ]*(docker|podman)[^ ]*[^[:print:]](restart|up[^ ]*-d(etach)?)[^[:print:]]' || flags=' restarting'
+    [ "${line%% *}" = running ] || ! is_runtime_restarting || flags=' restarting'
     [ "${line%% *}" = running ] || ! is_upgrading || flags="$flags upgrading"
     echo "${line%%:*}$flags:${line#*:}"
 }
@@ -68,7 +77,7 @@ start:*)
 stop:*)
     # Without containers, `compose restart` on a standby starts nothing.
     find_containers
-    case ${ids:+$target} in /*) run_compose down >/dev/null 2>&1; find_containers ;; esac
+    case ${ids:+$target} in /*) { run_compose down --remove-orphans || run_compose down; } >/dev/null 2>&1; find_containers ;; esac
     [ -z "$ids" ] || "$runtime" stop $ids >/dev/null
     ;;
 kill:*) find_containers && { [ -z "$ids" ] || "$runtime" stop -t 0 $ids >/dev/null; } ;;

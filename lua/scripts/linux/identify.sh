@@ -39,11 +39,14 @@ hash_process() {
     id=$(echo "$words" | cksum) && id=$((${id%% *} * 2 + 1))
 } 2>/dev/null
 
-# True if the process $1 is what another installed service runs, which Baton must not end.
+# True if the process $1 belongs to another installed service, which Baton must not end.
 is_other_service() {
     service=$(grep -so '[^/]*\.service' "/proc/$1/cgroup" | tail -n 1)
-    case $service in '' | docker.service) return 1 ;; baton-*) return 0 ;; esac
-    [ "$(systemctl show -p MainPID,Transient -- "$service" | grep -cx -e "MainPID=$1" -e Transient=no)" = 2 ]
+    case ${service%.service} in
+    baton-*) return 0 ;;
+    '' | docker | ssh* | *cron* | atd | user@* | *getty* | rc-local) return 1 ;; # These run programs for people.
+    esac
+    [ "$(systemctl show -p Transient -- "$service")" = Transient=no ]
 } 2>/dev/null
 
 is_alive() { grep -qs '^State:.[^Z]' "/proc/$1/status"; }

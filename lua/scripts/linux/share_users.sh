@@ -26,14 +26,20 @@ try_on_share() {
     "$2" || { [ "$(id -u)" = 0 ] && { try_places "$2" "$1/." "$1"/* || try_places "$2" "$1"/*/*; }; }
 }
 
-has_fence_directory() { $as test -d "$place/.baton-fence"; }
-make_fence_directory() { $as mkdir -m 755 -- "$place/.baton-fence" || has_fence_directory; }
+# Sets $marker to the directory that shows a .baton-fence in $place. Below the top of the share it names the place, so
+# that a copy of the service's data is not mistaken for the directory that the watcher uses.
+find_marker() {
+    marker=$place/.baton-fence
+    [ "${place%/.}" = "$top" ] || marker=$marker/.at-$(printf %s "${place#"$top"}" | cksum | cut -d ' ' -f 1)
+}
+has_fence_directory() { $as test -d "$place/.baton-fence" && find_marker && $as test -d "$marker"; }
+make_fence_directory() { find_marker && (umask 022 && $as test -d "$place" && $as mkdir -p -- "$marker"); }
 
 # find_fence_path SHARE/.baton-fence/REST [create]: sets $path to where that path really is, and $as to the prefix for
 # writing there. An existing .baton-fence always wins, so that all nodes use the same.
 find_fence_path() {
-    try_on_share "${1%/.baton-fence/*}" has_fence_directory ||
-        { [ -n "${2:-}" ] && try_on_share "${1%/.baton-fence/*}" make_fence_directory; } || return
+    top=${1%/.baton-fence/*}
+    try_on_share "$top" has_fence_directory || { [ -n "${2:-}" ] && try_on_share "$top" make_fence_directory; } || return
     path=${place%/.}/.baton-fence/${1##*/.baton-fence/}
     [ -n "$as" ] || [ -w "$place/.baton-fence" ] || become_owner "$place/.baton-fence" || :
 }

@@ -22,5 +22,6 @@ ConditionPathExists=!/run/baton-standby/%n
 ConditionPathExists=!/run/baton/standby/%n
 END
     done
-    case $(systemctl show -p NeedDaemonReload -- "$@") in *=yes*) systemctl daemon-reload ;; esac
+    # NeedDaemonReload does not notice a new directory of drop-ins at once.
+    ! systemctl show -p DropInPaths -- "$@" | grep -qv -e 50-baton-standby -e '^$' || systemctl daemon-reload
 }

@@ -4,16 +4,22 @@
 note_unit() {
     busy=$busy${job:+ $id}
     get_property Result
-    [ "${value:-success}" = success ] || flags=' unclean'
+    [ "${value:-success}" = success ] || [ -n "$job" ] || failed="$failed $id"
     is_in "$id" "${seen%% *} $needed" && get_property InactiveExitTimestampMonotonic && started=$((started + ${value:-0}))
 }
 
-each=note_unit busy='' flags='' started=0
+# Many programs, such as a JVM, exit with an error when they are stopped. Only the journal remembers the last job.
+was_told_to_stop() {
+    journalctl -q -n 1 -o export "UNIT=$1" JOB_TYPE=start JOB_TYPE=stop 2>/dev/null | grep -qx JOB_TYPE=stop
+}
+
+each=note_unit busy='' failed='' flags='' started=0
 read_state "$1"
 case ${busy:+$(systemctl list-jobs --no-legend -- $busy)} in *' restart '*) flags="$flags restarting" ;; esac
 if [ "$state" = running ]; then
     flags="$flags started=$started"
 elif [ ! -e "$BARS/$1" ] && is_upgrading; then
     flags="$flags upgrading"
+    for unit in $failed; do was_told_to_stop "$unit" || flags="$flags unclean"; done
 fi
 print_state

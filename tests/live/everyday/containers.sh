@@ -17,6 +17,11 @@ guard_resources "<compose directory='/opt/app' port='6379'/>"
 check "preflight passes" lab_preflight_passes
 check "a restart by hand works" on server01 "cd /opt/app; $runtime-compose restart"
 check "Baton leaves it alone" eval 'settles_on server01 && has_not_intervened'
+if [ "$runtime" = docker ]; then
+    on server01 'cd /opt/app; ! docker-compose run -T redis /usr/bin/redis-server /missing; systemctl restart docker' &>/dev/null
+    check "a failed one-off and a restart of dockerd use no restart attempt" eval 'settles_on server01 &&
+        not wait_for 12 lab_log_has "restart in place"'
+fi
 on server01 "$runtime kill \$($runtime ps -q)" >/dev/null
 check "a killed container is started again" wait_for 40 lab_log_has 'restart in place done'
 settles_on server01

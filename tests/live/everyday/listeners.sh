@@ -22,6 +22,12 @@ check "the group is blocked" wait_for 20 lab_log_has 'event=blocked'
 on server02 'systemctl stop stray'
 require "the block ends with that program" settles_on server01
 
+printf '[Service]\nExecStart=/bin/sh -c "/opt/record-server 7000 /tmp; :"\n' | lab_write server02 /etc/systemd/system/staging.service
+lab_by_hand server02 systemctl start staging
+check "so does the same program in another installed service" wait_for 20 lab_headline_has 'listens on port 7000'
+check "that service is left alone" on server02 'systemctl is-active staging && systemctl stop staging'
+require "all is well again" settles_on server01
+
 listen "python3 -m http.server 7000"
 check "another program only makes that node unfit" wait_for 20 lab_status '.nodes[1].health_why | test("another program")'
 lab_event by-hand server01 # The lab would count two listeners.

@@ -153,8 +153,14 @@ static void allow_actions(struct recorder *recorder, struct policy *policy, int 
         dry_run_function(recorder, policy, node, POLICY_FENCE, i);
         dry_run_function(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
+}
+
+static void allow_repairs(struct recorder *recorder, struct policy *policy, int node)
+{
+    const struct group_rules *rules = &policy_definition(policy)->rules;
+
     for (int i = 0; i < rules->n_remediations; i++) {
-        if (!policy_definition(policy)->rules.remediation[i].restarts) {
+        if (!rules->remediation[i].restarts) {
             dry_run_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output =
                 "1 stopped: dry run"; /* So that a restart also reaches its start command. */
@@ -211,6 +217,7 @@ static void allow_node_requests(struct recorder *recorder, struct context_group 
         dry_run_function(recorder, policy, node, POLICY_COLUMN, count - 1);
     }
     allow_actions(recorder, policy, node);
+    allow_repairs(recorder, policy, node);
     /* A remediation's requests depend on which probes have failed, so fail each probe in turn. */
     for (int i = 0; i < table->rules.n_probes; i++) {
         struct group_health *health = &group->state->node[node].health.probe[i], before = *health;
@@ -223,7 +230,7 @@ static void allow_node_requests(struct recorder *recorder, struct context_group 
             allow_request(recorder, &request);
         }
         *health = (struct group_health){.status = GROUP_FAIL, .last = GROUP_FAIL, .run = 1};
-        allow_actions(recorder, policy, node);
+        allow_repairs(recorder, policy, node);
         *health = before;
     }
 }

@@ -1,0 +1,71 @@
+/* If the controller gets no connection to the service, the nodes try too (lua/os/witness.lua). They
+ * do so beside the regular probes, so that a real failure is not delayed. While they succeed, their
+ * result counts. */
+#include "internal.h"
+
+#define WITNESS_MS 15000
+
+static bool is_witnessed(const struct schedule_slot *slot)
+{
+    return slot->controller->group->node[slot->node].health.probe[slot->probe].warning;
+}
+
+static void on_witness_done(void *arg, const struct policy_result *result)
+{
+    struct schedule_slot *slot = arg;
+    bool passed = result->outcome == GROUP_OK;
+
+    slot->witness = NULL;
+    if (passed || is_witnessed(slot)) {
+        controller_report_probe(
+            slot->controller, &(struct controller_observation){
+                                  slot->node, slot->probe, passed ? GROUP_OK : GROUP_FAIL,
+                                  result->latency_us, 0, result->detail, passed});
+    }
+}
+
+void witness_cancel(struct schedule_slot *slot)
+{
+    if (slot->witness != NULL) {
+        policy_cancel_task(slot->witness);
+        slot->witness = NULL;
+    }
+}
+
+/* Returns true if a firewall could explain the failure of a probe. A rejected connection usually
+ * means a stopped service, so it counts only while nothing else suggests that. */
+static bool may_be_filtered(
+    const struct schedule_slot *slot, const struct world_result *result, int64_t elapsed_ms)
+{
+    const struct group *g = slot->controller->group;
+    const struct policy_probe *probe =
+        &policy_definition(slot->controller->policy)->probe[slot->probe];
+    bool should_run = slot->node == g->owner && g->node[slot->node].status.whole &&
+                      !group_is_busy(g) && slot->urgent != GROUP_FAIL;
+
+    if (result->refused) {
+        return should_run;
+    }
+    return elapsed_ms < probe->request.response_timeout_ms &&
+           (elapsed_ms >= probe->timeout_ms || result->unreachable || is_witnessed(slot));
+}
+
+bool witness_update(struct schedule_slot *slot, const struct world_result *result)
+{
+    struct controller *c = slot->controller;
+    const struct policy_probe *probe = &policy_definition(c->policy)->probe[slot->probe];
+    int64_t now_ms = world_now_ms(c->world);
+
+    if (!probe->confirmable || result->outcome != WORLD_FAIL || result->code > 1 ||
+        !may_be_filtered(slot, result, now_ms - slot->began_ms + 1) ||
+        !(probe->floating || c->group->rules.probe[slot->probe].own)) {
+        witness_cancel(slot);
+        return false;
+    }
+    if (slot->witness == NULL) {
+        slot->witness = policy_start_task(
+            c->policy, POLICY_PROBE, slot->probe, slot->node, now_ms + WITNESS_MS, on_witness_done,
+            slot, NULL);
+    }
+    return slot->witness != NULL && is_witnessed(slot);
+}
