@@ -26,6 +26,7 @@ jobs:
           - failover
           - everyday
           - month
+          - scale
           - disturbances
           - storage
           - drbd

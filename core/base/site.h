@@ -97,4 +97,8 @@ struct site_floating_ip site_get_floating_ip(const struct site *site, int i);
 /* Joins all floating addresses with spaces: "10.9.0.100/24 fd00::100/64". Returns `text`. */
 const char *site_format_floating_ips(const struct site *site, char text[SITE_ADDRESSES_TEXT_MAX]);
 
+/* Add a whole site, or some of its elements, to `hash`, and return the result. */
+uint64_t site_hash(uint64_t hash, const struct site *site);
+uint64_t site_hash_elements(uint64_t hash, const struct site_element *element, int count);
+
 #endif

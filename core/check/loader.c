@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uthash.h>
 
 /* ---- Files ---------------------------------------------------------------------------- */
 
@@ -250,20 +251,72 @@ struct world *loader_stub_world(void)
 
 /* ---- Loading -------------------------------------------------------------------------- */
 
+struct loader_file {
+    char *key, *path, *text;
+    size_t len;
+    UT_hash_handle hh;
+};
+
+/* Like loader_read_module, but reads each file only once for a policy file and its cache. */
+static enum baton_err read_cached(
+    void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
+    struct baton_error *error)
+{
+    const struct loader_options *options = arg;
+    bool is_shipped = strncmp(name, POLICY_SHIPPED, strlen(POLICY_SHIPPED)) == 0;
+    char *key = text_format_alloc("%s %s", name, is_shipped ? options->file : "");
+    struct loader_file *found;
+    enum baton_err err = BATON_OK;
+
+    HASH_FIND_STR(options->cache->files, key, found);
+    if (found == NULL &&
+        (err = loader_read_module(arg, name, text, len, file, file_size, error)) == BATON_OK) {
+        found = calloc(1, sizeof *found);
+        *found = (struct loader_file){
+            .key = strdup(key), .path = strdup(file), .text = *text, .len = *len};
+        HASH_ADD_KEYPTR(hh, options->cache->files, found->key, strlen(key), found);
+    }
+    if (found != NULL) {
+        snprintf(file, file_size, "%s", found->path);
+        *text = memcpy(malloc(found->len + 1), found->text, found->len + 1);
+        *len = found->len;
+    }
+    free(key);
+    return err;
+}
+
+void loader_clear_cache(struct loader_cache *cache)
+{
+    struct loader_file *file = cache->files, *next;
+
+    HASH_CLEAR(hh, cache->files);
+    for (; file != NULL; file = next) {
+        next = file->hh.next;
+        free(file->key);
+        free(file->path);
+        free(file->text);
+        free(file);
+    }
+    policy_free_bytecode_cache(cache->chunks);
+    cache->chunks = NULL;
+}
+
 enum baton_err loader_load_policy(
     const struct loader_options *options, struct policy **out, struct baton_error *error)
 {
     struct loader_options reading = *options;
     struct policy_source source = {
         .file = options->file,
-        .read = loader_read_module,
+        .read = options->cache != NULL ? read_cached : loader_read_module,
+        .chunks = options->cache != NULL ? &options->cache->chunks : NULL,
         .read_arg = &reading,
         .add_globals = options->add_globals != NULL ? options->add_globals : loader_add_globals,
         .checks = options->checks,
     };
-    char *text = NULL;
-    enum baton_err err = read_trusted_file(options, options->file, &text, &source.len, error);
+    char *text = NULL, *name = text_format_alloc(POLICY_PATH "%s", options->file), path[PATH_MAX];
+    enum baton_err err = source.read(&reading, name, &text, &source.len, path, sizeof path, error);
 
+    free(name);
     *out = NULL;
     if (err != BATON_OK) {
         return err;
@@ -301,59 +354,7 @@ enum baton_err loader_load_group(
     return loader_load_policy(&options, out, error);
 }
 
-/* ---- Digest of a policy and its site --------------------------------------------------- */
-
-static uint64_t hash_string(uint64_t hash, const char *text)
-{
-    return (text_hash(hash, text) ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
-}
-
-static uint64_t hash_pairs(uint64_t hash, const struct world_pair *pair, int count)
-{
-    for (int i = 0; i < count; i++) {
-        hash = hash_string(hash_string(hash, pair[i].name), pair[i].value);
-    }
-    return hash_string(hash, NULL);
-}
-
-static uint64_t hash_elements(uint64_t hash, const struct site_element *element, int count)
-{
-    for (int i = 0; i < count; i++) {
-        hash = hash_string(hash, element[i].tag);
-        hash = hash_pairs(hash, element[i].attribute, element[i].n_attributes);
-        hash = hash_pairs(hash, element[i].setting, element[i].n_settings);
-    }
-    return hash;
-}
-
 uint64_t loader_hash(const struct policy *policy, const struct site *site)
 {
-    uint64_t hash = policy_digest(policy);
-    int i;
-
-    hash = hash_string(hash, site->group);
-    hash = hash_string(hash, site->floating);
-    hash = hash_string(hash, site->interface);
-    for (i = 0; i < site->n_further; i++) {
-        hash = hash_string(hash_string(hash, site->further[i].ip), site->further[i].interface);
-    }
-    hash = hash_string(hash, site->share);
-    hash = hash_string(hash, site->gateway) + site->ask;
-    for (i = 0; i < site->n_ping_hosts; i++) {
-        hash = hash_string(hash, site->ping_host[i]);
-    }
-    for (i = 0; i < site->n_nodes; i++) {
-        hash = hash_string(hash, site->node[i].name);
-        hash = hash_string(hash, site->node[i].address);
-        hash = hash_string(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
-    }
-    hash = hash_elements(hash, site->resource, site->n_resources);
-    hash = hash_elements(hash, site->requirement, site->n_requirements);
-    hash = hash_elements(hash, site->fence, site->n_fences);
-    hash = hash_elements(hash, site->attribute, site->n_attributes);
-    hash = hash_pairs(hash, site->param, site->n_params);
-    for (i = 0; i < site->n_secrets; i++) {
-        hash = hash_string(hash, site->secret[i]);
-    }
-    return hash;
+    return site_hash(policy_digest(policy), site);
 }

@@ -12,7 +12,18 @@
 
 #define LOADER_FILE_MAX (1024 * 1024) /* size limit of a policy or module, in bytes */
 
+/* The files that earlier loads have read and compiled, for the groups of one configuration. It
+ * starts zeroed, and does not notice a change of a file. */
+struct loader_cache {
+    struct loader_file *files;
+    struct policy_chunk *chunks;
+};
+
+/* Empties the cache. The policies that were loaded with it stay valid. */
+void loader_clear_cache(struct loader_cache *cache);
+
 struct loader_options {
+    struct loader_cache *cache; /* may be NULL */
     const char *file;
     const char *lua_directory; /* `require` searches this directory, then its subdirectories */
     const struct site *site;   /* group configuration; must outlive the policy */

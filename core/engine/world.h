@@ -179,6 +179,11 @@ struct world_request {
     /* The request comes from a start or a remediation. A local process of this kind is killed when
      * its caller exits; otherwise it could finish after another node has started. */
     bool starts;
+    /* EXEC on a node, and ADDRESS: the request only asks about the server, so one request may serve
+     * all groups that make it at the same time. */
+    bool shared;
+    /* With `shared`: a successful result that another group got within this time will do. */
+    int64_t max_age_ms;
     int64_t
         /* When the start, stop or other action that made this request began; 0: not from an action.
          * A node rejects requests that are older than the newest action that it has seen, and
@@ -401,7 +406,8 @@ struct world_result {
     bool invented;   /* the simulator does not know the command or URL, and made the result up */
     bool shadowed;   /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
     /* Details of a failure. TCP request: the host is up, but nothing listens on the port. Lease
-     * request: etcd rejects all writes. Guardian query: it has no hardware watchdog. */
+     * request: etcd rejects all writes. Guardian query: it has no hardware watchdog. Command: the
+     * restricted ssh key does not allow it. */
     bool refused;
     bool unreachable; /* a connection has failed with an ICMP error, as some firewalls send */
     int64_t value;    /* a forwarded command's id, the guardian's deadline, or an etcd revision */

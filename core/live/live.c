@@ -313,6 +313,7 @@ void live_free(struct world *world)
     guardian_link_free(live->guard);
     peer_listener_free(live->listener);
     store_free(live->store);
+    shared_call_forget(live);
     sessions_free(live->sessions);
     lockout_free(live->lockout);
     children_free(live->children, LIVE_SHUTDOWN_MS);
@@ -345,6 +346,7 @@ void live_set_config(struct world *world, const struct config *config)
 
     live->config = config;
     log_set_level(live->log, (enum world_level)config->log_level);
+    shared_call_forget(live);
     sessions_reload(live->sessions);
     if (live->guard != NULL && config->peers != NULL) {
         guardian_link_reload(live->guard);

@@ -19,7 +19,7 @@ struct live_answer {
 /* Selects the handler of a request that runs on `node` (NULL: no node). This process configures the
  * local node's addresses itself, because its children do not inherit CAP_NET_ADMIN. */
 static const struct live_kind *select_handler(
-    const struct config_node *node, const struct world_request *wanted)
+    const struct live *live, const struct config_node *node, const struct world_request *wanted)
 {
     enum world_kind kind = wanted->kind;
     static const struct live_kind *const kinds[] = {
@@ -33,6 +33,9 @@ static const struct live_kind *select_handler(
     };
 
     assert((unsigned)kind < sizeof kinds / sizeof kinds[0]);
+    if (node != NULL && live->config->n_groups > 1 && shared_call_accepts(node, wanted)) {
+        return &live_kind_shared;
+    }
     if (node != NULL && (kind != WORLD_ADDRESS || node->transport != CONFIG_LOCAL)) {
         return &live_kind_node;
     }
@@ -239,7 +242,7 @@ uint64_t request_start(
     char why[384] = "";
     bool valid = admit_request(live, wanted, node, why, sizeof why);
     struct live_request *request =
-        request_new(live, valid ? select_handler(node, wanted) : &live_kind_sleep);
+        request_new(live, valid ? select_handler(live, node, wanted) : &live_kind_sleep);
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
     struct timeval timeout = align_timeout(live, timeout_ms);
 

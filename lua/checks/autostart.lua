@@ -4,6 +4,11 @@ local remote = require "remote"
 
 local autostart = {}
 
+--- Seconds for one check whether a resource starts at boot.
+autostart.TIMEOUT = 10
+
+local TRACK_EVERY = 60 -- seconds
+
 local IS_ENABLED = table.concat({ script_file "linux/cgroup.sh", script_file "systemd/state.sh",
     script_file "systemd/boot.sh", script_file "container/common.sh", script_file "preflight/is_enabled.sh" }, "\n")
 
@@ -13,6 +18,50 @@ local IS_ENABLED = table.concat({ script_file "linux/cgroup.sh", script_file "sy
 function autostart.get_command(r)
     return r.autostart and r.autostart.command
         or r.unit and remote.shell(IS_ENABLED, r.unit, not r.shared_port and r.port or "")
+end
+
+-- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown. Waits.
+local function find_resource(list, node)
+    for _, r in ipairs(list:list_started(node, true)) do
+        local command = autostart.get_command(r)
+        local result = command
+            and node:exec { command = command, query = "disabled at boot", timeout = autostart.TIMEOUT }
+        if result and not result.ok then
+            return result.code == 3 and r.name or nil
+        end
+    end
+    return false
+end
+
+local tracked = {} -- by node: the time (`at`) and `boot` of the last check, and whether its result `is_known`
+
+--- Saves from time to time whether a resource starts at boot, because a node can't be asked once it is off. Waits.
+---@param list ResourceList
+---@param node Node
+function autostart.track(list, node)
+    local last, began, boot = tracked[node], now(), list:get_boot(node)
+    if list.host.has_busy_server() or last and last.boot == boot
+        and (began < last.at + TRACK_EVERY or last.is_known and list:are_units_unchanged(node, last.at)) then
+        return
+    end
+    local name, record = deadline(autostart.TIMEOUT, find_resource, list, node), list:get_start_record()
+    local saved = record.power[node.name] or {}
+    tracked[node] = { at = began, boot = boot, is_known = name ~= nil }
+    if name ~= nil and name ~= saved.autostart then
+        record:set_power_state(node, { autostart = name, switch = saved.switch, at = saved.at })
+    end
+end
+
+--- Returns why a boot of the node could start a resource, by what autostart.track has saved; otherwise nil.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function autostart.explain_risk(list, node)
+    local name = (list:get_start_record().power[node.name] or {}).autostart
+    if name == nil then
+        return "it is not known whether the service would start at boot"
+    end
+    return name and name .. " would start at boot" or nil
 end
 
 --- Returns the check that no resource starts at boot: after a reboot it would run on a standby until Baton stops it.

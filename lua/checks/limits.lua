@@ -66,7 +66,7 @@ local UNITS = { [""] = 1, s = 1, m = 60, h = 3600, d = 86400, w = 604800 }
 local function read_postfix_settings(node)
     local command = { "sh", "-c", READ_SETTINGS, "sh", param.postfix_config or "/etc/postfix",
         "anvil_rate_time_unit", "smtpd_client_event_limit_exceptions", table.unpack(RATES) }
-    local result, found = node:exec { command = command, timeout = 20 }, {}
+    local result, found = remote.query_server(node, { command = command, timeout = 20 }), {}
     for name, value in result.out:gmatch "([%w_]+) = ([^\n]+)" do
         found[name] = value
     end
@@ -99,7 +99,7 @@ for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | 
 done]]
 
 local function check_fail2ban(node, found)
-    local result = found.fail2ban and node:exec { command = remote.shell(READ_JAILS), timeout = 30 }
+    local result = found.fail2ban and remote.query_server(node, { command = remote.shell(READ_JAILS), timeout = 30 })
     for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
         if limits.is_in_networks(found.client, ignored) == false then
             return ("fail2ban's jail %s bans clients that don't log in, such as the IMAP and POP3 probes"):format(jail),

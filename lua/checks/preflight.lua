@@ -9,7 +9,7 @@ local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
 local tables         = require "tables"
-local windows_login  = require "windows_login"
+local windows_login  = tables.find(group.nodes, remote.is_windows) and require "windows_login" or {}
 
 local preflight = {}
 
@@ -60,8 +60,11 @@ local function make_login_check(tools)
             if remote.is_windows(node) then
                 return windows_login.check_login(node)
             end
-            local result = node:exec { command = remote.shell "exit 0", timeout = 20, fresh = true,
-                input = serialize_config(tools) }
+            local command = remote.shell "exit 0"
+            local result = remote.query_server(node, { command = command, timeout = 20, fresh = true })
+            if result.ok then
+                result = node:exec { command = command, timeout = 20, input = serialize_config(tools) }
+            end
             if result.ok then
                 return true, ("a command ran in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
             end
@@ -87,17 +90,25 @@ local function format_clock_advice(node)
     return fetch_advice(node, "clock", "install a time service, such as chrony")
 end
 
+-- Returns true if the daemon runs this probe, and it has passed the last time. A check need not repeat it then.
+local function is_passing(node, name)
+    return name ~= nil and node[name].ok and node[name].last == "ok" and node[name].value ~= remote.NO_SPACE
+end
+
 -- Returns the clock check. The limit is max_skew of the policy's clock probe, if there is one.
 local function make_clock_check(spec, tools)
-    local max_skew = 2
-    for _, item in pairs(spec.probes) do
+    local max_skew, probe_name = 2, nil
+    for name, item in pairs(spec.probes) do
         if type(item) == "table" and item.kind == "clock" then
-            max_skew = item.max_skew or max_skew
+            max_skew, probe_name = item.max_skew or max_skew, name
         end
     end
     return {
         name = "clock", title = "the clocks are synchronised",
         run = function(node)
+            if is_passing(node, probe_name) then
+                return true, node[probe_name].detail
+            end
             local ok, detail = tools.clock({ max_skew = max_skew, timeout = 20 }, node)
             return ok, detail, ok == false and format_clock_advice(node) or nil
         end,
@@ -124,11 +135,11 @@ local function format_share_advice(node, detail)
     return mount
 end
 
--- Returns the policy's probe of the group's share, or nil.
+-- Returns the policy's probe of the group's share and its name, or nil.
 local function find_share_probe(spec)
-    for _, item in pairs(spec.probes) do
+    for name, item in pairs(spec.probes) do
         if type(item) == "table" and item.kind == "share" and item.path == nil then
-            return item
+            return item, name
         end
     end
 end
@@ -140,11 +151,14 @@ local function can_reach_share(spec)
 end
 
 local function make_share_check(spec, tools)
-    local item = find_share_probe(spec)
+    local item, probe_name = find_share_probe(spec)
     local share_test = probe.share { timeout = 20, mounted = item and item.mounted }
     return {
         name = "share", title = "the share is available and writable",
         run = function(node)
+            if is_passing(node, probe_name) then
+                return true, group.share
+            end
             local ok, detail = tools.run_probe(share_test, node)
             return ok, ok and group.share or detail, ok == false and format_share_advice(node, detail) or nil
         end,
@@ -232,8 +246,8 @@ local same_share = {
 local delegations = {
     name = "delegations", title = "NFS delegations (advice only)", on = "group",
     run = function()
-        local result = remote.list_managed()[1]:exec { timeout = 20,
-            command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share) }
+        local result = remote.query_server(remote.list_managed()[1],
+            { command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share), timeout = 20 })
         return true, result.out:find "nfs4" and "NFS 4: a dead server's delegations can block the standby for 90 s. On "
             .. "a Linux file server, set fs.leases-enable=0; see baton-fencing(7)" or "the share is not on NFS 4"
     end,
@@ -277,7 +291,8 @@ local announced = {
         for _, one in ipairs(group.addresses) do
             local tool = one.ip:find(":", 1, true) and "ndptool" or "arping"
             if not checked[tool] then
-                local ok, detail = remote.to_yes_no(node:exec { command = remote.shell(ANNOUNCER, tool), timeout = 20 },
+                local result = remote.query_server(node, { command = remote.shell(ANNOUNCER, tool), timeout = 20 })
+                local ok, detail = remote.to_yes_no(result,
                     NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
                 if not ok then
                     return ok, detail, ok == false and fetch_advice(node, "perl", "install perl") or nil
@@ -329,7 +344,7 @@ end
 local source = {
     name = "source-address", title = "outgoing connections use the server's own address",
     run = function(node)
-        local result = node:exec { command = remote.shell "ip -o -4 address show", timeout = 20 }
+        local result = remote.query_server(node, { command = remote.shell "ip -o -4 address show", timeout = 20 })
         if not result.ok then
             return remote.to_unknown(result)
         end
@@ -346,17 +361,18 @@ local source = {
     end,
 }
 
--- Exits with 3 if the interface $1 is missing, and with 4 if $2 is an IPv6 address and IPv6 is disabled on $1.
+-- Exits with 3 if the interface $1 is missing, and with 4 if the IP version $2 is 6 and IPv6 is disabled on $1.
 local CAN_TAKE = [[
 ip link show dev "$1" >/dev/null 2>&1 || exit 3
-case $2 in *:*) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
+case $2 in 6) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
 
 -- The preflight check that a server can add each floating address; otherwise the service can't start there.
 local can_take = {
     name = "all-addresses", title = "the server can take each of the clients' addresses",
     run = function(node)
         for _, one in ipairs(group.addresses) do
-            local result = node:exec { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, one.ip }, timeout = 20 }
+            local result = remote.query_server(node,
+                { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, one.ip:find ":" and 6 or 4 }, timeout = 20 })
             if result.failed and result.code == 3 then
                 return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
                     ("on %s: ip link; correct interface= of <address>"):format(node.name)
@@ -381,6 +397,23 @@ end
 local UNIT_STATE = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
 local MAY_KILL   = UNIT_STATE .. script_file "preflight/may_kill.sh"
 local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
+
+-- Makes a check of the units repeat its last pass while they are unchanged. Returns the check, or nil if there is none.
+local function remember_pass(list, item)
+    if not item then
+        return nil
+    end
+    local run, passes = item.run, {}
+    function item.run(node)
+        if passes[node] and list:are_units_unchanged(node, passes[node].at) then
+            return true, passes[node].detail
+        end
+        local began, ok, detail, advice = now(), run(node)
+        passes[node] = ok == true and { at = began, detail = detail }
+        return ok, detail, advice
+    end
+    return item
+end
 
 -- Returns a check that the systemd units start no processes outside their cgroups, which a stop would leave running.
 local function make_cgroup_check(spec)
@@ -582,9 +615,9 @@ function preflight.make_checks(spec, tools)
         end
     end
     if has_linux_node and not names.autostart and tables.find(spec.resources, autostart.get_command) then
-        list[#list + 1] = autostart.make_check(spec.resources)
+        list[#list + 1] = remember_pass(tools.list, autostart.make_check(spec.resources))
     end
-    list[#list + 1] = make_cgroup_check(spec) or nil
+    list[#list + 1] = remember_pass(tools.list, make_cgroup_check(spec))
     list[#list + 1] = group.peers and make_guardian_check(spec) or nil
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))

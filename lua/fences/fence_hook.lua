@@ -9,7 +9,7 @@ local fence_hook = {}
 -- fence works without them, so the check fails only if they report a running node as off.
 local function make_status_check(element, level)
     return check { name = "fence-" .. element.number, title = "the fence hook does not report a running server as off",
-        advice = "correct the programs in fence-status.d; see baton-hooks(7)",
+        advice = "correct the programs in fence-status.d; see baton-hooks(7)", per_server = true,
         run = function(node)
             local result = level.is_off(node)
             if result.ok and power_switch.is_node_reachable(node) then

@@ -39,7 +39,7 @@ function fence_http.from_xml(element)
     local common = { secret = options.secret and fence_levels.check_secret(element, options.secret),
         ca_file = options.ca_file, timeout = math.min(timeout, 10) }
     return { action {
-        name = "fence: stop the node by HTTP", effect = "power.off", deadline = timeout,
+        name = "fence: stop the node by HTTP", effect = "power.off", deadline = timeout, powers_off = true,
         status = of[group.nodes[1]]["status-url"] and function(node)
             local result = http(tables.merge({ url = of[node]["status-url"], match = of[node]["status-match"],
                 query = node.name .. ".power.off" }, common))

@@ -89,6 +89,16 @@ function remote.shell_as_owner(script, path, ...)
     return remote.shell(AS_OWNER, script, path, ...)
 end
 
+--- Runs a command of a readiness check that asks about the server, not the group. Another group's result of the last
+--- ten minutes may be returned, if it was a success. Waits.
+---@param node Node
+---@param request ExecRequest
+---@return Result
+function remote.query_server(node, request)
+    request.per_server, request.max_age = true, 600
+    return node:exec(request)
+end
+
 --- Returns the error of a failed command in one line: the last line of its stderr, or else the result's `detail`.
 ---@param result Result
 ---@return string

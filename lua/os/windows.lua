@@ -281,7 +281,7 @@ end
 ---@return Probe
 function windows.disk_probe(spec)
     local request = powershell.request(SHARE, spec.path)
-    return probe.exec { command = request.command, query = "disk.ok",
+    return probe.exec { command = request.command, query = "disk.ok", per_server = true,
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1 }
 end
 
@@ -337,7 +337,7 @@ end
 ---@return number? seconds  since 1970; nil on an error
 ---@return string? why
 function windows.read_clock(node, timeout)
-    local result = powershell.run(node, { timeout = timeout, query = "clock" }, CLOCK)
+    local result = powershell.run(node, { timeout = timeout, query = "clock", per_server = true }, CLOCK)
     local time = result.ok and tonumber(result.out:match("^%s*([%d.]+)"))
     if not time then
         return nil, result.detail

@@ -54,7 +54,7 @@ function probes.disk(fields, list)
         return require("windows").disk_probe { path = path, every = 60, timeout = list.settings.status_deadline }
     end
     local command, env = remote.shell_with_timeout((fields.timeout or DISK_TIMEOUT) * 0.75, DISK_WRITE, path)
-    return probe.exec { command = command, env = env, query = "disk.ok",
+    return probe.exec { command = command, env = env, query = "disk.ok", per_server = true,
         every = 2 * get_slow_interval(list), timeout = DISK_TIMEOUT, fall = 2, rise = 1 }
 end
 

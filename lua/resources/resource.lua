@@ -212,11 +212,11 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send_command(r, verb, node, timeout)
+local function send_command(r, verb, node, timeout, per_server)
     local fields = tables.merge({}, r[verb])
     fields.timeout, fields.login = timeout, r.login
     if fields.op then
-        fields.node = node
+        fields.node, fields.per_server = node, per_server
         return address(fields)
     end
     return node:exec(fields)
@@ -234,7 +234,7 @@ end
 
 -- Fetches the status of a resource that can't be part of the node's combined status request. On failure, returns what a
 -- status checker does.
-local function request_status_separately(r, node)
+local function request_status_separately(r, node, per_server)
     if type(r.status) == "function" then
         local state, detail = r.status(node)
         if state == nil and not require("guard_text").lacks_return(r.status) then
@@ -244,7 +244,7 @@ local function request_status_separately(r, node)
             or resource.reject_result(r.status,
                 ('the status of %s must return a state such as "running" or "stopped", not %s'):format(r.name, state))
     end
-    local result = send_command(r, "status", node, resource.status_timeout)
+    local result = send_command(r, "status", node, resource.status_timeout, per_server)
     if result.unknown then
         return nil, remote.format_error(result), result.terminated
     end
@@ -335,7 +335,7 @@ function resource.make_status_checker(list, ports)
                 end
                 statuses[i] = answer[r] and tables.merge({}, answer[r])
             elseif not item_of[i] then
-                statuses[i], why, terminated = request_status_separately(r, node)
+                statuses[i], why, terminated = request_status_separately(r, node, reuse_since ~= nil)
             end
             if not statuses[i] then
                 return nil, why, terminated
@@ -429,7 +429,8 @@ local function run_command(r, verb, node, timeout)
 end
 
 -- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.
-local function poll_status(r, node, status, evaluate)
+-- During the first `reuse_for` seconds, the status "running" is not requested again.
+local function poll_status(r, node, status, reuse_for, evaluate)
     local began = now()
     local answered, why = began, nil
     while true do
@@ -446,8 +447,9 @@ local function poll_status(r, node, status, evaluate)
         elseif now() - answered >= resource.status_timeout then
             return nil, why
         end
-        status = nil
-        sleep(math.min(0.05 + (now() - began) / 10, 1))
+        -- A service opens its port soon after its start, and a probe is much cheaper than a status check.
+        status = status and status.state == "running" and now() - began < reuse_for and status or nil
+        sleep(math.min((status and 0.005 or 0.05) + (now() - began) / 10, 1))
     end
 end
 
@@ -486,7 +488,7 @@ function resource.start(r, node, timeout, is_ready)
         return nil, why
     end
     local grace_until = now() + (r.start_grace or 0)
-    return poll_status(r, node, first, function(status)
+    return poll_status(r, node, first, 0.25, function(status)
         if status.state == "running" then
             grace_until = -math.huge
             if is_ready then
@@ -507,7 +509,7 @@ local function terminate(verb, r, node, timeout)
         return sent, why
     end
     local last_state
-    local done, detail = poll_status(r, node, first, function(status)
+    local done, detail = poll_status(r, node, first, 0, function(status)
         local state = status.state
         if state == "stopped" and (sent or r.status_is_proof) then
             return true, r.name .. " is stopped"

@@ -4,6 +4,7 @@
 --- if the element is invalid. The module sets `takes_hosts` if its element may have <host> children.
 
 local resource = require "resource"
+local serial   = require "serial"
 local tables   = require "tables"
 
 local fence_levels = {}
@@ -156,6 +157,11 @@ function fence_levels.build_from_config(list)
         and require("nlb_fence").make { interface = cluster.interface, deadline = cluster.start_timeout }
     for i, element in ipairs(elements) do
         local fence = build_fence(setmetatable({ number = i }, { __index = element }), list)
+        for _, level in ipairs(fence) do
+            if type(level) == "table" and level.powers_off then
+                level.powers_off = serial.encode { element.attributes, element.settings, element.hosts }
+            end
+        end
         table.move(fence, 1, #fence, #all + 1, all)
         all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
         tables.merge(all.probes, fence.probes or {})

@@ -24,7 +24,7 @@ end
 
 local function send_address_request(node, op, entry, timeout, interface)
     return address { op = op, node = node, interface = interface or entry.interface, address = entry.cidr,
-        timeout = timeout }
+        timeout = timeout, per_server = true }
 end
 
 --- Checks whether all of the group's addresses are on the node. Waits for the node.
@@ -77,6 +77,9 @@ function floating_ip.announce_probe(spec)
     return probe.custom {
         every = spec.every, timeout = 3 + math.max(#own, 1), fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
+            if node.running == false and node.state == "FailingOver" then
+                return nil, "the address is not added yet"
+            end
             local mac = find_conflicting_mac(node, own[1])
             local done, why = announce_addresses(node)
             if mac then

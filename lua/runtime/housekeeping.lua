@@ -1,6 +1,7 @@
 --- Does the work that follows from a node's status: the self-fencing lease, the shutdown unit, the start bar, on_gain
 --- and on_loss.
 
+local autostart  = require "autostart"
 local listeners  = require "listeners"
 local node_hooks = require "node_hooks"
 local resource   = require "resource"
@@ -17,22 +18,39 @@ local function is_target(node)
     return node.state == "FailingOver" or node.state == "FailingBack"
 end
 
--- Does what must neither delay a decision nor cost the status check its result.
-local function run_spare_work(list, node, status)
-    if not is_target(node) then
-        start_bar.update(list, node, status, resource.status_timeout)
-    end
-    if status.whole and node.state == "Active" then
-        listeners.learn(list, node)
-    end
+local function read_shutdown_notes(list, node, status)
     for _, other in ipairs(group.nodes) do
-        local is_due = other ~= node and other.running == nil and not other.clear and now() >= (read_at[other] or 0)
-        read_at[other] = is_due and status.boot and now() + NOTE_EVERY or read_at[other]
-        local boot = is_due and shutdown.read_note(node, other)
-        if boot then
-            list.host.report_shutdown(other, boot)
+        if other ~= node and other.running == nil and not other.clear and now() >= (read_at[other] or 0) then
+            local began, boot = now(), shutdown.read_note(node, other)
+            read_at[other] = status.boot and began + NOTE_EVERY or nil
+            if boot then
+                list.host.report_shutdown(other, boot)
+            end
         end
     end
+end
+
+-- Does what must neither delay a decision nor cost the status check its result.
+local function run_spare_work(list, node, status)
+    if group.paused or not list.host.has_busy_server() then
+        if not is_target(node) then
+            start_bar.update(list, node, status, resource.status_timeout)
+        end
+        if status.whole and node.state == "Active" then
+            listeners.learn(list, node)
+        end
+        if not list.power_on and select(2, list.host.other_groups_on(node)) then
+            autostart.track(list, node) -- Another group may switch the server on after a fence.
+        end
+    end
+    read_shutdown_notes(list, node, status)
+end
+
+--- Tells the other groups on the node's server whether it may be switched on after a fence.
+---@param list ResourceList
+---@param node Node
+function housekeeping.share_power_state(list, node)
+    list.host.keep_off(node, list.stays_off or autostart.explain_risk(list, node), list.power_on ~= nil)
 end
 
 --- Runs what is due after a status check. Waits.

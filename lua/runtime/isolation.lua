@@ -99,7 +99,7 @@ function isolation.gateway_probe(spec)
     return probe.custom {
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1, pure = true,
         run = function(node)
-            local fields = { timeout = spec.timeout, query = "gateway.up" }
+            local fields = { timeout = spec.timeout, query = "gateway.up", per_server = true }
             if remote.is_windows(node) then
                 return remote.to_yes_no(powershell.run(node, fields, WINDOWS_PING, group.gateway), NO_REPLY, words)
             end

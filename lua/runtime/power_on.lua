@@ -3,7 +3,7 @@
 --- A probe does this work, so it neither delays the failover nor fails the fence, and the status shows a failure. The
 --- state that must survive a restart of batond is in the start record.
 
-local get_autostart_command = require("autostart").get_command
+local autostart = require "autostart"
 
 local power_on = {}
 
@@ -12,8 +12,6 @@ local ATTEMPTS    = 5
 local RETRY_AFTER = 10  -- seconds
 -- seconds after a fence within which power-on is tried; later an administrator may rely on "off"
 local EXPIRES     = 900
-local BOOT_EVERY  = 60  -- seconds between two checks whether a resource starts at boot
-local BOOT_TIMEOUT = 10 -- seconds for one check whether a resource starts at boot
 
 ---@class PowerRecord  the persistent state for powering one node on again after a fence
 ---@field autostart? string|false  the name of a resource that starts at boot; false: none; nil: unknown
@@ -41,37 +39,8 @@ function PowerOn:cancel(node)
     self.list:get_start_record():set_power_state(node, { autostart = self:get_saved_state(node).autostart })
 end
 
--- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown.
-function PowerOn:find_autostart(node)
-    for _, r in ipairs(self.list:list_started(node, true)) do
-        local command = get_autostart_command(r)
-        local result = command and node:exec { command = command, query = "disabled at boot", timeout = BOOT_TIMEOUT }
-        if result and not result.ok then
-            return result.code == 3 and r.name or nil
-        end
-    end
-    return false
-end
-
--- Records periodically whether a resource starts at boot, because a node can't be queried once it is off.
-function PowerOn:save_autostart(node)
-    local state = self.nodes[node]
-    if now() >= (state.check_at or 0) then
-        state.check_at = now() + BOOT_EVERY
-        local autostart, record = deadline(BOOT_TIMEOUT, self.find_autostart, self, node), self:get_saved_state(node)
-        if autostart ~= nil and autostart ~= record.autostart then
-            self.list:get_start_record():set_power_state(node,
-                { autostart = autostart, switch = record.switch, at = record.at })
-        end
-    end
-end
-
 function PowerOn:explain_refusal(record)
-    if record.autostart then
-        return record.autostart .. " would start at boot"
-    elseif record.autostart == nil then
-        return "it is not known whether the service would start at boot"
-    elseif not self.switches[record.switch] then
+    if not self.switches[record.switch] then
         return "the fence's configuration has changed"
     elseif wall() > record.at + EXPIRES then
         return ("the node was fenced more than %d minutes ago"):format(EXPIRES // 60)
@@ -108,13 +77,15 @@ function PowerOn:advance(node)
         if record.switch then
             self:cancel(node)
         end
-        self:save_autostart(node)
+        autostart.track(self.list, node)
     elseif record.switch and node.clear and not operation and not group.paused then
-        local obstacle = self:explain_refusal(record)
+        local _, _, must_wait, objection = self.list.host.other_groups_on(node)
         state.due = state.due or now() + OFF_TIME
+        local obstacle = autostart.explain_risk(self.list, node) or self:explain_refusal(record)
+            or now() >= state.due and objection
         if obstacle then
             self:abandon(node, obstacle)
-        elseif now() >= state.due then
+        elseif now() >= state.due and not must_wait then
             self:attempt(node, self.switches[record.switch])
         end
     end
@@ -136,7 +107,7 @@ function power_on.enable(list, switch)
         for _, node in ipairs(group.nodes) do
             self.nodes[node] = { attempts = 0 }
         end
-        self.probe = probe.custom { every = 2, timeout = BOOT_TIMEOUT + 1, fall = 1, rise = 1, pure = true,
+        self.probe = probe.custom { every = 2, timeout = autostart.TIMEOUT + 1, fall = 1, rise = 1, pure = true,
             run = function(node) return self:advance(node) end }
         list.power_on = self
     end

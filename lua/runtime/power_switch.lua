@@ -93,7 +93,7 @@ local function make_action(switch, restorer)
         return not is_on, detail
     end
     return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = fence_node,
-        is_off = is_powered_off }
+        is_off = is_powered_off, powers_off = true }
 end
 
 --- Returns true if the machine answers a ping or a login, which proves that it is on. Waits.
@@ -104,7 +104,7 @@ end
 local function make_status_check(element, switch)
     return check { name = "fence-" .. element.number, title = ("the fence %s reports "
         .. "the server's power status"):format(switch.name),
-        timeout = switch.timeout + 2 * LOGIN_TIMEOUT,
+        timeout = switch.timeout + 2 * LOGIN_TIMEOUT, per_server = true,
         advice = ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
         run = function(node)
             local is_on, detail = call_switch(switch, "is_on", node, switch.timeout / 3)
@@ -128,6 +128,7 @@ function power_switch.make_fence(element, list, switch)
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
     local restorer = element.attributes["power-on"] ~= "false" and power_on.enable(list, switch) or nil
+    list.stays_off = list.stays_off or not restorer and 'its fence has power-on="false"' or nil
     return { make_action(switch, restorer), checks = { make_status_check(element, switch) },
         tasks = restorer and { power_on = restorer.probe } }
 end

@@ -156,6 +156,7 @@ function hook(event)
         name = "hook " .. event,
         deadline = 30,
         run = function(node) return run_hook_programs(event, node, 30) end,
+        powers_off = event == "fence",
         -- Many fence scripts cut the power whatever their arguments, so the status query is a separate event.
         is_off = event == "fence" and function(node) return run_hook_programs("fence-status", node, 3) end or nil,
     }
@@ -214,7 +215,7 @@ local function build_exec_request(p, node)
     end
     return {
         kind = "exec", command = to_arguments(p.command, p.where ~= "controller"),
-        input = p.input, env = p.env, secrets = p.secrets, query = p.query,
+        input = p.input, env = p.env, secrets = p.secrets, query = p.query, per_server = p.per_server,
         node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
     }
 end
@@ -245,14 +246,14 @@ local function build_share_request(p, node)
     end
     if is_windows(node) then
         local request = require("windows").share_request(path, p.timeout or 1)
-        request.kind, request.node = "exec", node.name
+        request.kind, request.node, request.per_server = "exec", node.name, true
         return request
     end
     local mounted = p.mounted == false and "no" or "yes"
     local command, env = remote.shell_with_timeout((p.timeout or 1) * 0.8, share_script, path, mounted)
     return {
         kind = "exec", node = node.name, query = "share.ok", timeout = p.timeout or 1,
-        command = remote.as_root(command), env = env,
+        command = remote.as_root(command), env = env, per_server = true,
     }
 end
 
@@ -263,7 +264,8 @@ local function measure_clock_offset(node, timeout)
     if is_windows(node) then
         node_time, why = require("windows").read_clock(node, timeout)
     else
-        local result = core.wait("exec", { command = { "date", "+%s.%N" }, query = "clock", timeout = timeout }, node)
+        local result = node:exec { command = { "date", "+%s.%N" }, query = "clock", timeout = timeout,
+            per_server = true }
         node_time, why = result.ok and tonumber(result.out:match("^%s*([%d.]+)")), result.detail
     end
     local after = wall()
@@ -307,7 +309,7 @@ end
 local function run_exec_probe(p, node)
     return normalise_script_result(core.wait("exec", {
         command = to_arguments(p.command(node), p.where ~= "controller"),
-        input = p.input, env = p.env, secrets = p.secrets, query = p.query,
+        input = p.input, env = p.env, secrets = p.secrets, query = p.query, per_server = p.per_server,
         node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
     }))
 end
@@ -361,7 +363,8 @@ local kinds = {
     pop3    = define_mail_probe("pop3", "+OK"),
     http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",
         "verify", "ca_file", "headers", "secret", "method", "host"), request = build_http_request, patient = true },
-    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "tripwire"),
+    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "tripwire",
+        "per_server"),
                 request = build_exec_request, run = run_exec_probe, command = true },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
@@ -488,7 +491,8 @@ local function load_policy()
             changed = core.changed, record = record_host, find_module = policy_loader.find_module,
             operation_on = core.operation_on, report_sighting = core.report_sighting,
             report_recovery = core.report_recovery, report_shutdown = core.report_shutdown,
-            probe_stub = core.probe_stub, confirm_probe = run_lua_probe })
+            probe_stub = core.probe_stub, confirm_probe = run_lua_probe, keep_off = core.keep_off,
+            other_groups_on = core.other_groups_on, has_busy_server = core.has_busy_server })
         return resources
     end)
 end
@@ -496,6 +500,7 @@ end
 -- Returns the node's status for the engine, after the housekeeping that depends on it. Waits.
 local function check_node(node, periodic)
     require("requirements").find_outage(resources)
+    require("housekeeping").share_power_state(resources, node)
     local status, why = resources:fetch_node_status(node, periodic)
     require("housekeeping").run(resources, node, status, periodic)
     core.report_sighting(node, 0)

@@ -34,6 +34,7 @@ local SYNC = script_file "linux/sync.sh"
 ---@field probes_of string[][]         the names of each resource's probes
 ---@field names table<string, true>    the names by which the configuration may refer to the resources
 ---@field other_ports table<integer, true>  the ports of requirements
+---@field stays_off string?  why no node is to be switched on after a fence
 ---@field seen table<Node, table>  the latest status of each resource, by node; private to this file
 ---@field host { run_probe: function, changed: function, record: table }  C callbacks; `changed` reevaluates health
 local List = {}
@@ -370,12 +371,12 @@ end
 
 -- Returns true if the last status of every resource matches the node's role, and none of their probes has just failed.
 function List:is_status_expected(node)
-    local wanted = node.state == "Active" and "running" or node.state == "Standby" and "stopped"
+    local wanted = node.state == "Active" and "running" or node.clear and "stopped"
     for i in ipairs(self) do
         if (self.seen[node][i] or {}).state ~= wanted then
             return false
         end
-        for _, name in ipairs(node.owns_group and self.probes_of[i] or {}) do
+        for _, name in ipairs(wanted == "running" and self.probes_of[i] or {}) do
             if node[name].last == "failed" then
                 return false
             end
@@ -544,6 +545,7 @@ function List:fetch_node_status(node, periodic)
     end
     self:set_health_input(node, "covers_failure", covers_failure)
     local runs, detail, fraction = self:summarize_status(statuses, listener)
+    self.seen[node].fetched_at = statuses.requested_at
     self.seen[node].boot = statuses.boot or self.seen[node].boot
     return { runs = runs, whole = are_all_running(statuses), fraction = fraction, detail = detail, began = began,
         boot = statuses.boot, shows_watcher = shows_watcher, grant = grant, flat = flat }
@@ -552,6 +554,12 @@ end
 --- Returns true if nothing was changed on the node since the time `began`.
 function List:is_status_current(node, began)
     return began >= self.seen[node].changed_at
+end
+
+--- Returns true if a check of the node's units at that time need not be repeated yet: the cached status is older, so
+--- systemd has not been reloaded. Other files may have changed, so the groups on a server take turns, one a minute.
+function List:are_units_unchanged(node, time)
+    return (self.seen[node].fetched_at or math.huge) < time and now() < time + 60 * self.host.other_groups_on(node)
 end
 
 --- Discards the node's cached status, and the results of the checks in progress.

@@ -21,7 +21,7 @@ local RECORDED = { "kind", "name", "sim_name", "start", "stop", "kill", "status"
     "stops_first", "start_grace", "status_is_proof", "unit", "disk" }
 
 -- The scheduling fields of a probe, which are left out of its hash.
-local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true }
+local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true, per_server = true }
 
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration

@@ -4,7 +4,8 @@
 --- TEXT is a status line, unless the resource has its own parser:
 ---
 ---   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
----        [ started=N][ restarting][ upgrading][ unclean][ watch=PID]…[ expires=S][ age=S]: detail
+---        [ started=N][ restarting][ upgrading][ unclean][ watch=PID]…[ unit=NAME]…[ up=NAME]…[ units]
+---        [ expires=S][ age=S]: detail
 ---
 --- STATE is stopped, starting, running, stopping, failed or unknown. A port is "stopped: …", "running: LISTENER", or
 --- "stopping: PROCESS" if a former listener is still alive. The node is "running: BOOT_ID", or "stopped: BOOT_ID" if it
@@ -18,6 +19,7 @@
 ---   restarting Somebody is restarting the resource.
 ---   upgrading  A package manager is at work on the node. That explains a stop, unless the stop was `unclean`.
 ---   watch      The state is valid until one of these processes ends, or systemd starts or stops any unit.
+---   unit       Limits `watch` to these units, unless `units` is given too. Those in `up` are started services.
 ---   expires    Limits `watch` to S seconds, for a resource that can also change otherwise.
 ---   age        The result is from a check that began S seconds ago.
 

@@ -288,6 +288,7 @@ function probe.http(spec) end
 ---@field secrets? table<string, string>  environment variables whose values name a <secret>; masked in the output
 ---@field query? string     the condition that the command tests, for the simulator: "service:postfix.running",
 ---   or ".works", which a hung service fails too. Without `query`, the scenario says what the command prints
+---@field per_server? boolean  the command runs once for all groups on a server that have this probe (default: false)
 ---@field tripwire? string a pid file, as for `probe.smtp`; ignored for remote nodes
 
 --- Returns a probe that runs a command. Exit code 0 is ok, any other is failed; an ssh error or a timeout is unknown.
@@ -407,6 +408,7 @@ function probe.alert(spec) end
 ---@field deadline? number    timeout in seconds of one attempt (default: 10)
 ---@field attempts? integer   the maximum number of attempts (default: 1)
 ---@field retry? number       seconds between attempts (default: 1)
+---@field powers_off? boolean  for a fence: it switches the server off, so its success counts for all groups there
 ---@field clients_only? boolean  the fence level only cuts off clients, and does not end writes. It succeeds only while
 ---   the node's services are seen stopped, so never for an unreachable node
 
@@ -434,6 +436,7 @@ function hook(event) end
 ---@field advice? string   the advice to show if the check fails and `run` returns none
 ---@field on? "each"|"group"  run the check for each node, or once without a node (default: "each")
 ---@field timeout? number  seconds (default: 30)
+---@field per_server? boolean  a pass counts for all groups on the server that have the same login and fences
 ---@field preflight_only? boolean  batond does not repeat the check for the standby's readiness
 
 --- Creates a check, for the policy keys `checks` and `cluster`.
@@ -570,6 +573,9 @@ function from_base64(text) end
 ---@field query? string       the condition that the command tests, for the simulator: "service:postfix.running", with a
 ---   node prefix as in `effect`. The verbs stopped, down and gone test that RESOURCE is down; all others that it is up
 ---@field fresh? boolean      log in again even if a connection is open (default: false)
+---@field per_server? boolean  in a probe or check: the command asks about the server, so it runs once for all groups
+---   that send it at the same time (default: false)
+---@field max_age? integer    with `per_server`: seconds for which another group's successful result will do (default: 0)
 ---@field urgent? boolean     the command gets a session on the node before probes do, like a step (default: false)
 ---@field share? boolean      on Windows: log in to the group's share first (default: false); `powershell.run` sets this
 ---@field housekeeping? boolean  the command changes no resource, so scenarios do not count it (default: false)
@@ -650,6 +656,7 @@ function mail(request) end
 ---@field node Node          must not be a Windows node
 ---@field interface? string  the network interface (default: the group's)
 ---@field address? string    the address with its prefix length (default: the group's first floating address)
+---@field per_server? boolean  in a probe: one request may carry the addresses of all groups (default: false)
 ---@field label? string      the label of an added IPv4 address, such as "eth0:mail"
 ---@field timeout? number    seconds (default: 10)
 

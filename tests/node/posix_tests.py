@@ -242,10 +242,11 @@ def test_only_a_past_stamp_renews_a_lease_and_not_for_an_older_grant(shell):
 
 def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     session, process = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), subprocess.Popen(['sleep', '60'])
-    command, listener = words('baton:fingerprint', f'pid={process.pid}', 'port=7001'), socket.socket()
-    command += words('ip=10.9.0.77@baton-a')
+    command = words('baton:fingerprint', f'systemd unit=a.service pid={process.pid} port=7001 ip=10.9.0.77@baton-a '
+                    'ip=10.9.0.78@baton-a')
+    listener = socket.socket()
     address = lambda operation: session.request(words(operation, '10.9.0.77/32', 'baton-a'), verb='address')
-    equal(session.request(command).code, 1)
+    assert 'systemd' not in str(session.request(command).out)
     os.makedirs('/run/systemd/units')
     for change in (lambda: os.symlink('1', '/run/systemd/units/invocation:a.service'),
                    lambda: os.mkdir('/run/systemd/generator'), lambda: (process.kill(), process.wait()),
@@ -256,6 +257,8 @@ def test_the_fingerprint_shows_units_processes_and_listeners(shell):
         change()
         after = session.request(command)
         assert before.code == after.code == 0 and before.out != after.out, (before, after)
+    os.symlink('2', '/run/systemd/units/invocation:other.service')
+    equal(session.request(command).out, after.out)
     equal(session.request(words('baton:fingerprint', 'ip=::1\nlink show@lo')).code, 1)
     shutil.rmtree('/run/systemd')
 

@@ -92,6 +92,12 @@ void controller_log(
     c->world->ops->log(c->world, &line);
 }
 
+static void report_queue(struct controller *c)
+{
+    group_record_queue(
+        c->group, (struct group_queue){c->step.queued_seq, schedule_delayed_checks(c)});
+}
+
 static enum baton_err process_event(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
@@ -105,8 +111,10 @@ static enum baton_err process_event(
     for (node = c->group->first_node; node < c->group->end_node; node++) {
         group_record_response(c->group, node, policy_last_reply_ms(c->policy, node));
     }
+    report_queue(c);
     err = group_process_event(c->group, event, &effects, error);
     executor_run_effects(c, &effects);
+    report_queue(c);
     c->stepping = false;
     return err;
 }
@@ -213,6 +221,7 @@ static void attach_policy(struct controller *c, struct policy *policy)
     c->start_record.arg = c;
     policy_bind_group(policy, c->group);
     policy_bind_start_record(policy, c->group->shadow ? NULL : &c->start_record);
+    membership_update(c);
 }
 
 struct controller *controller_new(const struct controller_setup *setup)
@@ -223,6 +232,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
     c->phase = setup->phase;
+    c->servers = setup->servers;
     c->on_record = setup->on_record;
     c->record_arg = setup->record_arg;
     c->headline = setup->headline;
@@ -263,6 +273,7 @@ void controller_free(struct controller *controller)
     schedule_stop_probes(controller);
     readiness_loop_stop(controller);
     drill_stop(controller);
+    membership_end(controller);
     hook_queue_stop(controller);
     memory_free(controller->availability.start_failure);
     record_queue_fini(controller);
@@ -319,15 +330,19 @@ enum baton_err controller_reload_policy(
 {
     struct controller *c = controller;
     struct group_event event;
-    enum baton_err err = group_set_rules(c->group, &policy_definition(policy)->rules, error);
+    enum baton_err err;
 
+    policy = policy != NULL ? policy : c->policy;
+    err = group_set_rules(c->group, &policy_definition(policy)->rules, error);
     if (err != BATON_OK) {
         return err;
     }
     schedule_stop_probes(c);
     readiness_loop_stop(c);
-    policy_free(c->policy);
-    attach_policy(c, policy);
+    if (policy != c->policy) {
+        policy_free(c->policy);
+        attach_policy(c, policy);
+    }
     lease_keeper_load_config(c);
     evaluate_init(c);
     schedule_start_probes(c);

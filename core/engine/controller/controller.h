@@ -40,6 +40,7 @@ struct controller_setup {
     struct group_memory memory; /* state recovered from the journal */
     struct policy *policy;      /* owned by the controller once created; also lists the nodes */
     struct world *world;        /* borrowed */
+    struct servers *servers;    /* borrowed; shared with the other groups. NULL: there are none */
     bool shadow;                /* dry run (see group.h); `world` must then be read-only */
     bool fencing_tokens;        /* store the last epoch on each node as a fencing token */
     bool peers;                 /* peer mode: batond runs on every node */
@@ -50,7 +51,7 @@ struct controller_setup {
     bool guardian;              /* peer mode: baton-guardian stops the service if batond fails */
     int64_t delay_ms;           /* delay before the first probes and status checks */
     /* Fraction (0 to 1) of its interval by which each probe is advanced once, so that the probes of
-     * many groups don't coincide. */
+     * many groups don't coincide. The probes of a server take both values from its first group. */
     double phase;
     int64_t ready_every_ms;  /* period of one round of readiness checks; 0: disabled */
     int64_t drilled_ms;      /* wall time of the last successful planned move; 0: none */
@@ -171,7 +172,8 @@ void controller_handle_alert(
 
 /* Replaces the policy, for the same nodes, and keeps the group's state. On BATON_OK the controller
  * frees the old policy and owns the new one; otherwise the caller still owns the new one. Returns
- * BATON_REFUSED during a move. */
+ * BATON_REFUSED during a move. With NULL the policy stays, and only its probes, readiness checks
+ * and counts of remediations begin anew. */
 enum baton_err controller_reload_policy(
     struct controller *controller, struct policy *policy, struct baton_error *error);
 

@@ -10,7 +10,10 @@ static void report_result(struct running_step *step, const struct policy_result 
 {
     struct controller *c = step->controller;
     struct group_event event = controller_make_event(c, GROUP_EV_STEP_ENDED);
+    struct server_turn turn = step->turn;
+    enum group_step_kind kind = step->kind;
 
+    server_release(&step->turn);
     step->busy = false;
     step->task = NULL;
     step->request = 0;
@@ -20,6 +23,7 @@ static void report_result(struct running_step *step, const struct policy_result 
     event.u.step_ended.status = result->status;
     event.u.step_ended.detail = result->detail;
     controller_handle_event(c, &event, NULL);
+    membership_share_result(&turn, kind, result);
 }
 
 void executor_end_step(
@@ -81,6 +85,7 @@ void executor_fail_step(struct controller *c, const char *detail)
     struct group_event *event = &c->pending[c->n_pending];
 
     assert(c->n_pending < CONTROLLER_PENDING_MAX);
+    server_release(&c->step.turn);
     c->step.busy = false;
     *event = controller_make_event(c, GROUP_EV_STEP_ENDED);
     event->u.step_ended.ref = c->step.ref;
@@ -95,10 +100,17 @@ static void begin_step(struct controller *c, const struct group_effect *effect)
     struct running_step *step = &c->step;
 
     assert(!step->busy);
+    step->busy = membership_admit_step(c, effect);
     step->ref = effect->u.run.ref;
     step->kind = effect->u.run.kind;
-    step->busy = true;
+    if (!step->busy) {
+        return;
+    }
     report_start(c, effect);
+    if (step->failure != NULL) {
+        executor_fail_step(c, step->failure);
+        return;
+    }
     if (step->kind == GROUP_STEP_STOP) {
         schedule_close_tripwires(c, effect->u.run.node);
     }
@@ -146,6 +158,8 @@ void executor_cancel_step(struct controller *c)
         policy_cancel_task(c->step.task);
     }
     controller_cancel_request(c, &c->step.request);
+    server_release(&c->step.turn);
+    c->step.queued_seq = 0;
     prepare_cancel(c);
     grant_cancel(c);
     c->fencing_tokens.step.waits = false;

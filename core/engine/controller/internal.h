@@ -6,6 +6,7 @@
  *   witness.c         repeats a timed-out probe from the nodes
  *   evaluate.c        evaluates the policy: health, remediations and moves
  *   executor.c        executes the group's effects: steps, notices
+ *   membership.c      takes turns with the other groups on a server, and shares power fences
  *   alert.c           alarms from external monitoring systems
  *   fencing_token.c   stores and checks the last epoch on the nodes
  *   record_queue.c    writes records to the journal, in order and with retries
@@ -32,6 +33,7 @@
 #define BATON_ENGINE_CONTROLLER_INTERNAL_H
 
 #include "engine/controller/controller.h"
+#include "engine/server.h"
 
 #define CONTROLLER_RECORDS_MAX      8192 /* maximum number of records queued for the journal */
 #define CONTROLLER_REWRITE_MS       2000 /* retry delay after a failed journal write */
@@ -57,6 +59,11 @@ struct schedule_slot {
     int64_t expected_ms;         /* when the timer is expected to fire */
     int64_t began_ms;
     bool busy, again;
+    struct server_turn turn;
+    bool delayed;      /* the current run has waited for its turn */
+    bool periodic;     /* no decision waits for the current run */
+    int timeouts;      /* consecutive runs that timed out on a reachable node */
+    int64_t resume_ms; /* regular runs are skipped until then, after such a timeout */
     /* While a probe is repeated rapidly: the outcome that the repeats are to confirm or refute.
      * GROUP_UNKNOWN: the probe runs at its usual interval. */
     enum group_outcome urgent;
@@ -76,6 +83,9 @@ struct running_step {
     bool busy;
     uint64_t request;
     struct policy_task *task;
+    struct server_turn turn;
+    int64_t queued_seq;  /* ref.seq while the step waits for its turn; otherwise 0 */
+    const char *failure; /* the step fails with this text, as it just has for another group */
 };
 
 /* Callback argument of journal writes. It outlives a controller that is freed while writes are
@@ -342,6 +352,8 @@ struct controller {
     struct world *world;
     int64_t delay_ms; /* delay before the first probes; 0 afterwards */
     double phase;
+    struct servers *servers;
+    struct server_member *member; /* one for each node; NULL without `servers` */
     controller_record_fn *on_record;
     void *record_arg;
     char *(*headline)(const struct controller *controller, struct world *world);
@@ -403,6 +415,8 @@ void schedule_start_probes(struct controller *c);
 void schedule_stop_probes(struct controller *c);
 void schedule_close_tripwires(struct controller *c, int node); /* before a stop */
 void schedule_status_check(struct controller *c, int node);
+/* Returns the `checks` of struct group_queue. */
+unsigned schedule_delayed_checks(const struct controller *c);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
 void schedule_rapid_repeats(struct schedule_slot *slot);
 /* Restarts the timer after which the result that an external alarm gave a probe expires. */
@@ -431,6 +445,16 @@ void executor_end_step(
 void executor_fail_step(struct controller *c, const char *detail);
 
 void executor_run_step(struct controller *c, const struct group_effect *effect);
+
+/* membership.c: membership_update registers the nodes after each policy load. */
+void membership_update(struct controller *c);
+void membership_end(struct controller *c);
+/* Returns true if the step may run now. Otherwise the group runs it again when its turn has come.
+ */
+bool membership_admit_step(struct controller *c, const struct group_effect *effect);
+/* Passes the result of a power fence to the other groups. `turn` is a copy of that step's. */
+void membership_share_result(
+    const struct server_turn *turn, enum group_step_kind kind, const struct policy_result *result);
 
 /* fencing_token.c */
 void fencing_token_start_checks(struct controller *c);

@@ -2,6 +2,8 @@
 #include "engine/controller/readiness.h"
 
 #include "base/memory.h"
+#include "base/text.h"
+#include "engine/server.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -17,12 +19,16 @@ struct entry {
     int check; /* index of a policy check, CHECK_FENCING_TOKENS, or -1 - enum readiness_fact */
     bool due;  /* the check is queued until its node runs fewer than `at_once` */
     struct policy_task *task;
+    struct server_turn turn;
+    uint64_t key;   /* not 0: the check is about the server, and equal to those with the same key */
+    int64_t ran_ms; /* when this group itself last began the check */
     uint64_t timer; /* timer that makes a group-wide check complete asynchronously */
 };
 
 struct readiness {
     struct readiness_setup setup;
     int at_once; /* maximum number of concurrent checks per node */
+    int64_t born_ms;
     int count;
     struct entry *entry;
 };
@@ -67,6 +73,7 @@ static void store_result(
     int64_t now_ms = world_now_ms(readiness->setup.world);
 
     item->busy = false;
+    server_release(&entry->turn);
     if (!item->asked || item->outcome != outcome) {
         item->since_ms = now_ms;
     }
@@ -155,34 +162,94 @@ static void test_fencing_token(struct entry *entry)
     entry->timer = world_start(world, &request, on_token_reply, entry);
 }
 
-static void start_check(struct entry *entry)
+static int get_check_node(const struct entry *entry)
 {
+    int self = entry->readiness->setup.self;
+
+    return entry->item.node != GROUP_NOBODY ? entry->item.node : self != GROUP_NOBODY ? self : 0;
+}
+
+/* Returns another group's pass of the same check, if that is the newest result on the server. */
+static const struct entry *find_shared_pass(const struct entry *entry)
+{
+    const struct server_member *m = entry->key != 0 ? entry->turn.member : NULL;
+    const struct entry *newest = NULL;
+    int64_t since_ms = entry->item.asked ? entry->item.at_ms : entry->readiness->born_ms;
+
+    for (m = m != NULL ? m->server->members : NULL; m != NULL; m = m->next) {
+        for (int i = 0; m->readiness != NULL && i < m->readiness->count; i++) {
+            const struct entry *other = &m->readiness->entry[i];
+
+            if (other->key == entry->key && other->item.node == m->node && !other->item.busy &&
+                other->ran_ms > since_ms) {
+                newest = other;
+                since_ms = other->ran_ms;
+            }
+        }
+    }
+    return newest != NULL && newest->item.outcome == GROUP_OK ? newest : NULL;
+}
+
+static void on_shared_timer(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct entry *entry = arg;
+    char detail[GROUP_TEXT_MAX];
+
+    (void)request;
+    (void)result;
+    entry->timer = 0;
+    memcpy(detail, entry->item.detail, sizeof detail);
+    store_result(entry, GROUP_OK, detail, "");
+}
+
+/* Runs a check as soon as it has its turn on the server. */
+static void run_check(void *arg)
+{
+    struct entry *entry = arg;
     struct readiness *readiness = entry->readiness;
     struct world_request moment = {.kind = WORLD_SLEEP};
-    int node = entry->item.node, count;
+    int count;
     const struct policy_check *checks = policy_readiness_checks(readiness->setup.policy, &count);
+    const struct entry *shared = find_shared_pass(entry);
     struct baton_error error;
 
-    entry->due = false;
-    entry->item.busy = true;
-    if (entry->check == CHECK_FENCING_TOKENS) {
-        test_fencing_token(entry);
+    if (shared != NULL) {
+        memcpy(entry->item.detail, shared->item.detail, sizeof entry->item.detail);
+        entry->timer = world_start(readiness->setup.world, &moment, on_shared_timer, entry);
         return;
     }
     if (entry->check < 0) {
         entry->timer = world_start(readiness->setup.world, &moment, on_builtin_timer, entry);
         return;
     }
-    if (node == GROUP_NOBODY) {
-        node = readiness->setup.self != GROUP_NOBODY ? readiness->setup.self : 0;
+    if (!server_acquire(&entry->turn)) {
+        return;
+    }
+    entry->ran_ms = world_now_ms(readiness->setup.world);
+    if (entry->check == CHECK_FENCING_TOKENS) {
+        test_fencing_token(entry);
+        return;
     }
     entry->task = policy_start_task(
-        readiness->setup.policy, POLICY_CHECK, entry->check, node,
+        readiness->setup.policy, POLICY_CHECK, entry->check, get_check_node(entry),
         world_now_ms(readiness->setup.world) + checks[entry->check].timeout_ms, on_task_done, entry,
         &error);
     if (entry->task == NULL) {
         entry->timer = world_start(readiness->setup.world, &moment, on_start_failed, entry);
     }
+}
+
+static void start_check(struct entry *entry)
+{
+    entry->due = false;
+    entry->item.busy = true;
+    entry->turn = (struct server_turn){
+        .member = policy_get_member(entry->readiness->setup.policy, get_check_node(entry)),
+        .class = SERVER_BACKGROUND,
+        .on_granted = run_check,
+        .arg = entry,
+    };
+    run_check(entry);
 }
 
 static int count_running_checks(const struct readiness *readiness, int node)
@@ -261,6 +328,29 @@ void readiness_check_drill(
     }
 }
 
+/* Returns the `key` of a check. */
+static uint64_t hash_check(const struct policy *policy, const char *name, int check, int node)
+{
+    const struct site *site = policy_site(policy);
+    int count;
+
+    if (node == GROUP_NOBODY || (check != CHECK_FENCING_TOKENS &&
+                                 !policy_readiness_checks(policy, &count)[check].per_server)) {
+        return 0;
+    }
+    return site_hash_elements(
+        text_hash(text_hash(TEXT_HASH + site->token_directory[node], name), site->ssh_user[node]),
+        site->fence, site->n_fences);
+}
+
+/* Shows the results to the other groups on the same servers, or with NULL no longer. */
+static void publish_results(const struct readiness_setup *setup, const struct readiness *readiness)
+{
+    for (int i = 0; i < setup->n_nodes && policy_get_member(setup->policy, i) != NULL; i++) {
+        policy_get_member(setup->policy, i)->readiness = readiness;
+    }
+}
+
 static void add_check(
     struct readiness *readiness, const char *name, const char *title, int check, int node)
 {
@@ -268,6 +358,7 @@ static void add_check(
 
     entry->readiness = readiness;
     entry->check = check;
+    entry->key = hash_check(readiness->setup.policy, name, check, node);
     entry->item.name = name;
     entry->item.title = title;
     entry->item.node = node;
@@ -300,6 +391,8 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     readiness->entry = memory_calloc(room, sizeof readiness->entry[0]);
     readiness->setup = *setup;
     readiness->at_once = 1;
+    readiness->born_ms = world_now_ms(setup->world);
+    publish_results(setup, readiness);
     for (i = 0; setup->etcd && i < READINESS_ETCD_FACTS; i++) {
         add_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
@@ -329,6 +422,7 @@ void readiness_free(struct readiness *readiness)
     for (i = 0; i < readiness->count; i++) {
         struct entry *entry = &readiness->entry[i];
 
+        server_release(&entry->turn);
         if (entry->task != NULL) {
             policy_cancel_task(entry->task);
         }
@@ -336,6 +430,7 @@ void readiness_free(struct readiness *readiness)
             world_cancel(readiness->setup.world, entry->timer);
         }
     }
+    publish_results(&readiness->setup, NULL);
     memory_free(readiness->entry);
     memory_free(readiness);
 }

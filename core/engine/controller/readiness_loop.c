@@ -141,7 +141,8 @@ static void run_builtin_check(
 
 static bool is_group_busy(const struct controller *c)
 {
-    return group_is_busy(c->group) || c->group->phase == GROUP_SETTLING;
+    return group_is_busy(c->group) || c->group->phase == GROUP_SETTLING ||
+           policy_has_busy_server(c->policy);
 }
 
 static int64_t check_interval_ms(const struct controller *c)
@@ -171,7 +172,10 @@ static void on_check_timer(void *arg, uint64_t request, const struct world_resul
         readiness_run_check(ready->checks, ready->unconfirmed);
         return;
     }
-    readiness_run_check(ready->checks, ready->next);
+    /* A check is not repeated while others wait for their first turn on a busy server. */
+    if (ready->reported || !readiness_get_item(ready->checks, ready->next)->asked) {
+        readiness_run_check(ready->checks, ready->next);
+    }
     ready->next = (ready->next + 1) % readiness_count(ready->checks);
 }
 

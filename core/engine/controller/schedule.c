@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define HTTP_TOO_MANY_REQUESTS 429
+#define BACKOFF_MAX_MS         8000
 
 static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result);
 
@@ -17,6 +18,14 @@ static int64_t slot_interval_ms(const struct schedule_slot *slot)
 
     return slot->probe == CONTROLLER_STATUS_CHECK ? table->status_every_ms
                                                   : table->probe[slot->probe].every_ms;
+}
+
+static int64_t slot_timeout_ms(const struct schedule_slot *slot)
+{
+    const struct policy_table *table = policy_definition(slot->controller->policy);
+
+    return slot->probe == CONTROLLER_STATUS_CHECK ? table->rules.status_deadline_ms
+                                                  : table->probe[slot->probe].timeout_ms;
 }
 
 static void arm_probe_timer(struct schedule_slot *slot, int64_t delay_ms)
@@ -161,9 +170,6 @@ static void report_probe(
         observation.outcome = stubbed;
         observation.detail = "as the scenario says";
     }
-    slot->busy = false;
-    slot->request = 0;
-    slot->task = NULL;
     tripwire_update(slot, outcome);
     if (missed) {
         run_other_probes(slot);
@@ -225,9 +231,7 @@ static void handle_status(struct schedule_slot *slot, const struct policy_result
     struct controller *c = slot->controller;
     bool again = slot->again;
 
-    slot->busy = slot->again = false;
-    slot->request = 0;
-    slot->task = NULL;
+    slot->again = false;
     journal_status_change(slot, result);
     report_status(c, slot->node, slot->began_ms, result);
     if (again) {
@@ -249,10 +253,38 @@ static enum group_outcome probe_outcome(
                                                                               : GROUP_OK;
 }
 
+static void end_run(struct schedule_slot *slot)
+{
+    server_release(&slot->turn);
+    slot->busy = slot->delayed = false;
+    slot->request = 0;
+    slot->task = NULL;
+}
+
+/* Delays the next regular run if this one has timed out on a node that still answers, and so may be
+ * overloaded. The node terminates a command shortly before the timeout. */
+static void update_backoff(struct schedule_slot *slot, const struct policy_result *result)
+{
+    struct controller *c = slot->controller;
+    int64_t now_ms = world_now_ms(c->world);
+    bool timed_out = slot->turn.held && result->outcome == GROUP_UNKNOWN &&
+                     result->status == NULL &&
+                     now_ms - slot->began_ms >= slot_timeout_ms(slot) * 4 / 5 &&
+                     group_is_node_reachable(c->group, slot->node);
+
+    slot->timeouts = timed_out ? slot->timeouts + 1 : 0;
+    slot->resume_ms =
+        timed_out
+            ? now_ms + group_backoff_ms(slot_interval_ms(slot), 2, slot->timeouts, BACKOFF_MAX_MS)
+            : 0;
+}
+
 static void on_task_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
 
+    update_backoff(slot, result);
+    end_run(slot);
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
         handle_status(slot, result);
     } else {
@@ -337,9 +369,12 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
+    if (policy_definition(slot->controller->policy)->probe[slot->probe].request.kind == WORLD_SSH) {
+        server_record_answer(
+            slot->turn.member, result->outcome == WORLD_OK, result->latency_us / 1000);
+    }
     if (witness_update(slot, result)) {
-        slot->busy = false;
-        slot->request = 0;
+        end_run(slot);
         return;
     }
     if (long_timeout_ms(arg) > 0) {
@@ -348,33 +383,89 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     on_task_done(arg, &seen);
 }
 
+/* Sends the request of a probe that needs no Lua. A command on the node waits for its turn. */
+static void send_probe(struct schedule_slot *slot)
+{
+    struct controller *c = slot->controller;
+    struct world_request request = policy_probe_request(c->policy, slot->probe, slot->node);
+
+    if (request.kind == WORLD_EXEC && request.shared && !slot->turn.held) {
+        slot->turn.awaited = true;
+        for (const char *const *arg = request.u.exec.argv; *arg != NULL; arg++) {
+            slot->turn.key = text_hash(slot->turn.key + 1, *arg);
+        }
+    }
+    if (world_request_node(&request) == NULL || server_acquire(&slot->turn)) {
+        request.timeout_ms = extend_timeout_ms(slot, slot_timeout_ms(slot));
+        slot->request = world_start(c->world, &request, on_request_done, slot);
+    }
+}
+
+static void run_probe(struct schedule_slot *slot)
+{
+    struct controller *c = slot->controller;
+    bool is_status_check = slot->probe == CONTROLLER_STATUS_CHECK;
+    struct baton_error error;
+
+    slot->began_ms = world_now_ms(c->world);
+    if (!is_status_check && !policy_definition(c->policy)->probe[slot->probe].scripted) {
+        send_probe(slot);
+        return;
+    }
+    slot->task = policy_start_check(
+        c->policy, is_status_check ? POLICY_STATUS : POLICY_PROBE,
+        is_status_check ? slot->periodic : slot->probe, slot->node,
+        slot->began_ms + slot_timeout_ms(slot), &slot->turn, on_task_done, slot, &error);
+    if (slot->task == NULL) {
+        end_run(slot);
+        controller_log(c, WORLD_WARNING, slot->node, "probe", "%s", error.text);
+    }
+}
+
+static void on_turn_granted(void *arg)
+{
+    struct schedule_slot *slot = arg;
+
+    if (slot->task != NULL) {
+        policy_cancel_task(slot->task);
+    }
+    slot->delayed = true;
+    run_probe(slot);
+}
+
 /* Starts the slot's probe or status check. */
 static void start_probe(struct schedule_slot *slot, bool periodic)
 {
-    struct controller *c = slot->controller;
-    const struct policy_table *table = policy_definition(c->policy);
-    bool is_status_check = slot->probe == CONTROLLER_STATUS_CHECK;
-    struct world_request request;
-    int64_t timeout_ms =
-        is_status_check ? table->rules.status_deadline_ms : table->probe[slot->probe].timeout_ms;
-    struct baton_error error;
+    const struct group *g = slot->controller->group;
+    bool is_first = slot->probe == CONTROLLER_STATUS_CHECK && g->phase == GROUP_SETTLING &&
+                    (!periodic || g->node[slot->node].status.running == GROUP_UNSURE);
 
     slot->busy = slot->asked = true;
-    slot->began_ms = world_now_ms(c->world);
-    if (!is_status_check && !table->probe[slot->probe].scripted) {
-        request = policy_probe_request(c->policy, slot->probe, slot->node);
-        request.timeout_ms = extend_timeout_ms(slot, timeout_ms);
-        slot->request = world_start(c->world, &request, on_request_done, slot);
-        return;
+    slot->periodic = periodic;
+    slot->turn = (struct server_turn){
+        .member = policy_get_member(slot->controller->policy, slot->node),
+        .class = slot->timeouts > 0 ? SERVER_RETRY
+                 : is_first         ? SERVER_STEP
+                                    : SERVER_CHECK,
+        .awaited = !periodic || is_first,
+        .on_granted = on_turn_granted,
+        .arg = slot,
+    };
+    run_probe(slot);
+}
+
+unsigned schedule_delayed_checks(const struct controller *c)
+{
+    unsigned nodes = 0;
+
+    for (int i = 0; c->member != NULL && i < c->n_slots; i++) {
+        const struct schedule_slot *slot = &c->slot[i];
+
+        if (slot->probe == CONTROLLER_STATUS_CHECK && (slot->turn.waiting || slot->delayed)) {
+            nodes |= 1u << slot->node;
+        }
     }
-    slot->task = policy_start_task(
-        c->policy, is_status_check ? POLICY_STATUS : POLICY_PROBE,
-        is_status_check ? periodic : slot->probe, slot->node, slot->began_ms + timeout_ms,
-        on_task_done, slot, &error);
-    if (slot->task == NULL) {
-        slot->busy = false;
-        controller_log(c, WORLD_WARNING, slot->node, "probe", "%s", error.text);
-    }
+    return nodes;
 }
 
 /* Expires a probe result that an external alarm has set. After a restart, sets it from an open
@@ -439,7 +530,8 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
         return;
     }
     schedule_next_run(slot);
-    if (!slot->busy && !is_probe_inactive(slot)) {
+    if (!slot->busy && !is_probe_inactive(slot) &&
+        world_now_ms(slot->controller->world) >= slot->resume_ms) {
         start_probe(slot, true);
     }
 }
@@ -495,6 +587,11 @@ void schedule_status_check(struct controller *c, int node)
         if (slot->probe != CONTROLLER_STATUS_CHECK || slot->node != node) {
             continue;
         }
+        if (slot->turn.waiting) { /* The check moves up in the queue. */
+            policy_cancel_task(slot->task);
+            end_run(slot);
+            slot->again = false;
+        }
         if (slot->busy) {
             slot->again = true; /* the running check may predate this request, so repeat it */
         } else {
@@ -517,11 +614,26 @@ void schedule_alert_expiry(struct controller *c, int node, int probe)
     }
 }
 
+/* Sets the time of the slot's regular runs, and returns the delay of its first run. Except for the
+ * probes of the service, all groups on a server get the same times, so that they share requests. */
+static int64_t align_slot(struct schedule_slot *slot)
+{
+    const struct controller *c = slot->controller;
+    bool is_own = slot->probe != CONTROLLER_STATUS_CHECK && c->group->rules.probe[slot->probe].own;
+    const struct server *server =
+        c->member != NULL && !is_own ? c->member[slot->node].server : NULL;
+    int64_t now_ms = world_now_ms(c->world);
+    int64_t start_ms = server != NULL ? server->start_ms : now_ms + c->delay_ms;
+    double phase = server != NULL ? server->phase : c->phase;
+
+    slot->due_ms = start_ms - (int64_t)(phase * (double)slot_interval_ms(slot));
+    return start_ms > now_ms ? start_ms - now_ms : 0;
+}
+
 void schedule_start_probes(struct controller *c)
 {
     int n_probes = c->group->rules.n_probes;
     int first = c->group->first_node, end = c->group->end_node;
-    int64_t now = world_now_ms(c->world) + c->delay_ms;
     int node, probe, i = 0;
 
     c->n_slots = (end - first) * (n_probes + 1);
@@ -529,11 +641,12 @@ void schedule_start_probes(struct controller *c)
     for (node = first; node < end; node++) {
         for (probe = CONTROLLER_STATUS_CHECK; probe < n_probes; probe++) {
             struct schedule_slot *slot = &c->slot[i++];
+            int64_t delay_ms;
 
             slot->controller = c;
             slot->node = node;
             slot->probe = probe;
-            slot->due_ms = now - (int64_t)(c->phase * (double)slot_interval_ms(slot));
+            delay_ms = align_slot(slot);
             if (is_external_probe(slot) &&
                 c->group->node[node].health.probe[probe].last != GROUP_UNKNOWN) {
                 /* expiry timer for an alarm from before the reload */
@@ -541,7 +654,7 @@ void schedule_start_probes(struct controller *c)
             } else {
                 /* A probe that passes is repeated rapidly until it counts as OK. */
                 slot->urgent = probe != CONTROLLER_STATUS_CHECK ? GROUP_OK : GROUP_UNKNOWN;
-                arm_probe_timer(slot, c->delay_ms);
+                arm_probe_timer(slot, delay_ms);
             }
         }
     }
@@ -572,6 +685,7 @@ void schedule_stop_probes(struct controller *c)
         controller_cancel_request(c, &slot->slow_request);
         controller_cancel_request(c, &slot->wire);
         witness_cancel(slot);
+        server_release(&slot->turn);
         if (slot->task != NULL) {
             policy_cancel_task(slot->task);
         }

@@ -3,11 +3,37 @@
  * result counts. */
 #include "internal.h"
 
-#define WITNESS_MS 15000
+#define WITNESS_MS    15000
+#define WITNESSES_MAX 3
 
 static bool is_witnessed(const struct schedule_slot *slot)
 {
     return slot->controller->group->node[slot->node].health.probe[slot->probe].warning;
+}
+
+/* A connection to a dead server occupies a session on the standby, just when that must take over.
+ * So only a few groups try at a time, unless one of them gets an answer. */
+static bool has_room(const struct schedule_slot *slot)
+{
+    const struct server_member *own = slot->turn.member;
+    int running = 0;
+
+    for (const struct server_member *m = own != NULL ? own->server->members : NULL; m != NULL;
+         m = m->next) {
+        for (int i = 0; i < m->controller->n_slots; i++) {
+            const struct schedule_slot *other = &m->controller->slot[i];
+
+            if (other->node != m->node || other->probe == CONTROLLER_STATUS_CHECK ||
+                !policy_definition(m->controller->policy)->probe[other->probe].confirmable) {
+                continue;
+            }
+            if (is_witnessed(other)) {
+                return true;
+            }
+            running += m != own && other->witness != NULL;
+        }
+    }
+    return running < WITNESSES_MAX;
 }
 
 static void on_witness_done(void *arg, const struct policy_result *result)
@@ -43,6 +69,9 @@ static bool may_be_filtered(
     bool should_run = slot->node == g->owner && g->node[slot->node].status.whole &&
                       !group_is_busy(g) && slot->urgent != GROUP_FAIL;
 
+    if (g->node[slot->node].status.running == GROUP_NO && slot->node == g->owner) {
+        return false;
+    }
     if (result->refused) {
         return should_run;
     }
@@ -62,7 +91,7 @@ bool witness_update(struct schedule_slot *slot, const struct world_result *resul
         witness_cancel(slot);
         return false;
     }
-    if (slot->witness == NULL) {
+    if (slot->witness == NULL && has_room(slot)) {
         slot->witness = policy_start_task(
             c->policy, POLICY_PROBE, slot->probe, slot->node, now_ms + WITNESS_MS, on_witness_done,
             slot, NULL);

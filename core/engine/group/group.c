@@ -178,6 +178,9 @@ static enum baton_err dispatch_event(
     case GROUP_EV_STEP_ENDED:
         step_handle_result(g, fx, ev);
         break;
+    case GROUP_EV_FENCED:
+        operation_note_fence(g, fx, ev);
+        break;
     case GROUP_EV_OPERATOR:
         return commands_execute(g, fx, ev, error);
     case GROUP_EV_FENCING_TOKEN:
@@ -218,6 +221,16 @@ void group_recheck_nodes(struct group *g, struct group_effects *fx, const char *
     g->born_ms = g->now_ms;
 }
 
+static bool awaits_queued_status(const struct group *g)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (step_awaits_status(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Updates all derived state after an event, and runs the decision table. Idempotent. */
 static void advance_group(struct group *g, struct group_effects *fx)
 {
@@ -227,11 +240,12 @@ static void advance_group(struct group *g, struct group_effects *fx)
     maintenance_advance(g, fx);
     g->ownership->sync_owner(g, fx);
     if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&
-        g->ownership->is_settled(g, fx)) {
+        !awaits_queued_status(g) && g->ownership->is_settled(g, fx)) {
         g->phase = GROUP_RUNNING;
         intent_resume_move(g, fx);
     }
     for (int i = 0; i < g->n_nodes; i++) {
+        operation_apply_fence(g, fx, i);
         node_update_state(g, fx, i);
     }
     decide_run(g, fx);

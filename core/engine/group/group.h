@@ -56,6 +56,10 @@ enum baton_err group_check_exclusive(const struct group_rules *rules, struct bat
 /* Records that `node` responded at `at_ms`, so that it does not count as unresponsive, even if the
  * status check or probe later fails. Takes effect with the next event. */
 void group_record_response(struct group *group, int node, int64_t at_ms);
+/* Returns `first_ms`, multiplied by `factor` for each try after the first, up to `most_ms`. */
+int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
+/* Records which of the group's work waits in a queue. The next event acts on it. */
+void group_record_queue(struct group *group, struct group_queue queue);
 
 /* Processes `event`, and appends the resulting effects to `*effects`, which the caller empties.
  * Returns BATON_REFUSED with the reason if a proposal or command can't be executed now. In that

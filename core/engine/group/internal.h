@@ -252,6 +252,10 @@ void operation_handle_outcome(
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
 /* Cancels the current operation and the move request. Completed steps are not rolled back. */
 void operation_abort(struct group *g, struct group_effects *fx, const char *why);
+/* operation_note_fence handles GROUP_EV_FENCED. operation_apply_fence then confirms the node as
+ * stopped, as soon as it may. */
+void operation_note_fence(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void operation_apply_fence(struct group *g, struct group_effects *fx, int node);
 /* Returns true if another node counts as stopped only by a status that is too old for a start. */
 bool operation_needs_status(const struct group *g, int node);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
@@ -266,6 +270,8 @@ void step_handle_result(struct group *g, struct group_effects *fx, const struct 
 void step_cancel(struct group *g, struct group_effects *fx, const char *why);
 bool step_starts_resource(const struct group *g);
 bool step_has_timed_out(const struct group *g);
+/* Returns true if the node has no status, perhaps only because its check has waited in a queue. */
+bool step_awaits_status(const struct group *g, int node);
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
 int64_t step_next_wakeup_ms(const struct group *g);
 
@@ -290,7 +296,6 @@ void blocked_update(
 bool blocked_is_daemon_fault(enum group_blocked blocked);
 void blocked_await_approval(struct group *g, struct group_effects *fx, int node);
 void blocked_clear(struct group *g, struct group_effects *fx, const char *why);
-int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
 void group_record_failover(struct group *g); /* records an unplanned move at the current time */
 
 /* admission.c */

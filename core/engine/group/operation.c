@@ -14,6 +14,7 @@
 #include <assert.h>
 
 #define STATUS_AGE_MAX_MS 2000 /* of a cached status on which a start may rely */
+#define IN_FLIGHT_MS      200 /* a response may arrive this long after its server was switched off */
 
 bool operation_has_kind(const struct group *g, enum decision_operation operation)
 {
@@ -487,6 +488,45 @@ static void finish_fence(struct group *g, struct group_effects *fx, const char *
     g->fence_fails = 0;
     belief_apply_stop(g, fx, g->operation.node, EVIDENCE_FENCED, "fenced");
     end_operation(g, fx, true, why);
+}
+
+void operation_note_fence(struct group *g, struct group_effects *fx, const struct group_event *ev)
+{
+    int node = ev->u.fenced.node;
+
+    if (!group_node_is_clear(&g->node[node]) &&
+        g->node[node].health.returned_ms <= ev->u.fenced.began_ms) {
+        g->node[node].fenced_ms = g->now_ms;
+        effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", ev->u.fenced.why);
+        effects_add_note(g, fx, node, "fenced", ev->u.fenced.why);
+    }
+}
+
+/* The fence may have hit the wrong machine, so it counts only once the node has fallen silent. */
+void operation_apply_fence(struct group *g, struct group_effects *fx, int node)
+{
+    struct group_node *n = &g->node[node];
+    const char *why = "another group has fenced the server";
+    bool is_fencing = operation_is_on_node(g, node) && operation_has_kind(g, DECISION_FENCE);
+
+    if (g->paused || n->identity.stranger || group_node_is_clear(n) ||
+        n->health.heard_ms > n->fenced_ms + IN_FLIGHT_MS) {
+        n->fenced_ms = 0;
+    }
+    if (n->fenced_ms == 0 || (group_is_node_reachable(g, node) && !is_fencing)) {
+        return;
+    }
+    n->fenced_ms = 0;
+    if (operation_is_on_node(g, node)) {
+        step_cancel(g, fx, why);
+        finish_fence(g, fx, why);
+    } else {
+        belief_apply_stop(g, fx, node, EVIDENCE_FENCED, "fenced");
+        node_update_health(g, node);
+    }
+    if (g->intent.kind != GROUP_MOVE_NONE && g->intent.target == node) {
+        operation_abort(g, fx, why);
+    }
 }
 
 /* In a fence test, judges the status of the fenced node: the test fails if the service still runs.

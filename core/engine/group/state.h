@@ -164,7 +164,8 @@ struct group_node {
     struct group_maintenance maintenance; /* maintenance.c */
     struct group_membership member;       /* lease_events.c */
     struct group_reports would;           /* shadow.c */
-    unsigned guards; /* transition.c: bit set of the transitions whose guards are true */
+    unsigned guards;   /* transition.c: bit set of the transitions whose guards are true */
+    int64_t fenced_ms; /* when another group switched the server off, until that counts; or 0 */
 };
 
 static inline bool group_node_is_clear(const struct group_node *node)
@@ -210,6 +211,7 @@ enum group_step_status {
 };
 
 struct group_step_state {
+    bool queued; /* the step is RUNNING, but has had to wait for its turn on the server */
     enum group_step_kind kind;
     enum group_step_status status;
     int node;
@@ -364,6 +366,12 @@ struct group_peers {
     int64_t declined_until_ms[GROUP_NODES_MAX]; /* end of the back-off after a declined move */
 };
 
+/* The group's work that waits for other groups on the same server; see engine/server.h. */
+struct group_queue {
+    int64_t step_seq; /* record_seq of the step that waits; 0: none */
+    unsigned checks;  /* bit set of nodes whose status check has had to wait, and has not ended */
+};
+
 struct group {
     char name[GROUP_NAME_MAX];
     struct group_rules rules;
@@ -371,6 +379,7 @@ struct group {
     struct group_node *node;  /* n_nodes entries, sorted by priority, then configuration order */
     int first_node, end_node; /* the range of nodes that this daemon checks and operates on */
     unsigned sightings;       /* as in the last event */
+    struct group_queue queue;
     enum group_phase phase;
     int64_t now_ms, born_ms;
     int64_t wall_ms;       /* wall time at `now_ms`; used only for maintenance */

@@ -97,6 +97,34 @@ bool step_has_timed_out(const struct group *g)
     return g->now_ms >= g->operation.step.due_ms;
 }
 
+void group_record_queue(struct group *group, struct group_queue queue)
+{
+    struct group_step_state *step = &group->operation.step;
+
+    group->queue = queue;
+    step->queued = step->queued || (queue.step_seq != 0 && queue.step_seq == step->record_seq);
+}
+
+bool step_awaits_status(const struct group *g, int node)
+{
+    return (g->queue.checks >> node & 1) != 0 && g->node[node].status.running == GROUP_UNSURE;
+}
+
+/* Returns true if the result of a status check of another node may forbid a start on `node`: the
+ * check has seen a resource, or the queue has delayed it for long. */
+static bool awaits_other_status(const struct group *g, int node)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        bool is_overdue = (g->queue.checks >> i & 1) != 0 &&
+                          g->now_ms - g->node[i].status.seen_ms > g->rules.status_deadline_ms;
+
+        if (i != node && (is_overdue || (g->sightings >> i & 1) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the earliest time to fence an unresponsive node. The delay tolerates a VM snapshot or
  * live migration, which takes a second or two. */
 static int64_t earliest_fence_ms(const struct group *g, int node)
@@ -107,6 +135,9 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
         (since_ms > n->health.returned_ms ? since_ms : n->health.returned_ms) + NO_STATUS_MS;
     int64_t silent_ms = n->health.heard_ms + GROUP_SILENT_MS;
 
+    if (step_awaits_status(g, node)) {
+        return GROUP_NEVER_MS;
+    }
     if (n->status.belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
@@ -350,14 +381,23 @@ static void handle_timeout(struct group *g, struct group_effects *fx)
 
 bool step_advance(struct group *g, struct group_effects *fx)
 {
-    const struct group_step_state *step = &g->operation.step;
+    struct group_step_state *step = &g->operation.step;
 
+    if (step->queued && g->queue.step_seq == step->record_seq) {
+        step->due_ms = g->now_ms + step_timeout_ms(g, step);
+        return false;
+    }
+    if (step->queued) { /* Its turn has come. The conditions of the step are checked again. */
+        step->queued = false;
+        step->began_ms = g->now_ms;
+        step->status = GROUP_STEP_RECORDING;
+    }
     if (step->status == GROUP_STEP_RECORDING) {
         if (g->recorded_seq < step->record_seq && must_wait_for_journal(g, step)) {
             return false;
         }
-        if (step_starts_resource(g) && (g->sightings & ~(1u << step->node)) != 0) {
-            return false; /* The result of that status check may forbid the start. */
+        if (step_starts_resource(g) && awaits_other_status(g, step->node)) {
+            return false;
         }
         run_step(g, fx);
         return step->status != GROUP_STEP_RUNNING;

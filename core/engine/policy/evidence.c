@@ -21,6 +21,14 @@ static int operation_on(lua_State *L)
     return 2;
 }
 
+static int check_node(lua_State *L, int index)
+{
+    int node = view_to_node(L, index);
+
+    luaL_argcheck(L, node != GROUP_NOBODY, index, "not a node");
+    return node;
+}
+
 /* Converts an argument, in seconds from now, to a time. Lint's dry runs and 0 s give 0. */
 static int64_t check_end_ms(lua_State *L, int index)
 {
@@ -36,9 +44,8 @@ static int64_t check_end_ms(lua_State *L, int index)
  * that time. [-0, +0] MAY_THROW */
 static int report_sighting(lua_State *L)
 {
-    int node = view_to_node(L, 1);
+    int node = check_node(L, 1);
 
-    luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
     host_get_policy(L)->sighted_ms[node] = check_end_ms(L, 2);
     return 0;
 }
@@ -56,9 +63,8 @@ static int report_recovery(lua_State *L)
 static int report_shutdown(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
-    int node = view_to_node(L, 1);
+    int node = check_node(L, 1);
 
-    luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
     text_copy(policy->shutdown_boot, sizeof policy->shutdown_boot, luaL_checkstring(L, 2));
     policy->shutdown_node = node;
     policy->shutdown_ms = world_now_ms(policy->world);
@@ -88,12 +94,75 @@ static int probe_stub(lua_State *L)
     return outcome != GROUP_UNKNOWN;
 }
 
+/* Implements keep_off(node, why, switches_on): sets those fields of the node's server_member.
+ * [-0, +0] MAY_THROW */
+static int keep_off(lua_State *L)
+{
+    struct server_member *member = policy_get_member(host_get_policy(L), check_node(L, 1));
+
+    if (member != NULL) {
+        text_copy(member->keep_off, sizeof member->keep_off, luaL_optstring(L, 2, ""));
+        member->switches_on = lua_toboolean(L, 3);
+    }
+    return 0;
+}
+
+static bool defers_power_on(const struct server_member *member)
+{
+    const struct group_operation *op = &member->group->operation;
+
+    return member->group->paused || member->group->node[member->node].fenced_ms != 0 ||
+           (op->row != NULL && op->node == member->node && op->row->operation == DECISION_FENCE);
+}
+
+/* Implements other_groups_on(node): pushes the number of other groups on the node's server, whether
+ * one may switch it on after a fence, whether one needs it off for now, and the objection of one to
+ * any power-on. [-0, +(3|4)] MAY_THROW */
+static int other_groups_on(lua_State *L)
+{
+    const struct server_member *own = policy_get_member(host_get_policy(L), check_node(L, 1));
+    const struct server_member *m =
+        own != NULL && own->server != NULL ? own->server->members : NULL;
+    const struct server_member *objector = NULL;
+    bool switches_on = false, defers = false;
+    int count = 0;
+
+    for (; m != NULL; m = m->next) {
+        if (m != own) {
+            count++;
+            switches_on = switches_on || m->switches_on;
+            defers = defers || defers_power_on(m);
+            objector = m->keep_off[0] != '\0' ? m : objector;
+        }
+    }
+    lua_pushinteger(L, count);
+    lua_pushboolean(L, switches_on);
+    lua_pushboolean(L, defers);
+    if (objector != NULL) {
+        lua_pushfstring(L, "group %s: %s", objector->group->name, objector->keep_off);
+    }
+    return objector != NULL ? 4 : 3;
+}
+
+/* Implements has_busy_server(). [-0, +1] */
+static int has_busy_server(lua_State *L)
+{
+    lua_pushboolean(L, policy_has_busy_server(host_get_policy(L)));
+    return 1;
+}
+
 void evidence_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"operation_on", operation_on},       {"report_sighting", report_sighting},
-        {"report_recovery", report_recovery}, {"report_shutdown", report_shutdown},
-        {"probe_stub", probe_stub},           {NULL, NULL},
+        {"operation_on", operation_on},
+        {"report_sighting", report_sighting},
+        {"report_recovery", report_recovery},
+        {"report_shutdown", report_shutdown},
+        {"probe_stub", probe_stub},
+        {"keep_off", keep_off},
+        {"has_busy_server", has_busy_server},
+        {"other_groups_on", other_groups_on},
+        {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

@@ -29,6 +29,7 @@
 
 #include "base/text.h"
 #include "engine/policy/policy.h"
+#include "engine/server.h"
 
 #include <lua.h>
 
@@ -119,7 +120,7 @@ struct policy_task {
     int slot;
     lua_State *co; /* the task's coroutine, kept alive by this userdata; NULL: not created yet */
     /* All following fields are zero while this task struct is unused. */
-    bool used, ready, started, ended, failed, timed_out, shadowed;
+    bool used, ready, queued, started, ended, failed, timed_out, shadowed;
     int account;       /* enum host_account; that of the parent, unless the task is isolated */
     bool isolated;     /* an error ends only this task and its children; true for a root task */
     bool invented;     /* the task has got a result that the simulator made up */
@@ -131,11 +132,12 @@ struct policy_task {
     struct policy_task *children;
     struct policy_task *prev, *next;             /* links in the parent's `children` */
     struct policy_task *ready_prev, *ready_next; /* links in the policy's ready queue */
-    int nargs;                         /* number of arguments for the coroutine's first resume */
-    int nresults;                      /* number of results on the stack of `co` */
-    int waits_for;                     /* number of child tasks that have not ended */
-    uint64_t request, timer;           /* IDs of the pending I/O request and timer; 0: none */
-    bool runs_on_node;                 /* the pending I/O request is a command on the task's node */
+    int nargs;               /* number of arguments for the coroutine's first resume */
+    int nresults;            /* number of results on the stack of `co` */
+    int waits_for;           /* number of child tasks that have not ended */
+    uint64_t request, timer; /* IDs of the pending I/O request and timer; 0: none */
+    bool runs_on_node;       /* the pending I/O request is a command on the task's node */
+    bool sets_pace;          /* the latency of that command shows how busy the server is */
     const struct world_result *result; /* result of the I/O request; valid only while resuming */
     int64_t began_ms, span_ms;         /* start time, and length of the timeout */
     /* The following fields are used by root tasks only. */
@@ -143,6 +145,7 @@ struct policy_task {
     int node;
     bool is_operation; /* the task changes a server (start, stop, fence …), outside setup */
     bool probed_ports, made_other_request; /* kinds of I/O that the task has requested so far */
+    struct server_turn *turn;              /* see policy_start_check; NULL: the task needs none */
     policy_done_fn *done;
     void *arg;
     /* task_free clears only the first byte of these strings. */
@@ -248,6 +251,7 @@ struct policy {
     struct world *world;
     const struct group *group;
     const struct site *site;
+    struct server_member *member;           /* one for each node, or NULL */
     struct policy_client_endpoint endpoint; /* port 0: the policy has no client endpoint */
     struct host_limits limits;
     struct policy_table table;

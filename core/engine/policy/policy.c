@@ -6,6 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#define GC_MINOR_PERCENT                                                                           \
+    5                       /* growth of a policy's memory that starts a collection of new objects \
+                             */
+#define GC_MAJOR_PERCENT 20 /* the same for a full collection */
+
 /* ---- Site, time and log primitives ------------------------------------------------------- */
 
 static int core_now(lua_State *L)
@@ -305,8 +310,10 @@ static enum baton_err load_policy(struct policy *policy, struct baton_error *err
     }
     policy->loading = false;
     limits_install_hook(policy->L);
-    verdict_release_coroutine(policy);   /* drop the coroutine that loaded the policy: it is slow */
-    lua_gc(policy->L, LUA_GCCOLLECT, 0); /* free the garbage from loading */
+    verdict_release_coroutine(policy); /* drop the coroutine that loaded the policy: it is slow */
+    /* Most of the memory is code, which stays. The default collector would let it double. The
+     * change of mode also frees the garbage from loading. */
+    lua_gc(policy->L, LUA_GCGEN, GC_MINOR_PERCENT, GC_MAJOR_PERCENT);
     return BATON_OK;
 }
 
@@ -450,6 +457,26 @@ void policy_bind_group(struct policy *policy, const struct group *group)
     assert(group->n_nodes == policy->site->n_nodes);
     policy->group = group;
     policy->memo_generation++;
+}
+
+void policy_bind_servers(struct policy *policy, struct server_member *members)
+{
+    policy->member = members;
+}
+
+struct server_member *policy_get_member(const struct policy *policy, int node)
+{
+    return policy->member != NULL ? &policy->member[node] : NULL;
+}
+
+bool policy_has_busy_server(const struct policy *policy)
+{
+    for (int i = 0; i < policy->site->n_nodes; i++) {
+        if (server_is_busy(policy_get_member(policy, i))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct world_request policy_probe_request(const struct policy *policy, int probe, int node)

@@ -34,6 +34,8 @@
 
 struct lua_State;
 struct policy;
+struct server_member; /* see engine/server.h */
+struct server_turn;
 struct policy_task;
 
 #define POLICY_MEMORY_DEFAULT       ((size_t)32 << 20) /* memory limit of one policy, in bytes */
@@ -209,6 +211,7 @@ struct policy_check {
     const char *advice;  /* what to do if the check fails; NULL: none, or given by the result */
     enum policy_on on;   /* whether the check runs on each node or once for the group */
     bool preflight_only; /* batond does not run the check periodically */
+    bool per_server; /* a pass counts for all groups on the server with the same login and fences */
     int64_t timeout_ms;
 };
 
@@ -292,6 +295,19 @@ typedef void policy_done_fn(void *arg, const struct policy_result *result);
 struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error);
+/* Like policy_start_task, for a status check or probe. The task acquires `turn`
+ * before its first command on a node, except for shared and urgent ones. If it must wait, it has no
+ * deadline any more, and `on_granted` must cancel it and start it again. The caller releases
+ * `turn`. */
+struct policy_task *policy_start_check(
+    struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
+    struct server_turn *turn, policy_done_fn *done, void *arg, struct baton_error *error);
+/* Gives the policy its nodes' places on their servers. `members` is borrowed. */
+void policy_bind_servers(struct policy *policy, struct server_member *members);
+/* Returns true if server_is_busy for any node. Work that can wait is then not begun. */
+bool policy_has_busy_server(const struct policy *policy);
+/* Returns the node's place on its server, or NULL if the policy is not bound to servers. */
+struct server_member *policy_get_member(const struct policy *policy, int node);
 
 /* Fills in the evidence of an event that the runtime has reported: `sightings` and what follows. */
 void policy_add_evidence(const struct policy *policy, struct group_event *event);

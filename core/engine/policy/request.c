@@ -348,6 +348,8 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
         L, index, "output_max", is_probe(L) ? ANSWER_MAX : 65536, 0, ANSWER_MAX);
     request->u.exec.effect = get_string_field(L, index, "effect", NULL);
     request->u.exec.query = get_string_field(L, index, "query", NULL);
+    request->shared = get_boolean_field(L, index, "per_server", false);
+    request->max_age_ms = 1000 * get_integer_field(L, index, "max_age", 0, 0, 86400);
     request->u.exec.fresh = get_boolean_field(L, index, "fresh", false);
     request->u.exec.urgent = get_boolean_field(L, index, "urgent", false);
     request->u.exec.share = get_boolean_field(L, index, "share", false);
@@ -367,6 +369,7 @@ static void read_address_request(lua_State *L, int index, struct world_request *
     request->u.address.node = read_node_name(L, index);
     read_login(L, index, request);
     request->u.address.interface = get_string_field(L, index, "interface", site->interface);
+    request->shared = get_boolean_field(L, index, "per_server", false);
     request->u.address.label = get_string_field(L, index, "label", NULL);
     request->u.address.address = get_string_field(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {

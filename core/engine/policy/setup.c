@@ -35,8 +35,8 @@ static void read_name(lua_State *L, int index, const char *what, char name[GROUP
 
 static void read_check(lua_State *L, int index, struct policy_check *check)
 {
-    static const char *const keys[] = {"name",    "title",          "run", "advice", "on",
-                                       "timeout", "preflight_only", NULL};
+    static const char *const keys[] = {"name",    "title",          "run",        "advice", "on",
+                                       "timeout", "preflight_only", "per_server", NULL};
     static const char *const on[] = {"group", "each", NULL};
     const char *title = get_optional_string(L, index, "title");
 
@@ -47,6 +47,7 @@ static void read_check(lua_State *L, int index, struct policy_check *check)
     check->on = (enum policy_on)table_get_choice(L, index, "on", on, POLICY_ON_EACH);
     check->timeout_ms = table_get_duration_ms(L, index, "timeout", 30, 0.01);
     check->preflight_only = table_get_bool(L, index, "preflight_only", false);
+    check->per_server = table_get_bool(L, index, "per_server", false);
     if (!table_has_function(L, index, "run", "function")) {
         table_raise_error(L, index, "check %s has no run function", check->name);
     }

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
@@ -30,8 +31,8 @@ static const char *read_action(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
-        "name",     "run",   "status", "effect",       "deadline",
-        "attempts", "retry", "is_off", "clients_only", NULL,
+        "name",  "run",    "status",       "effect",     "deadline", "attempts",
+        "retry", "is_off", "clients_only", "powers_off", NULL,
     };
     bool has_run, has_status;
     const char *effect;
@@ -44,6 +45,10 @@ static const char *read_action(
     rules->retry_ms = table_get_duration_ms(L, index, "retry", 1, 0);
     lua_getfield(L, index, "clients_only");
     rules->clients_only = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    lua_getfield(
+        L, index, "powers_off"); /* fence_levels.lua replaces true by the switch's settings */
+    rules->power_switch = lua_toboolean(L, -1) ? text_hash(TEXT_HASH, lua_tostring(L, -1)) | 1 : 0;
     lua_pop(L, 1);
     has_run = table_has_function(L, index, "run", "function(node)");
     has_status = table_has_function(L, index, "status", "function(node)");

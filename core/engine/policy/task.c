@@ -96,7 +96,7 @@ static void resume_task(struct policy_task *task)
     end = host_resume(policy, task->co, nargs, &task->nresults, &failure);
     policy->current = NULL;
     if (end == RUN_WAITS) {
-        assert(task->request != 0 || task->waits_for > 0);
+        assert(task->request != 0 || task->waits_for > 0 || task->queued);
         for (child = task->children; child != NULL; child = child->next) {
             if (!child->started) {
                 task_enqueue(child);
@@ -349,6 +349,23 @@ static void end_shadowed_task(struct policy_task *root, const char *detail)
     finish_task(root);
 }
 
+static void record_reply(struct policy_task *task, const struct world_result *result)
+{
+    struct policy *policy = task->policy;
+    int node = task_find_root(task)->node;
+    bool has_result = result->outcome != WORLD_UNKNOWN;
+
+    server_record_answer(
+        policy_get_member(policy, node), has_result || result->terminated,
+        result->latency_us / 1000);
+    if (has_result && task->sets_pace) {
+        server_record_pace(policy_get_member(policy, node), result->latency_us / 1000);
+    }
+    if (has_result) {
+        policy->last_reply_ms[node] = world_now_ms(policy->world);
+    }
+}
+
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
@@ -361,8 +378,8 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
         end_shadowed_task(task_find_root(task), result->detail);
         return;
     }
-    if (task->runs_on_node && result->outcome != WORLD_UNKNOWN) {
-        task->policy->last_reply_ms[task_find_root(task)->node] = world_now_ms(task->policy->world);
+    if (task->runs_on_node) {
+        record_reply(task, result);
     }
     root = find_isolated(task);
     root->invented = root->invented || result->invented;
@@ -413,6 +430,27 @@ void task_set_timeout(struct policy_task *task, int64_t span_ms)
     start_timer(task, span_ms, on_timeout);
 }
 
+/* Housekeeping with a query controls the self-fencing watcher, whose lease can't wait. */
+static bool needs_turn(const struct world_request *request)
+{
+    bool is_urgent =
+        request->kind == WORLD_EXEC &&
+        (request->u.exec.urgent || (request->u.exec.housekeeping && request->u.exec.query != NULL));
+
+    return world_request_node(request) != NULL && !request->shared && !is_urgent;
+}
+
+/* Suspends a task that waits for its turn, until it is cancelled. */
+static void suspend_task(struct policy_task *task)
+{
+    for (task->queued = true; task != NULL; task = task->parent) {
+        if (task->timer != 0) {
+            world_cancel(task->policy->world, task->timer);
+            task->timer = 0;
+        }
+    }
+}
+
 void task_start_request(struct policy_task *task, struct world_request *request)
 {
     struct policy_task *root = task_find_root(task);
@@ -421,10 +459,15 @@ void task_start_request(struct policy_task *task, struct world_request *request)
                 request->kind == WORLD_PING || request->kind == WORLD_SSH;
 
     assert(task->request == 0);
+    if (root->turn != NULL && needs_turn(request) && !server_acquire(root->turn)) {
+        suspend_task(task);
+        return;
+    }
+    task->sets_pace = entry == POLICY_STATUS && needs_turn(request);
     root->probed_ports = root->probed_ports || port;
     root->made_other_request = root->made_other_request || (!port && request->kind != WORLD_SLEEP);
     task->runs_on_node =
-        request->kind == WORLD_EXEC && request->u.exec.node != NULL &&
+        request->kind == WORLD_EXEC && request->u.exec.node != NULL && request->max_age_ms == 0 &&
         strcmp(request->u.exec.node, group_node_name(task->policy->group, root->node)) == 0;
     request->acts = changes_servers(entry); /* shadow mode suppresses changes */
     request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDIATION;
@@ -512,9 +555,9 @@ static int entry_account(enum policy_entry entry, int index)
     }
 }
 
-struct policy_task *policy_start_task(
+struct policy_task *policy_start_check(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
-    policy_done_fn *done, void *arg, struct baton_error *error)
+    struct server_turn *turn, policy_done_fn *done, void *arg, struct baton_error *error)
 {
     struct start start = {.entry = entry, .node = node, .index = index};
     struct policy_task *task;
@@ -542,6 +585,7 @@ struct policy_task *policy_start_task(
     task->pure =
         entry == POLICY_STATUS || (entry == POLICY_PROBE && (policy->pure_probes >> index & 1));
     task->node = node;
+    task->turn = turn;
     task->done = done;
     task->arg = arg;
     task->began_ms = now_ms;
@@ -553,6 +597,13 @@ struct policy_task *policy_start_task(
         start_timer(task, 0, on_finish_timer);
     }
     return task;
+}
+
+struct policy_task *policy_start_task(
+    struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
+    policy_done_fn *done, void *arg, struct baton_error *error)
+{
+    return policy_start_check(policy, entry, index, node, deadline_ms, NULL, done, arg, error);
 }
 
 int64_t policy_last_reply_ms(const struct policy *policy, int node)

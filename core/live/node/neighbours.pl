@@ -3,6 +3,8 @@
 #   announce                 reads lines of "INTERFACE ADDRESS", and announces each address while
 #                            the interface has it. Prints the lines that it cannot handle
 #   probe INTERFACE ADDRESS  prints the MAC address of each host that replies for ADDRESS within 1 s
+#   announce-all WORD...     announces each "ip=ADDRESS@INTERFACE" that this node has, and prints "WORD yes"
+#   unique-all WORD...       prints "WORD yes" for each of those for which no other host replies within 1 s
 #   promote INTERFACE        sets promote_secondaries, even if /proc/sys is read-only
 #
 # Any exit status but 0 means that the caller should try another tool. The script loads no module, because a minimal
@@ -10,7 +12,7 @@
 my $mode = shift;
 $0 = "baton-$mode";
 my $broadcast = chr(255) x 6;
-my ($interface, $six, $ip, $raw);
+my ($interface, $six, $ip, $raw, %sockets, %dumps);
 
 # Opens a raw socket for an interface. Returns false on failure, or if the interface is not Ethernet (ARPHRD_ETHER).
 sub open_interface {
@@ -18,7 +20,10 @@ sub open_interface {
     ($six, $ip) = (scalar $text =~ /:/, parse_address($text));
     # AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. "promote" avoids a packet socket, because
     # closing one takes 10 ms and would delay the failover.
-    socket $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or return;
+    if (!($raw = $sockets{$interface, $six})) {
+        socket $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or return;
+        $sockets{$interface, $six} = $raw;
+    }
     return !get_ifindex() || unpack("S", read_interface(0x8927)) == 1;
 }
 
@@ -48,23 +53,32 @@ sub send_netlink {
     return $netlink;
 }
 
-# Returns the netlink attributes of the address if the interface has it. bind() can't test this, because with
-# ip_nonlocal_bind it succeeds for any address.
-sub find_address {
+# Returns the netlink messages of all addresses of the current family.
+sub dump_addresses {
     # RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP
-    my ($netlink, $index) = (send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2), get_ifindex());
+    my ($netlink, @messages) = send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2);
     while (sysread $netlink, my $buffer, 65536) {
         while (my ($length, $type) = unpack "L S", $buffer) {
             # RTM_NEWADDR
-            return if $type != 20;
-            my ($flags, $on, $rest) = unpack "x18 C x L a*", substr $buffer, 0, $length, "";
-            my %found;
-            while (my ($size, $key) = unpack "S S", $rest) {
-                $found{$key} = substr substr($rest, 0, $size + 3 & ~3, ""), 4, $size - 4;
-            }
-            # IFA_LOCAL, IFA_ADDRESS; IFA_F_TENTATIVE | IFA_F_DADFAILED
-            return \%found if $on == $index && ($found{2} // $found{1}) eq $ip && !($flags & 0x48);
+            return \@messages if $type != 20;
+            push @messages, substr $buffer, 0, $length, "";
         }
+    }
+    return \@messages;
+}
+
+# Returns the netlink attributes of the address if the interface has it. bind() can't test this, because with
+# ip_nonlocal_bind it succeeds for any address.
+sub find_address {
+    my $messages = $mode =~ /-all/ ? $dumps{$six} //= dump_addresses() : dump_addresses();
+    for (grep { index($_, $ip) >= 0 } @$messages) {
+        my ($flags, $on, $rest) = unpack "x18 C x L a*", $_;
+        my %found;
+        while (my ($size, $key) = unpack "S S", $rest) {
+            $found{$key} = substr substr($rest, 0, $size + 3 & ~3, ""), 4, $size - 4;
+        }
+        # IFA_LOCAL, IFA_ADDRESS; IFA_F_TENTATIVE | IFA_F_DADFAILED
+        return \%found if $on == get_ifindex() && ($found{2} // $found{1}) eq $ip && !($flags & 0x48);
     }
     return;
 }
@@ -105,43 +119,55 @@ sub send_announcement {
     deprecate_address($found);
 }
 
-# Waits until a socket is readable or a timeout expires. Returns whether it is readable, and the remaining time.
-sub wait_readable {
-    vec(my $bits, fileno $_[0], 1) = 1;
-    return select $bits, undef, undef, $_[1];
-}
-
 # Announces each address read from stdin. The first announcement may be lost, so a child process repeats it.
 sub announce_from_stdin {
     ($SIG{CHLD}, $|) = ("IGNORE", 1);
     while (my $line = <STDIN>) {
         open_interface(split " ", $line) or print($line), next;
         send_announcement(0);
-        close($raw), next if fork // 1;
+        next if fork // 1;
         my @gaps = (0.05, 0.2, 1, 3);
         while (my $gap = shift @gaps) { select undef, undef, undef, $gap; send_announcement(scalar @gaps) }
         exit;
     }
 }
 
-# Prints the MAC addresses of hosts that use the IP address (RFC 5227, 2.1.1, and RFC 4861, 7.2.2).
-sub probe_address {
+# Asks who uses the IP address (RFC 5227, 2.1.1, and RFC 4861, 7.2.2). Returns false on failure.
+sub send_probe {
     if ($six) {
         # SOL_SOCKET, SO_BINDTODEVICE
         setsockopt $raw, 1, 25, "$interface\0";
-        send_ndp(135, 0, 1, substr(parse_address("ff02::1:ff00:0"), 0, 13) . substr $ip, 13)
-            or exit 1;
-    } else {
-        bind $raw, pack "S n L x12", 17, 0x806, get_ifindex();
-        send_arp(1, chr(0) x 4, chr(0) x 6) or exit 1;
+        return send_ndp(135, 0, 1, substr(parse_address("ff02::1:ff00:0"), 0, 13) . substr $ip, 13);
     }
-    my ($ready, $left, %seen) = (0, 1);
-    while ($left > 0 && (($ready, $left) = wait_readable($raw, $left)) && $ready > 0) {
-        sysread $raw, my $packet, 1500;
-        my ($mac) = $six ? $packet =~ /^\x88.{7}\Q$ip\E\x02\x01(.{6})/s
-            : $packet =~ /^.{20}\0\x02(.{6})\Q$ip\E/s;
-        print join(":", unpack "(H2)6", $mac), "\n" if $mac && !$seen{$mac}++;
+    bind $raw, pack "S n L x12", 17, 0x806, get_ifindex();
+    return send_arp(1, chr(0) x 4, chr(0) x 6);
+}
+
+# Returns the hosts that reply within a second, as a hash of IP addresses whose values are hashes of MAC addresses.
+sub read_replies {
+    my ($ready, $left, $all, %replies) = (1, 1, "");
+    vec($all, fileno $_, 1) = 1 for values %sockets;
+    while ($left > 0 && $ready > 0) {
+        ($ready, $left) = select my $bits = $all, undef, undef, $left;
+        for (grep { $ready > 0 && vec $bits, fileno $_, 1 } values %sockets) {
+            sysread $_, my $packet, 1500;
+            $replies{$1}{$2} = 1 if $packet =~ /^\x88.{7}(.{16})\x02\x01(.{6})/s;
+            $replies{$2}{$1} = 1 if $packet =~ /^.{12}\x08\x06.{6}\0\x02(.{6})(.{4})/s;
+        }
     }
+    return \%replies;
+}
+
+# Selects the address of a word "ip=ADDRESS@INTERFACE". Returns whether this node has it, on a link that is up.
+sub open_word {
+    # SIOCGIFFLAGS, IFF_RUNNING
+    $_[0] =~ /^ip=(.+)@(.+)/ && open_interface("$2", "$1") && unpack("S", read_interface(0x8913)) & 0x40 && find_address();
+}
+
+# Returns the MAC addresses of this node's interfaces, which may answer each other's probes.
+sub list_own_macs {
+    open my $devices, "<", "/proc/net/dev";
+    return map { ($interface) = /([^ :]+):/ ? $1 : ""; get_mac() } <$devices>;
 }
 
 if ($mode eq "promote") {
@@ -150,8 +176,22 @@ if ($mode eq "promote") {
     send_netlink(19, 1, pack("x4 L x8", get_ifindex())
         . pack_attribute(26, pack_attribute(2, pack_attribute(1, pack_attribute(20, pack "L", 1)))));
 } elsif ($mode eq "probe") {
-    open_interface(@ARGV) or exit 1;
-    probe_address();
+    open_interface(@ARGV) && send_probe() or exit 1;
+    print join(":", unpack "(H2)6", $_), "\n" for keys %{read_replies()->{$ip}};
+} elsif ($mode eq "unique-all") {
+    my %asked = map { open_word($_) && send_probe() ? ($_, "$ip") : () } @ARGV or exit;
+    my $replies = read_replies();
+    my @own = %$replies ? list_own_macs() : ();
+    delete @$_{@own} for values %$replies;
+    print "$_ yes\n" for grep { !%{$replies->{$asked{$_}} // {}} } keys %asked;
+} elsif ($mode eq "announce-all") {
+    for my $word (@ARGV) {
+        # A restricted key allows any word, so an address that is not deprecated yet is left to a request of its own.
+        my $found = open_word($word) or next;
+        next if $six && unpack "L", $found->{6};
+        send_announcement($_) for 0, 1;
+        print "$word yes\n";
+    }
 } else {
     announce_from_stdin();
 }

@@ -486,16 +486,47 @@ update_token() {
 
 # ---- The fingerprint of the node's state, for the status cache ----------------------------------
 
-# Sets $output to a number that changes when systemd starts or stops a unit (each has a link in units/) or is reloaded,
-# and every five minutes.
-read_systemd_generation() {
+# Lists the started services as a part of the state of the units that they stop with: systemd shows such a member only
+# while it is loaded. Each service is asked about once; $units has the earlier answers.
+list_members() {
+    started=$(ls /run/systemd/units)
+    known=$(printf '%s\n' "$started" | cat - "$units" | awk 'sub(/^invocation:/, "") { up[$0] } $2 == "member" && $3 in up')
+    # shellcheck disable=SC2046  # a list
+    set -- $(printf '%s\n' "$known" "$started" | awk '{ known[$3] } sub(/^invocation:/, "") && /[.]service$/ && !($0 in known)')
+    printf '%s\n' "$known"
+    [ $# = 0 ] || systemctl show -p Id,PartOf,BindsTo,StopPropagatedFrom -- "$@" | sed 's/"//g; s/\\\\/\\/g; s/=/ /' |
+        awk '$1 == "Id" { print "asked member", id = $2; next } { for (i = 2; i <= NF; i++) print "unit=" $i, "member", id }'
+}
+
+# Lists the state of systemd's units in lines of "unit=NAME STATE". The line "systemd" changes with the unit files.
+list_units() {
+    printf 'systemd '
+    { cat /proc/sys/kernel/random/boot_id; stat -c %y /run/systemd /etc/systemd/system/*.wants /[el]??/systemd/system; } | cksum
+    {
+        ls -l /run/systemd/units
+        printf '%s\n' /sys/fs/cgroup/*.slice/*.service /sys/fs/cgroup/*.slice/*.slice/*.service
+        systemctl list-units --plain --no-legend --full --type=service,target
+    } | awk '/ invocation:/ { sub(/.* invocation:/, ""); print "unit=" $1, $3; print "up=" $1, "yes"; next }
+        /^\// { sub(/.*\//, ""); print "unit=" $0, "cgroup"; next }
+        { print "unit=" $1, $2, $3, $4, $5 }'
+    list_members
+}
+
+# Keeps the output of list_units in the file $units, and sets $generation to its number. It is renewed when systemd
+# starts or stops a unit (each has a link in units/), is reloaded or gets a unit enabled, and every five minutes.
+read_units() {
     [ -d /run/systemd/units ] && find_record_directory || return
-    file=$records/generation
+    units=$records/units
     # shellcheck disable=SC3013  # all three shells have -ot
-    [ /run/systemd/units -ot "$file" ] && [ /run/systemd -ot "$file" ] && read -r output expiry <"$file" &&
-        [ "$now" -lt "$expiry" ] && return
-    output=$id
-    echo "$id $((now + 300000))" >"$file"
+    [ /run/systemd/units -ot "$units" ] && [ /run/systemd -ot "$units" ] &&
+        ! [ /etc/systemd/system/multi-user.target.wants -nt "$units" ] &&
+        read -r _ generation expiry <"$units" && [ "$now" -lt "$expiry" ] && return
+    generation=$id
+    true >"$units.$id.began" && { echo "units $id $((now + 300000))" && list_units; } >"$units.$id" &&
+        touch -r "$units.$id.began" "$units.$id" && mv -f "$units.$id" "$units"
+    set -- $?
+    rm -f "$units.$id.began" "$units.$id"
+    return "$1"
 }
 
 # Sets $listeners to the output of ss, which runs only if the number of TCP sockets has changed.
@@ -507,36 +538,65 @@ read_listeners() {
     listeners=$(ss -Hltn) && listed_for="$1 $sockets $sockets6"
 }
 
-# add_address_state ADDRESS INTERFACE: appends the address's state to $output. A restricted key allows any fingerprint
-# request, so the arguments are validated before they reach `ip -batch`.
-add_address_state() {
-    case $1 in '' | *[!0-9a-fA-F.:]*) return 1 ;; esac
-    case $2 in */*) return 1 ;; esac
-    [ -n "$helpers" ] || start_address_helpers
-    address=$1 interface=$2 before=$output
-    check_address_present
-    case $? in 0 | 3) output="$before ip=$output" ;; *) return 1 ;; esac
+# Sets $unit_lines to the lines for those of the words $1 that are about systemd or a port.
+read_unit_lines() {
+    read_units || return
+    case $1 in *port=*) read_listeners "$generation" || return ;; esac
+    [ "$units_for" != "$1 $generation $listeners" ] || return 0
+    units_for=
+    unit_lines=$(printf '%s\n' "$1" "$listeners" | awk 'NR == 1 { count = split($0, word); next }
+        $1 == "LISTEN" { sub(/.*:/, "port=", $4); $0 = $4 " listens" }
+        { key = $1; $1 = ""; state[key] = state[key] $0 }
+        END { for (i = 1; i <= count; i++) if (word[i] in state && !seen[word[i]]++) print word[i] state[word[i]] }
+        ' - "$units") && units_for="$1 $generation $listeners"
 }
 
-# read_fingerprint [pid=N | port=N | ip=ADDRESS@INTERFACE]…: implements the built-in command baton:fingerprint for
-# status_cache.lua. $output changes with the systemd generation, when one of the processes exits, and when a listener,
-# an address or its interface appears or disappears. On an idle node this function starts no process.
-read_fingerprint() {
-    read_systemd_generation || return
-    case $* in *port=*) read_listeners "$output" || return ;; esac
-    for word; do
-        number=${word#*=} rest=$listeners
-        [ "${word%%=*}" = ip ] || is_number "$number" || return
-        case $word in
-        ip=*) add_address_state "${number%%@*}" "${number#*@}" || return ;;
-        pid=*) [ -e "/proc/$number" ] || output="$output $word" ;;
-        port=*)
-            while case $rest in *":$number "*) ;; *) false ;; esac; do
-                output="$output $word" rest=${rest#*":$number "}
-            done
-            ;;
-        esac
+# Sets $address_lines to the lines for the addresses among the words $1. Several are looked up only after a change.
+read_address_lines() {
+    case $1 in *ip=*ip=*) listing=$(ip -br address) || listing=$id ;; *) listing=$id ;; esac
+    [ "$addresses_for" != "$1 $listing" ] || return 0
+    addresses_for='' address_lines=''
+    for word in $1; do
+        case $word in ip=*@*) address=${word#ip=} interface=${word#*@} ;; *) continue ;; esac
+        address=${address%%@*}
+        case $address in '' | *[!0-9a-fA-F.:]*) return 1 ;; esac
+        [ -n "$helpers" ] || start_address_helpers
+        check_address_present
+        case $? in 0) output="yes $output" ;; 3) ;; *) return 1 ;; esac
+        address_lines="$address_lines$NL$word ${output:-no}"
     done
+    addresses_for="$1 $listing"
+}
+
+# read_fingerprint WORDS: implements the built-in command baton:fingerprint for status_cache.lua. The words may come
+# from many groups. $output has a line "WORD STATE" for each word that has a state:
+#
+#   systemd               changes when systemd is reloaded, and at a boot
+#   units                 changes with any unit, and every five minutes
+#   unit=NAME, up=NAME    the state of that unit; whether it is started
+#   pid=N                 the process has exited
+#   port=N                the listeners
+#   ip=ADDRESS@INTERFACE  "yes" and where it is, "no", or "no interface"
+#
+# For one group on an idle node this function starts no process.
+read_fingerprint() {
+    read_address_lines "$1" || return
+    output=$address_lines
+    case $1 in *systemd*) ! read_unit_lines "$1" || output=$output$NL$unit_lines ;; esac
+    for word in $1; do
+        case $word in pid=*) [ -e "/proc/${word#*=}" ] || output="$output$NL$word exited" ;; esac
+    done
+}
+
+# run_builtin NAME WORDS: runs a built-in command that serves several groups; see shared_call.c. A restricted key allows
+# any words, so they are validated. They only read, or defend addresses that this node has.
+run_builtin() {
+    case $2 in *[!A-Za-z0-9=@:._\\\ -]*) return 1 ;; esac
+    # shellcheck disable=SC2086  # several words
+    case $1 in
+    baton:fingerprint) read_fingerprint "$2" ;;
+    *) output=$NL$(perl -e "$neighbours" "${1#*:}-all" $2) ;;
+    esac
 }
 
 # ---- The self-fencing lease ---------------------------------------------------------------------
@@ -598,15 +658,18 @@ read_fields() {
 # format of the allowlist $baton_allowed: without the values of secrets, tokens and random numbers (16 digits or more).
 serve_request() {
     read_header && read_fields || return
-    summary="$verb $scope" variables=0 as_root=0 input='' key=none value='' text='' IFS=$NL
+    summary="$verb $scope" variables=0 as_root=0 input='' key=none value='' text='' part='' raw='' IFS=$NL
     set -f
     for line in $fields; do
-        case $line in +*) value=$value$NL${line#+} text=$text$NL$line && continue ;; esac
+        # A long value is collected in parts, because each assignment copies all of it.
+        case $line in +*) part=$part$NL${line#+} raw=${baton_allowed:+$raw$NL$line} && [ ${#part} -lt 600 ] && continue ;; esac
+        value=$value$part text=$text$raw part='' raw=''
+        case $line in +*) continue ;; esac
         case $key in
         env | secret) variables=$((variables + 1)) && set -- "$value" "$@" ;;
         arg | token) set -- "$@" "$value" ;;
         user) as_root=1 ;;
-        none) [ -z "$text" ] || return ;;
+        none) [ -z "$value" ] || return ;;
         *) return 1 ;;
         esac
         case $key:$value in
@@ -621,9 +684,8 @@ serve_request() {
     unset IFS
     [ "$input_length" = 0 ] || input=$(head -c "$input_length")
     [ ${#input} = "$input_length" ] || return
-    if [ "$verb $1" = 'run baton:fingerprint' ]; then
-        shift
-        read_fingerprint "$@" </dev/null || code=1
+    if case "$verb $1" in 'run baton:fingerprint' | 'run baton:unique' | 'run baton:announce') ;; *) false ;; esac then
+        run_builtin "$@" </dev/null || code=1
     elif [ -n "$baton_allowed" ] && ! is_request_allowed; then
         status=forbidden
     elif admit_request; then
@@ -634,9 +696,12 @@ serve_request() {
     send_response
 }
 
+# A long request is listed by its hash, because a shell needs seconds to search megabytes.
 is_request_allowed() {
     case $input in *"$NL"*) return 1 ;; esac
-    case $baton_allowed in *"$NL$NL$summary${NL}end $input$NL$NL"*) return 0 ;; esac
+    entry="$summary${NL}end $input"
+    [ ${#entry} -le 1000 ] || entry=$(printf %s "$entry" | sha256sum) || return
+    case $baton_allowed in *"$NL$NL$entry$NL$NL"*) return 0 ;; esac
     printf 'refused: %.500s\n' "$summary" | logger -t baton-node
     return 1
 }
@@ -688,7 +753,7 @@ main() {
     # Commands run in the C locale, for English messages and decimal points. The script itself handles bytes.
     unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
     export LANG=C PATH="$PATH:/usr/sbin:/sbin"
-    line='' listed_for='' as_login='' helpers='' ip_pid=''
+    line='' listed_for='' listeners='' units_for='' addresses_for='' as_login='' helpers='' ip_pid=''
     [ "$1" != baton-node ] || shift
     [ -z "${baton_allowed:=}" ] || start_forced_command "$1"
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do

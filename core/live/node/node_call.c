@@ -217,6 +217,7 @@ static void interpret_response(
             call->job.node, call->last_line);
         break;
     case FRAME_FORBIDDEN:
+        result->refused = true;
         format_detail(
             call, "not run: the restricted key on %s does not allow it; run `baton restrict` again",
             call->job.node);

@@ -20,11 +20,16 @@
 #define DRAIN_MS      2000  /* wait for a cancelled job's response, to reuse its session */
 #define LOGIN_TEST_MS 60000 /* idle timeout of a session opened to test the login */
 /* Maximum age of a session to a node; limits memory use and stale privileges. */
-#define SESSION_AGE_MAX_MS      3600000
-#define DISPATCH_MS             50        /* interval for assigning waiting jobs to sessions */
-#define GRACE_MS                1000      /* maximum time from SIGTERM to the deadline */
-#define NOISE_MAX               (1 << 20) /* limit on a node's output outside of responses */
-#define ERRORS_MAX              8192      /* bytes of output kept if the script fails to start */
+#define SESSION_AGE_MAX_MS 3600000
+#define DISPATCH_MS        50        /* interval for assigning waiting jobs to sessions */
+#define GRACE_MS           1000      /* maximum time from SIGTERM to the deadline */
+#define NOISE_MAX          (1 << 20) /* limit on a node's output outside of responses */
+#define ERRORS_MAX         8192      /* bytes of output kept if the script fails to start */
+
+/* A burst of short jobs is not worth more sessions than this. Further ones are opened only if no
+ * session has become free for STALL_MS, or one by one if a job has used up half of its time. */
+#define EAGER_MAX               8
+#define STALL_MS                200
 
 #define TRANSPORT_ROW(ID, name) &name##_transport,
 static const struct transport *const transports[CONFIG_PEER] = {CONFIG_TRANSPORTS(TRANSPORT_ROW)};
@@ -60,6 +65,7 @@ struct session_pool {
     struct session *sessions; /* oldest first; older sessions are preferred for jobs */
     struct session_job *waiting;
     int64_t start_failed_ms;
+    int64_t sent_ms;       /* when a job was last sent */
     char start_error[256]; /* error of the most recent session startup, or "" */
     struct event *dispatch_timer;
     UT_hash_handle hh;
@@ -347,6 +353,7 @@ static void send_job(struct session *session, struct session_job *job)
     job->session = session;
     session->job = job;
     session->state = SESSION_BUSY;
+    session->pool->sent_ms = now_ms;
     event_del(session->timer);
     request->id = (int64_t)(world->ops->random(world) >> 6 | UINT64_C(1) << 57);
     request->timeout_ms = left_ms > 0 ? left_ms : 0;
@@ -362,7 +369,7 @@ static void send_job(struct session *session, struct session_job *job)
 
 /* ---- A pool ---- */
 
-static char *format_pool_key(const struct config_node *node, bool sudo)
+char *session_format_login(const struct config_node *node, bool sudo)
 {
     char *endpoint = transports[node->transport]->format_endpoint(node);
     char *key = text_format_alloc("%s %d %d %s", node->name, (int)node->transport, sudo, endpoint);
@@ -385,8 +392,9 @@ static const struct config_node *apply_job_user(
 
 static bool pool_matches(const struct session_pool *pool, const struct config_node *node)
 {
-    char *key =
-        node != NULL && node->transport != CONFIG_PEER ? format_pool_key(node, pool->sudo) : NULL;
+    char *key = node != NULL && node->transport != CONFIG_PEER
+                    ? session_format_login(node, pool->sudo)
+                    : NULL;
     bool same = key != NULL && strcmp(key, pool->key) == 0;
 
     free(key);
@@ -416,6 +424,12 @@ static bool needs_new_session(
                           (!job->urgent || one->opened_ms >= job->began_ms - RECENT_MS);
     }
     if (starting_count > ahead || (count > 0 && now_ms - pool->start_failed_ms < RECENT_MS)) {
+        return false;
+    }
+    if (count >= EAGER_MAX && !job->new_login &&
+        (starting_count >= script->starting_max ||
+         (now_ms - pool->sent_ms < STALL_MS &&
+          (starting_count > 0 || waited_ms < job->timeout_ms / 2)))) {
         return false;
     }
     if (count == 0 || job->urgent) {
@@ -485,7 +499,7 @@ void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job)
 {
     struct config_node copy;
-    char *key = format_pool_key(apply_job_user(node, job, &copy), job->sudo);
+    char *key = session_format_login(apply_job_user(node, job, &copy), job->sudo);
     struct session_pool *pool;
 
     HASH_FIND_STR(all->pools, key, pool);

@@ -2,9 +2,9 @@
  *
  * A session is the node's script (node_script.h) running on a channel of the node's transport
  * (transport.h). It runs one job at a time and is then reused. All groups with the same login on a
- * node share a pool of sessions. The pool grows while jobs are waiting, so a hung job blocks no
- * other. A session is independent of any job: it has its own long startup timeout, and survives a
- * reload.
+ * node share a pool of sessions. The pool grows while jobs wait and none ends, so a hung job blocks
+ * no other. A session is independent of any job: it has its own long startup timeout, and survives
+ * a reload.
  *
  * The uptime and the newest operation number that a node reports are used only for that node. */
 #ifndef BATON_LIVE_NODE_SESSION_H
@@ -48,6 +48,8 @@ void sessions_free(struct sessions *all);
 /* Returns the state of a transport, creating it on first use. */
 void *sessions_get_transport(struct sessions *all, enum config_transport transport);
 
+/* Returns a malloc'd text that is equal for two nodes only if they share their sessions. */
+char *session_format_login(const struct config_node *node, bool sudo);
 /* Queues a job. `node` is the job's node, and must have a transport. */
 void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job);

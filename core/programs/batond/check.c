@@ -25,6 +25,8 @@
 
 struct check {
     const struct config *config;
+    struct loader_cache *cache;
+    const char *running; /* see check_configuration */
     bool for_reload;
 };
 
@@ -60,13 +62,39 @@ static void check_watchdog(const struct config *config)
     }
 }
 
+bool check_has_digest(const char *lines, const struct policy *policy)
+{
+    char line[64];
+
+    snprintf(
+        line, sizeof line, CHECK_DIGEST,
+        (unsigned long long)loader_hash(policy, policy_site(policy)));
+    return strstr(lines, line) != NULL;
+}
+
+static bool needs_lint(
+    const struct check *check, const struct config_group *group, const struct policy *policy)
+{
+    const struct config_group *first = check->config->group;
+
+    while (strcmp(first->policy_file, group->policy_file) != 0) {
+        first++;
+    }
+    return first == group || check->running == NULL || !check_has_digest(check->running, policy);
+}
+
 static enum baton_err load_policy(
-    const struct config *config, const struct config_group *group, struct site *site,
+    const struct check *check, const struct config_group *group, struct site *site,
     struct policy **policy, struct baton_error *error)
 {
-    enum baton_err err = loader_load_group(config, group, loader_stub_world(), site, policy, error);
+    struct loader_options options =
+        loader_make_options(check->config, group, loader_stub_world(), site);
+    enum baton_err err;
 
-    return err == BATON_OK ? lint_validate(*policy, error) : err;
+    options.cache = check->cache;
+    err = loader_load_policy(&options, policy, error);
+    return err == BATON_OK && needs_lint(check, group, *policy) ? lint_validate(*policy, error)
+                                                                : err;
 }
 
 enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
@@ -81,7 +109,7 @@ enum baton_err check_policy_files(const struct config *config, struct baton_erro
 
         if (config_is_local_group(config, group) && strcmp(group->policy_file, checked) != 0) {
             checked = group->policy_file;
-            err = load_policy(config, group, &site, &policy, error);
+            err = load_policy(&(struct check){.config = config}, group, &site, &policy, error);
             policy_free(policy);
         }
     }
@@ -218,10 +246,12 @@ static void check_group(
     struct baton_error error;
     struct site site;
 
-    if (load_policy(check->config, group, &site, &policy, &error) != BATON_OK) {
+    if (load_policy(check, group, &site, &policy, &error) != BATON_OK) {
         append_error(all, &error);
     } else if (should_check_group(check, group)) {
-        print_warnings(check, group, policy);
+        if (needs_lint(check, group, policy)) {
+            print_warnings(check, group, policy);
+        }
         if (check->for_reload) {
             printf(CHECK_DIGEST, (unsigned long long)loader_hash(policy, &site));
         }
@@ -230,9 +260,11 @@ static void check_group(
 }
 
 enum baton_err check_configuration(
-    const char *file, const char *node, bool for_reload, struct baton_error *error)
+    const char *file, const char *node, const char *running, struct baton_error *error)
 {
-    struct check check = {.for_reload = for_reload};
+    bool for_reload = running != NULL;
+    struct loader_cache cache = {0};
+    struct check check = {.cache = &cache, .running = running, .for_reload = for_reload};
     struct config *config = NULL;
     enum baton_err err = config_load_for_daemon(file, node, &config, error);
     int i;
@@ -268,6 +300,7 @@ enum baton_err check_configuration(
     if (error->code == BATON_OK) {
         check_distinct_resources(config, error);
     }
+    loader_clear_cache(&cache);
     config_free(config);
     return error->code;
 }

@@ -15,13 +15,18 @@
  * The error has one line per problem, with the file and, if known, the line
  * number.
  *
- * With `for_reload`, a running daemon waits for the result: the check runs at the lowest
- * priority, and prints CHECK_DIGEST lines. `node`: see config_load_for_daemon.
+ * Unless `running` is NULL, a running daemon waits for the result: the check runs at the lowest
+ * priority, and prints CHECK_DIGEST lines. `running` has those lines of the daemon's groups; of
+ * these, only the first with each policy file is linted. `node`: see config_load_for_daemon.
  */
 enum baton_err check_configuration(
-    const char *file, const char *node, bool for_reload, struct baton_error *error);
+    const char *file, const char *node, const char *running, struct baton_error *error);
 
 struct config;
+struct policy;
+
+/* Returns true if `lines` has the CHECK_DIGEST line of this policy and its settings. */
+bool check_has_digest(const char *lines, const struct policy *policy);
 
 /* Returns an error if a policy file has a mistake that makes it useless; see lint_validate. */
 enum baton_err check_policy_files(const struct config *config, struct baton_error *error);

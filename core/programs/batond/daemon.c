@@ -32,6 +32,7 @@ void daemon_config_unref(struct daemon_config *config)
     if (config == NULL || --config->refcount > 0) {
         return;
     }
+    loader_clear_cache(&config->cache);
     config_free(config->config);
     free(config);
 }
@@ -203,7 +204,7 @@ static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
     }
     live.journal = daemon->journal;
     err = live_new(&live, &daemon->live, error);
-    daemon->world = daemon->live;
+    daemon->world = daemon->servers.world = daemon->live;
     daemon->expiry = certificate_expiry_new(config, config->state_directory, daemon->live);
     daemon->etcd_health = err == BATON_OK ? etcd_health_new(config, daemon->live) : NULL;
     if (err == BATON_OK && daemon->setup.shadow) {

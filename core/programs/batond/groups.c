@@ -75,13 +75,14 @@ enum baton_err daemon_load_state(
 }
 
 enum baton_err daemon_policy_load(
-    struct daemon *daemon, const struct config *config, const struct config_group *group,
+    struct daemon *daemon, struct daemon_config *config, const struct config_group *group,
     struct daemon_policy *loaded, struct baton_error *error)
 {
     struct loader_options options;
 
     loaded->site = calloc(1, sizeof *loaded->site);
-    options = loader_make_options(config, group, daemon->world, loaded->site);
+    options = loader_make_options(config->config, group, daemon->world, loaded->site);
+    options.cache = &config->cache;
     options.checks = group->ready_every_ms > 0;
     return loader_load_policy(&options, &loaded->policy, error);
 }
@@ -114,6 +115,7 @@ void daemon_attach_group(
         .policy = loaded->policy,
         .memory = *memory,
         .world = daemon->world,
+        .servers = &daemon->servers,
         .shadow = daemon->setup.shadow,
         .ready_every_ms = group->ready_every_ms,
         .fact = evaluate_readiness,
@@ -156,7 +158,7 @@ enum baton_err daemon_add_group(
     struct baton_error *error)
 {
     struct daemon_policy loaded = {NULL, NULL};
-    enum baton_err err = daemon_policy_load(daemon, daemon->config->config, group, &loaded, error);
+    enum baton_err err = daemon_policy_load(daemon, daemon->config, group, &loaded, error);
 
     if (err == BATON_OK) {
         daemon_attach_group(daemon, group, memory, &loaded);
@@ -194,11 +196,57 @@ void daemon_remove_group(struct daemon *daemon, int index)
     free(slot);
 }
 
+/* Returns true if this daemon monitors the group, and otherwise logs why it does not. */
+static bool is_monitored(struct daemon *daemon, const struct config_group *group)
+{
+    const struct config *config = daemon->config->config;
+
+    if (!group->enabled) {
+        daemon_log(
+            daemon, WORLD_WARNING, group->name,
+            "not watched: its failoverConfig.xml says IsEnabled = False");
+        return false;
+    }
+    if (!config_is_local_group(config, group)) {
+        daemon_log(
+            daemon, WORLD_INFO, group->name,
+            "batond does not manage the group: %s is not one of its nodes", config->peers->self);
+        return false;
+    }
+    return true;
+}
+
+/* Loads all policies before the first group begins, because its timers would be late otherwise. */
+static enum baton_err add_all_groups(struct daemon *daemon, struct baton_error *error)
+{
+    const struct config *config = daemon->config->config;
+    struct daemon_policy *loaded = calloc((size_t)config->n_groups, sizeof *loaded);
+    enum baton_err err = BATON_OK;
+
+    for (int i = 0; i < config->n_groups && err == BATON_OK; i++) {
+        if (is_monitored(daemon, &config->group[i])) {
+            err = daemon_policy_load(daemon, daemon->config, &config->group[i], &loaded[i], error);
+        }
+    }
+    loader_clear_cache(&daemon->config->cache);
+    for (int i = 0; i < config->n_groups; i++) {
+        struct group_memory memory = {0};
+
+        if (err == BATON_OK && loaded[i].policy != NULL &&
+            (err = daemon_load_state(daemon, &config->group[i], &memory, error)) == BATON_OK) {
+            daemon_attach_group(daemon, &config->group[i], &memory, &loaded[i]);
+        }
+        memory_free(memory.start_record);
+        daemon_policy_fini(&loaded[i]);
+    }
+    free(loaded);
+    return err;
+}
+
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     enum baton_err err = check_distinct_resources(config, error);
-    int i;
 
     if (err == BATON_OK) {
         err = check_policy_files(config, error);
@@ -207,27 +255,5 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
         pool_mode_new(daemon);
         return BATON_OK;
     }
-    for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
-        struct group_memory memory = {0};
-
-        if (!config->group[i].enabled) {
-            daemon_log(
-                daemon, WORLD_WARNING, config->group[i].name,
-                "not watched: its failoverConfig.xml says IsEnabled = False");
-            continue;
-        }
-        if (!config_is_local_group(config, &config->group[i])) {
-            daemon_log(
-                daemon, WORLD_INFO, config->group[i].name,
-                "batond does not manage the group: %s is not one of its nodes",
-                config->peers->self);
-            continue;
-        }
-        err = daemon_load_state(daemon, &config->group[i], &memory, error);
-        if (err == BATON_OK) {
-            err = daemon_add_group(daemon, &config->group[i], &memory, error);
-        }
-        memory_free(memory.start_record);
-    }
-    return err;
+    return err == BATON_OK ? add_all_groups(daemon, error) : err;
 }

@@ -7,8 +7,10 @@
 #include "api/control.h"
 #include "check/certificate_expiry.h"
 #include "check/etcd_health.h"
+#include "check/loader.h"
 #include "config/config.h"
 #include "engine/controller/controller.h"
+#include "engine/server.h"
 #include "live/journal/journal.h"
 #include "live/live.h"
 
@@ -26,6 +28,7 @@ struct daemon_setup { /* the strings are borrowed */
 /* A reference-counted configuration. The I/O layer and the groups' policies point into it. */
 struct daemon_config {
     struct config *config;
+    struct loader_cache cache; /* kept only in a pool, where groups are loaded at any time */
     int refcount;
 };
 
@@ -44,6 +47,7 @@ struct daemon {
     struct world *live;
     struct world *world; /* the I/O interface: real, or wrapped for shadow or pool mode */
     struct daemon_setup setup;
+    struct servers servers;
     int n_groups;
     struct daemon_group **group;
     struct controller **controller; /* the groups' controllers, as an array for the control API */
@@ -87,7 +91,7 @@ struct daemon_policy {
 /* Loads a group's policy and settings. The caller must free both, also on error, unless a
  * controller has taken them over and set the pointers to NULL. */
 enum baton_err daemon_policy_load(
-    struct daemon *daemon, const struct config *config, const struct config_group *group,
+    struct daemon *daemon, struct daemon_config *config, const struct config_group *group,
     struct daemon_policy *loaded, struct baton_error *error);
 void daemon_policy_fini(struct daemon_policy *loaded);
 

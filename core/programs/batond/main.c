@@ -73,7 +73,7 @@ static void exit_with_parent(pid_t daemon)
     }
 }
 
-static int run_check(const struct daemon_setup *setup, pid_t daemon)
+static int run_check(const struct daemon_setup *setup, pid_t daemon, const char *running)
 {
     struct baton_error error = {0};
 
@@ -82,7 +82,7 @@ static int run_check(const struct daemon_setup *setup, pid_t daemon)
         program_invocation_short_name = (char *)"batond";
         exit_with_parent(daemon);
     }
-    if (check_configuration(setup->config_file, setup->node, daemon > 0, &error) != BATON_OK) {
+    if (check_configuration(setup->config_file, setup->node, running, &error) != BATON_OK) {
         return report_error(&error);
     }
     if (daemon == 0) {
@@ -113,7 +113,8 @@ int main(int argc, char **argv)
     };
     struct daemon_setup setup = {0};
     bool only_check = false;
-    pid_t daemon = 0; /* PID of the daemon that started this check; 0: none */
+    pid_t daemon = 0;     /* PID of the daemon that started this check; 0: none */
+    char *running = NULL; /* the digests of that daemon's groups */
     int option;
 
     while ((option = getopt_long(argc, argv, "c:Vh", options, NULL)) != -1) {
@@ -134,7 +135,7 @@ int main(int argc, char **argv)
             only_check = true;
             break;
         case 'r': /* internal option: this is a configuration check for a daemon's reload */
-            daemon = (pid_t)strtol(optarg, NULL, 10);
+            daemon = (pid_t)strtol(optarg, &running, 10);
             break;
         case 'V':
             printf("batond %s\n", BATON_VERSION);
@@ -156,5 +157,5 @@ int main(int argc, char **argv)
         return USAGE;
     }
     prepare_process();
-    return only_check ? run_check(&setup, daemon) : run_daemon(&setup);
+    return only_check ? run_check(&setup, daemon, running) : run_daemon(&setup);
 }

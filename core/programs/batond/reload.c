@@ -2,7 +2,8 @@
  *
  * If some groups are new or changed, the others are skipped: their probes, timers and remediation
  * counts continue. If none has changed, all are reloaded, because the administrator has probably
- * fixed something else and wants a retry. */
+ * fixed something else and wants a retry. A group that is unchanged and well keeps its loaded
+ * policy in either case. */
 #include "base/memory.h"
 #include "check/loader.h"
 #include "programs/batond/check.h"
@@ -25,12 +26,7 @@ static enum baton_err verify_policy(
     const struct config_group *group, const struct daemon_policy *loaded, const char *checked,
     struct baton_error *error)
 {
-    char line[64];
-
-    snprintf(
-        line, sizeof line, CHECK_DIGEST,
-        (unsigned long long)loader_hash(loaded->policy, loaded->site));
-    if (strstr(checked, line) == NULL) {
+    if (!check_has_digest(checked, loaded->policy)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s: the configuration or a policy has changed while it was checked; reload again",
@@ -55,9 +51,28 @@ static bool has_policy_changed(const struct group_update *update)
            hash_policy(controller_policy(update->slot->controller), update->slot->site);
 }
 
+/* True if a reload may skip the group: it is unchanged, its policy has no error, and
+ * the hooks directory, which its readiness check inspects, is the same. */
+static bool can_skip_group(const struct group_update *update, const struct config *config)
+{
+    return !update->changed &&
+           policy_current_error(controller_policy(update->slot->controller)) == NULL &&
+           strcmp(update->slot->config->config->hooks_directory, config->hooks_directory) == 0;
+}
+
+static bool is_group_well(const struct group *group)
+{
+    for (int i = 0; i < group->n_nodes; i++) {
+        if (group->node[i].fsm.state != (i == group->owner ? FSM_ACTIVE : FSM_STANDBY)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Runs all steps of a group's reload that can fail, before any change is applied. */
 static enum baton_err prepare_group(
-    struct daemon *daemon, const struct config *config, const struct config_group *wanted,
+    struct daemon *daemon, struct daemon_config *config, const struct config_group *wanted,
     const char *checked, struct group_update *update, struct baton_error *error)
 {
     const struct config_group *was = reload_find_group(daemon->config->config, wanted->name);
@@ -68,6 +83,11 @@ static enum baton_err prepare_group(
     update->changed = was == NULL || was->text_hash != wanted->text_hash;
     if (daemon->shared != NULL && update->slot == NULL && !update->changed) {
         /* Loading thousands of other controllers' policies could make the lease expire. */
+        return BATON_OK;
+    }
+    if (update->slot != NULL && can_skip_group(update, config->config) &&
+        is_group_well(controller_group(update->slot->controller)) &&
+        check_has_digest(checked, controller_policy(update->slot->controller))) {
         return BATON_OK;
     }
     err = daemon_policy_load(daemon, config, wanted, &update->loaded, error);
@@ -118,7 +138,7 @@ static enum baton_err switch_policy(
     struct daemon_group *group = update->slot;
     enum baton_err err = controller_reload_policy(group->controller, update->loaded.policy, error);
 
-    if (err != BATON_OK) {
+    if (err != BATON_OK || update->loaded.policy == NULL) {
         return err;
     }
     apply_addresses(
@@ -131,15 +151,6 @@ static enum baton_err switch_policy(
     group->config = daemon_config_ref(config);
     controller_set_readiness_period(group->controller, wanted->ready_every_ms);
     return BATON_OK;
-}
-
-/* True if a reload may skip the group: it is unchanged, its policy has no error, and
- * the hooks directory, which its readiness check inspects, is the same. */
-static bool can_skip_group(const struct group_update *update, const struct config *config)
-{
-    return !update->changed &&
-           policy_current_error(controller_policy(update->slot->controller)) == NULL &&
-           strcmp(update->slot->config->config->hooks_directory, config->hooks_directory) == 0;
 }
 
 /* Applies the new policies group by group. All reasons for a refusal were checked before. */
@@ -213,7 +224,7 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
     err = reload_check_changes(daemon, config, error);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
         if (config_is_local_group(config, &config->group[i])) {
-            err = prepare_group(daemon, config, &config->group[i], checked, &update[i], error);
+            err = prepare_group(daemon, new_config, &config->group[i], checked, &update[i], error);
         }
     }
     if (err == BATON_OK) {
@@ -231,6 +242,7 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
         free(update[i].memory);
     }
     free(update);
+    loader_clear_cache(&new_config->cache);
     daemon_config_unref(new_config);
     return err;
 }

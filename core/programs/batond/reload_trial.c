@@ -3,7 +3,9 @@
  *
  * Reload requests that arrive during a check share one further check afterwards, because the files
  * may have changed since the child read them. */
+#include "base/text.h"
 #include "live/exec/child.h"
+#include "programs/batond/check.h"
 #include "programs/batond/internal.h"
 #include "programs/batond/notify.h"
 
@@ -13,13 +15,14 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define TRIAL_OUTPUT_MAX (1024 * 1024) /* limit of the check's output; enough for 40,000 groups */
-#define TRIAL_TIMEOUT_S  60            /* base timeout of the configuration check */
-#define TRIAL_GROUP_S    5             /* added to the configuration check's timeout per group */
-#define TRIAL_END_MS     500           /* time to wait for the child at shutdown */
-#define TRIAL_PATH_MAX   4096
-#define TRIAL_WARNING    ": warning: "
-#define TRIAL_PROGRAM    "batond: " /* prefix of the child's error messages */
+#define TRIAL_OUTPUT_MAX  (1024 * 1024) /* limit of the check's output; enough for 40,000 groups */
+#define TRIAL_TIMEOUT_S   60            /* base timeout of the configuration check */
+#define TRIAL_GROUP_S     5             /* added to the configuration check's timeout per group */
+#define TRIAL_END_MS      500           /* time to wait for the child at shutdown */
+#define TRIAL_DIGESTS_MAX 65536         /* the groups whose digests do not fit are linted again */
+#define TRIAL_PATH_MAX    4096
+#define TRIAL_WARNING     ": warning: "
+#define TRIAL_PROGRAM     "batond: " /* prefix of the child's error messages */
 
 struct trial_waiter {
     control_reloaded_fn *done;
@@ -171,12 +174,24 @@ static bool make_absolute_path(const char *file, char *path, size_t size)
            snprintf(path, size, "%s/%s", here, file) < (int)size;
 }
 
+/* Formats the value of --for-reload: the daemon's PID, and the digests of its groups. */
+static void describe_daemon(const struct daemon *daemon, struct text_buffer *out)
+{
+    text_append(out, "%ld ", (long)getpid());
+    for (int i = 0; i < daemon->n_groups; i++) {
+        text_append(
+            out, CHECK_DIGEST,
+            (unsigned long long)loader_hash(
+                controller_policy(daemon->controller[i]), daemon->group[i]->site));
+    }
+}
+
 static enum baton_err spawn_check(struct reload_trial *trial, struct baton_error *error)
 {
     struct timeval timeout = {
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
     const char *file = trial->daemon->config->config->file;
-    char config[TRIAL_PATH_MAX * 2], daemon[32], why[200];
+    char config[TRIAL_PATH_MAX * 2], daemon[TRIAL_DIGESTS_MAX], why[200];
     char node[GROUP_NAME_MAX + 8];
     /* Run the daemon's own executable, even if an upgrade has replaced the file. Only root may open
      * the daemon's /proc/PID/exe, so the executable is passed as stdin. */
@@ -190,7 +205,7 @@ static enum baton_err spawn_check(struct reload_trial *trial, struct baton_error
         .arg = trial,
     };
 
-    snprintf(daemon, sizeof daemon, "%ld", (long)getpid());
+    describe_daemon(trial->daemon, &(struct text_buffer){.text = daemon, .size = sizeof daemon});
     snprintf(
         node, sizeof node, "--node=%s",
         trial->daemon->setup.node != NULL ? trial->daemon->setup.node : "");

@@ -10,6 +10,19 @@ set_bar() {
 } 2>/dev/null
 lift_bar() { [ ! -e "$BARS/$1" ] || rm -f "$BARS/$(readlink "$BARS/$1")"; }
 
+# A reload takes systemd a good part of a second. So if there has just been one, the next waits for ten seconds in the
+# background, and serves all groups that come in that time.
+reload_systemd() {
+    set -- /run/baton-reload
+    if [ -z "$(find "$1" -newermt '-10 seconds' 2>/dev/null)" ]; then
+        touch "$1" && systemctl daemon-reload
+    elif touch "$1" "$1.due" && [ ! -h /run/systemd/units/invocation:baton-reload.service ]; then
+        systemd-run --quiet --collect --unit baton-reload --description='Load the start bars' \
+            sh -c "while sleep 10; rm $1.due 2>/dev/null; do systemctl daemon-reload; done" 2>/dev/null ||
+            systemctl --quiet is-active baton-reload
+    fi
+}
+
 # install_drop_ins UNIT…: needs root. A condition, unlike an assertion, lets the scripts of a package succeed.
 install_drop_ins() {
     for name; do
@@ -23,5 +36,5 @@ ConditionPathExists=!/run/baton/standby/%n
 END
     done
     # NeedDaemonReload does not notice a new directory of drop-ins at once.
-    ! systemctl show -p DropInPaths -- "$@" | grep -qv -e 50-baton-standby -e '^$' || systemctl daemon-reload
+    ! systemctl show -p DropInPaths -- "$@" | grep -qv -e 50-baton-standby -e '^$' || reload_systemd
 }

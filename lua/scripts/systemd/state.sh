@@ -18,12 +18,14 @@ NOTES=/run/baton-units
 # write_note NAME TEXT
 write_note() { { mkdir -p $NOTES && printf '%s\n' "$2" >"$NOTES/$1"; } 2>/dev/null; }
 
-# Sets $value to the property $1 of the unit in $properties.
+# Sets $value to the property $1 of the unit in $properties. ${properties#*NAME=} would take quadratic time in dash.
 get_property() {
-    case $properties in
-    *"$NL$1="*) value=${properties#*"$NL$1="} value=${value%%"$NL"*} ;;
-    *) value= ;;
-    esac
+    IFS=$NL
+    for value in $properties ''; do
+        case $value in "$1"=*) break ;; esac
+    done
+    unset IFS
+    value=${value#*=}
 }
 
 # Like get_property, for a list of units. systemctl quotes a name with a backslash, such as db@shop\x2d1.service.
@@ -131,6 +133,11 @@ add_watch() {
     *.service:running:) [ -h "/run/systemd/units/invocation:$id" ] || watchable= ;;
     *.service:stopped: | *.target:running: | *.target:stopped:) ;;
     *) watchable= ;;
+    esac
+    case $id:$unit_state in
+    *:*:*) watch="$watch units" ;;
+    *.service:running) watch="$watch unit=$id up=$id" ;;
+    *) watch="$watch unit=$id" ;;
     esac
     watch="$watch watch=${value:-0}"
 }

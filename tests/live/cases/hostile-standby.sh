@@ -9,7 +9,7 @@ lab_up records
 lab_guard "${LAB_QUICK[@]}"
 
 plant() { lab_on "$1" touch "/run/baton-node-0/$LAB_GROUP@$1,$2,"; }
-highest() { lab_on "$1" ls /run/baton-node-0 | cut -d, -f2 | sort -n | tail -n 1; }
+highest() { lab_on "$1" ls /run/baton-node-0 | grep @ | cut -d, -f2 | sort -n | tail -n 1; }
 move_to() { wait_for 60 lab_status 'all(.nodes[]; .healthy == "yes")' && lab_baton failover --to "$1" --wait; }
 
 plant server02 90000000000000000

@@ -83,7 +83,7 @@ END
 chmod -R go-w "$work"
 printf '%s\n' 'printf "220 mail\r\n"; while read -r word; do' \
     "case \$word in QUIT*) printf '221 bye\r\n'; exit ;; *) printf '250 ok\r\n' ;; esac; done" >"$work/greet"
-socat TCP-LISTEN:25,fork "EXEC:sh $work/greet" 2>/dev/null &
+socat TCP-LISTEN:25,bind=10.9.0.100,freebind,fork "EXEC:sh $work/greet" 2>/dev/null &
 ip address add 10.9.0.100 dev lo
 serves() { [ "$(lua 'return lab.running()')" = "$1" ]; }
 preflight_reports() { "$build/tools/baton/baton" preflight --config "$work/baton.xml" --json | grep "$1"; }

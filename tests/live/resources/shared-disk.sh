@@ -43,7 +43,7 @@ agent() { # NAME AGENT ATTRIBUTES NAME=VALUE…
     for pair in "${@:4}"; do echo "<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"; done
     echo '</ocf>'
 }
-# In a guest, one round of monitors of all these agents takes 10 s. Beside the readiness checks it would time out.
+# In a guest, one round of monitors of all these agents takes 10 s.
 lab_configure_elements status_deadline=30 every=3 timeout=2.8 failback=false fence=hook <<END
 <resources>
 $(agent volumes LVM-activate '' vgname=shop vg_access_mode=system_id)
@@ -56,7 +56,6 @@ $(agent web apache 'port="80" stop-timeout="90"' configfile=$LAB_SHARE/conf/http
 $(agent db pgsql 'port="5432"' "pgctl=$bin/pg_ctl" "psql=$bin/psql" pgdata=$LAB_SHARE/postgresql \
     "config=/etc/postgresql/$POSTGRESQL_VERSION/lab/postgresql.conf")
 </resources>
-<readiness enabled="no"/>
 END
 LAB_CLIENT_EVERY_MS=900 lab_start_client # A guest can't start five processes of PostgreSQL a second.
 

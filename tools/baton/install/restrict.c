@@ -15,13 +15,15 @@
 #include "live/ssh/ssh_command.h"
 
 #include <errno.h>
+#include <openssl/sha.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <utlist.h>
 
-#define VARIED_ANSWERS 6   /* number of fake I/O results whose ok/fail combinations are tried */
-#define ANSWERS_MAX    100 /* maximum number of fake I/O results per policy function call */
+#define VARIED_ANSWERS 6    /* number of fake I/O results whose ok/fail combinations are tried */
+#define ANSWERS_MAX    100  /* maximum number of fake I/O results per policy function call */
+#define LITERAL_MAX    1000 /* a longer request is listed by its hash */
 #define DRY_RUN_MS     3600000
 
 struct dry_request {
@@ -276,23 +278,57 @@ static void allow_saved_commands(struct recorder *recorder, struct context_group
     free(file);
 }
 
+/* Writes an entry of the allowlist as is_request_allowed in node.sh expects it. */
+static void write_entry(FILE *stream, const char *entry)
+{
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+
+    if (strlen(entry) <= LITERAL_MAX) {
+        fprintf(stream, "%s\n\n", entry);
+        return;
+    }
+    SHA256((const unsigned char *)entry, strlen(entry), hash);
+    for (size_t i = 0; i < sizeof hash; i++) {
+        fprintf(stream, "%02x", hash[i]);
+    }
+    fputs("  -\n\n", stream);
+}
+
+static void write_comment(FILE *stream, const char *text)
+{
+    for (const char *line = text; *line != '\0'; line += *line == '\n') {
+        int len = (int)strcspn(line, "\n");
+
+        fprintf(stream, "# %.*s\n", len, line);
+        line += len;
+    }
+    fputc('\n', stream);
+}
+
 static char *build_script(json_t *allowed)
 {
     char *list, *quoted, *text, *script = node_script_posix.format();
     size_t len;
     FILE *stream = open_memstream(&list, &len);
 
+    fputs("\n\n", stream);
     for (void *at = json_object_iter(allowed); at != NULL;
          at = json_object_iter_next(allowed, at)) {
-        fprintf(stream, "\n\n%s", json_object_iter_key(at));
+        write_entry(stream, json_object_iter_key(at));
     }
-    fputs("\n\n", stream);
     fclose(stream);
     quoted = ssh_quote_argv((const char *const[]){list, NULL});
-    text = text_format_alloc(
+    stream = open_memstream(&text, &len);
+    fprintf(
+        stream,
         "#!/bin/sh\n# Written by `baton restrict` " BATON_VERSION ": see baton-security(7).\n"
-        "baton_allowed=%s\n%s",
+        "baton_allowed=%s\n%s\n# The allowed requests:\n\n",
         quoted, script);
+    for (void *at = json_object_iter(allowed); at != NULL;
+         at = json_object_iter_next(allowed, at)) {
+        write_comment(stream, json_object_iter_key(at));
+    }
+    fclose(stream);
     free(quoted);
     free(list);
     free(script);
@@ -314,7 +350,7 @@ static int save_script(const struct args *args, json_t *allowed)
         print_owned_json(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count));
     } else {
         printf(
-            "%s allows %d requests, which are listed at its top.\n"
+            "%s allows %d requests, which are listed at its end.\n"
             "Install it on each node as /usr/local/sbin/baton-only, mode 755, and put this\n"
             "before Baton's key in authorized_keys:\n\n"
             "    restrict,command=\"/usr/local/sbin/baton-only\"\n\n"
