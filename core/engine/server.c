@@ -10,9 +10,7 @@
 #define LOAD_MAX_MS 5000 /* at most this time, */
 #define LOAD_PACES  6    /* and otherwise for this many recent commands */
 #define SWITCH_MS   2000 /* time that a power switch gets before another one is tried too */
-#define STARVED_MS                                                                                 \
-    1000 /* a class that holds no turn gets one after this time, despite the load                  \
-          */
+#define STARVED_MS  1000 /* a class without a turn gets one after this time, despite the load */
 
 static const struct {
     int load_max; /* of the turns of all classes that count as load */

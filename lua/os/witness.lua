@@ -46,7 +46,8 @@ function witness.confirm(list, p, request, node)
         return remote.manages(each) and not (list.login and each[list.login].last == "failed")
     end
     local port, standby = get_port(p, request), nil
-    local is_fenced = list.host.operation_on(node) == "fence" -- More requests would delay the takeover.
+    -- More requests would delay the takeover. But a heartbeat begins the fence before any node has been asked.
+    local is_fenced = list.host.operation_on(node) == "fence" and not list.probes.alive
     if is_fenced or p.host or node.transport == "local" or not (node.owns_group or is_usable(node)) then
         return false, "no connection"
     end

@@ -14,6 +14,14 @@ local STOP   = CONTROL .. script_file "commands/stop.sh"
 local KILL   = CONTROL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
 local STATUS = UNIT .. script_file "commands/status.sh"
 
+local function add_report(script)
+    return ("%scontrol() (\n%s\n)\ncheck() {\n%s\n}\n%s"):format(CONTROL, script, script_file "commands/status.sh",
+        script_file "commands/report.sh")
+end
+
+local REPORTING_START = add_report(script_file "commands/start.sh")
+local REPORTING_STOP  = add_report(script_file "commands/stop.sh")
+
 local LIFT = script_file "systemd/bar.sh" .. '\nlift_bar "$4"\n'
 local INIT = script_file "commands/init.sh" .. "\n"
 
@@ -62,8 +70,8 @@ function commands.new(options)
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = options.init and remote.shell(LIFT .. START, unit, lines.start, lines.status, options.init)
-            or remote.shell(START, unit, lines.start, lines.status),
-        stop = remote.shell(STOP, unit, lines.stop, lines.status),
+            or remote.shell(REPORTING_START, unit, lines.start, lines.status),
+        stop = remote.shell(options.init and STOP or REPORTING_STOP, unit, lines.stop, lines.status),
         kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
         status = make_command("status", STATUS, unit, lines.status),
     }, options)

@@ -1,10 +1,12 @@
 --- Judge the active node by its JSON health page: restart the service, then fail over.
 
-local json = require "json"
-
 local function read_page(node)
+    local port = tcp { host = node.address, port = 8081 }
+    if not (port.ok or port.refused) then
+        return nil, port.detail -- The controller may be cut off. The other probes notice a dead node.
+    end
     local answer = http { url = "http://" .. node.address .. ":8081/health", timeout = 5 }
-    local page = json.parse(answer.out)
+    local page = require("json").parse(answer.out)
     if type(page) ~= "table" then
         return false, "no health page: " .. answer.detail
     end

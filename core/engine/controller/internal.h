@@ -1,7 +1,8 @@
 /* Internal declarations of core/engine/controller.
  *
  *   controller.c      creation, reload, commands, and the dispatch of events to the group
- *   schedule.c        schedules probes and status checks, and reports their results
+ *   schedule.c        schedules probes and status checks
+ *   observation.c     reports their results
  *   tripwire.c        detects immediately that the active node's service has ended
  *   witness.c         repeats a timed-out probe from the nodes
  *   evaluate.c        evaluates the policy: health, remediations and moves
@@ -421,6 +422,9 @@ unsigned schedule_delayed_checks(const struct controller *c);
 void schedule_rapid_repeats(struct schedule_slot *slot);
 /* Restarts the timer after which the result that an external alarm gave a probe expires. */
 void schedule_alert_expiry(struct controller *c, int node, int probe);
+
+/* observation.c: also starts the next status check, if one was requested in the meantime. */
+void observation_report_status(struct schedule_slot *slot, const struct policy_result *result);
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);

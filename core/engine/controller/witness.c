@@ -3,6 +3,8 @@
  * result counts. */
 #include "internal.h"
 
+#include <string.h>
+
 #define WITNESS_MS    15000
 #define WITNESSES_MAX 3
 
@@ -79,6 +81,20 @@ static bool may_be_filtered(
            (elapsed_ms >= probe->timeout_ms || result->unreachable || is_witnessed(slot));
 }
 
+/* Returns true for a resource's probe, and for one of the policy that connects to the active node.
+ */
+static bool tests_service(const struct schedule_slot *slot, const struct policy_probe *probe)
+{
+    const struct group *g = slot->controller->group;
+    const char *address = policy_site(slot->controller->policy)->node[0].address;
+    bool is_to_node = probe->request.kind == WORLD_HTTP
+                          ? strstr(probe->request.u.http.url, address) != NULL
+                          : g->rules.probe[slot->probe].answers;
+
+    return probe->floating || g->rules.probe[slot->probe].own ||
+           (is_to_node && slot->node == g->owner);
+}
+
 bool witness_update(struct schedule_slot *slot, const struct world_result *result)
 {
     struct controller *c = slot->controller;
@@ -87,7 +103,7 @@ bool witness_update(struct schedule_slot *slot, const struct world_result *resul
 
     if (!probe->confirmable || result->outcome != WORLD_FAIL || result->code > 1 ||
         !may_be_filtered(slot, result, now_ms - slot->began_ms + 1) ||
-        !(probe->floating || c->group->rules.probe[slot->probe].own)) {
+        !tests_service(slot, probe)) {
         witness_cancel(slot);
         return false;
     }

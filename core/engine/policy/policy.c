@@ -6,10 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GC_MINOR_PERCENT                                                                           \
-    5                       /* growth of a policy's memory that starts a collection of new objects \
-                             */
-#define GC_MAJOR_PERCENT 20 /* the same for a full collection */
+/* The growth of a policy's memory that starts a collection of new objects, and a full one. */
+#define GC_MINOR_PERCENT 5
+#define GC_MAJOR_PERCENT 20
 
 /* ---- Site, time and log primitives ------------------------------------------------------- */
 

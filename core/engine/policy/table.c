@@ -46,8 +46,8 @@ static const char *read_action(
     lua_getfield(L, index, "clients_only");
     rules->clients_only = lua_toboolean(L, -1);
     lua_pop(L, 1);
-    lua_getfield(
-        L, index, "powers_off"); /* fence_levels.lua replaces true by the switch's settings */
+    /* fence_levels.lua replaces true by the switch's settings */
+    lua_getfield(L, index, "powers_off");
     rules->power_switch = lua_toboolean(L, -1) ? text_hash(TEXT_HASH, lua_tostring(L, -1)) | 1 : 0;
     lua_pop(L, 1);
     has_run = table_has_function(L, index, "run", "function(node)");

@@ -6,9 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MEMBER_COST                                                                                \
-    32 /* CPU cost, in Lua instructions, of a class or range in a pattern's [set]                  \
-        */
+/* CPU cost, in Lua instructions, of a class or range in a pattern's [set]. */
+#define MEMBER_COST 32
 
 /* ---- Character classes --------------------------------------------------------------------- */
 

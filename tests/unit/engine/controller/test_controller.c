@@ -371,6 +371,7 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     start_with_server01_active();
     sim->on_trace = on_sim_trace;
     inject_fault(SIM_CUT, SIM_CONTROLLER, SIM_NODE); /* server01 is unreachable but keeps serving */
+    inject_fault(SIM_CUT, SIM_NODE + 1, SIM_NODE);
     sim_run_until(sim, 120000);
     assert_traced("server01 is not confirmed stopped");
     ck_assert_int_eq(controller_group(controller)->owner, 0);

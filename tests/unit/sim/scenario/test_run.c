@@ -461,8 +461,9 @@ TEST(split_brain_fails_every_run_unless_caused_manually)
     ck_assert_int_gt(run_get_statistics(run).split_brain_ms, 0);
     assert_scenario_passes("running { 'server01', 'server02' }, ends(30)");
     ck_assert_int_eq(
-        play_scenario("set { fence = 'hook' },\n"
-                      "at(20, fence_lies(), cut('controller', 'server01')),"),
+        play_scenario(
+            "set { fence = 'hook' },\n"
+            "at(20, fence_lies(), cut('controller', 'server01'), cut('server02', 'server01')),"),
         BATON_REFUSED);
     ck_assert_msg(
         strncmp(
