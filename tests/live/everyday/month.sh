@@ -32,7 +32,7 @@ control() {
 interrupt() { if [ "$2" = server01 ]; then lab_ask "$@"; else "$@"; fi; }
 
 # Each event takes a server, and a number of seconds from 1 to 3.
-upgrade() { interrupt install_debs "$1" "$service" "${service/docker/docker.io}"; }
+upgrade() { interrupt install_debs "$1" "$service" "$([ "$service" != docker ] || echo docker.io)"; }
 recreate() { [ "$1" = server02 ] || interrupt control "$1" try-restart 'up -d --force-recreate'; }
 restart() { interrupt control "$1" restart restart; }
 reload() { control "$1" reload 'kill -s HUP'; }
