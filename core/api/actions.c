@@ -18,8 +18,8 @@ static void format_requester(
     }
 }
 
-/* Submits a command to the group and returns its controller. If the command is refused, sends the
- * error response and returns NULL. */
+/* Submits a command to the group and returns its controller. If the command is refused or is a
+ * dry run, handles the response and returns NULL. */
 static struct controller *submit_command(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node_name)
@@ -43,6 +43,12 @@ static struct controller *submit_command(
         err = baton_fail(
             &error, BATON_NOT_FOUND, "group \"%s\" has no node \"%.64s\"; it has: %s", group->name,
             node_name, names_join(NODES_OF(group), known, sizeof known));
+    } else if (command->dry_run) {
+        struct group_event event = {
+            .u.operator= {what, node, command->force, by, command->reason, command->until_ms} };
+
+        control_dry_run_command(client, controller, &event);
+        return NULL;
     } else if (what == GROUP_CMD_MAINTENANCE) {
         err = controller_start_maintenance(
             controller, node, command->until_ms, by, command->reason, &error);
@@ -241,7 +247,9 @@ void actions_maintenance(struct control_client *client, const struct command *co
             client, BATON_INVALID,
             "a maintenance request may have the key \"end\" (end it now) or \"until\" (end it "
             "later), but not both");
-    } else if (command->node == NULL || (!command->end && !only_until && command->reason == NULL)) {
+    } else if (
+        command->node == NULL ||
+        (!command->end && !only_until && !command->dry_run && command->reason == NULL)) {
         control_send_error(
             client, BATON_INVALID, "maintenance needs \"node\", and either \"reason\" or \"end\"");
     } else if (command->end) {
@@ -324,8 +332,13 @@ static void on_reload_done(void *arg, const struct baton_error *failed, const ch
 void actions_reload(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
-    struct control_async *async = control_begin_async(client);
+    struct control_async *async;
 
+    if (command->dry_run) {
+        control_dry_run_reload(client);
+        return;
+    }
+    async = control_begin_async(client);
     format_requester(client, command, async->by, sizeof async->by);
     snprintf(
         async->reason, sizeof async->reason, "%s", command->reason != NULL ? command->reason : "");

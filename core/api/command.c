@@ -11,7 +11,8 @@ enum kind {
     TEXT,
     FLAG,
     COUNT,
-    TIME
+    TIME,
+    WORDS
 };
 
 static const struct key {
@@ -37,6 +38,10 @@ static const struct key {
     {"cancel", FLAG, offsetof(struct command, cancel)},
     {"fence", FLAG, offsetof(struct command, fence)},
     {"dry_run", FLAG, offsetof(struct command, dry_run)},
+    {"all", FLAG, offsetof(struct command, all)},
+    {"html", FLAG, offsetof(struct command, html)},
+    {"events", WORDS, offsetof(struct command, events)},
+    {"seed", COUNT, offsetof(struct command, seed)},
     {"end", FLAG, offsetof(struct command, end)},
     {"since", TIME, offsetof(struct command, since_ms)},
     {"until", TIME, offsetof(struct command, until_ms)},
@@ -93,6 +98,11 @@ static bool parse_parameter(
         *(const char **)field = sanitize_string(value);
     } else if (kind == FLAG && json_is_boolean(typed)) {
         *(bool *)field = json_is_true(typed);
+    } else if (kind == WORDS && json_is_array(value)) {
+        *(json_t **)field = value;
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            good = good && json_is_string(json_array_get(value, i));
+        }
     } else if (kind == TIME && !in_query) {
         good = parse_future_time(value, wall_ms, field);
     } else if (
@@ -113,7 +123,8 @@ enum baton_err command_parse(
 {
     static const char *const kinds[] = {
         "a string", "true or false", "a whole number, 0 or more",
-        "a time, like 2026-11-24T21:59:00Z, or ms since 1970"};
+        "a time, like 2026-11-24T21:59:00Z, or ms since 1970",
+        "a list of strings, like [\"crash\",\"server01\"]"};
     const char *name;
     json_t *value;
 

@@ -9,8 +9,9 @@
 struct command {
     const char *group, *to, *node, *reason, *by, *name, *role;
     const char *kind, *probe, *search, *at, *format;
-    bool force, wait, observations, cancel, end, fence, dry_run;
-    int64_t since_ms, until_ms, after, limit, expires_ms;
+    bool force, wait, observations, cancel, end, fence, dry_run, all, html;
+    json_t *events; /* a list of strings */
+    int64_t since_ms, until_ms, after, limit, expires_ms, seed;
     int64_t epoch; /* the epoch that the caller expects the group to have; -1 if not given */
 };
 
@@ -28,7 +29,14 @@ command_fn queries_liveness, queries_whoami, queries_machine, queries_groups, qu
 command_fn actions_failover, actions_failback, actions_drill, actions_pause, actions_resume,
     actions_confirm_stopped;
 command_fn actions_maintenance, actions_announce, actions_reload;
+command_fn control_simulate;
 command_fn control_receive_alerts; /* parses the request body itself; see alert_read.h */
 command_fn control_token_add, control_token_remove, control_token_list;
+
+/* Respond with the dry run of a reload, and of a move or maintenance, or with its refusal. */
+void control_dry_run_reload(struct control_client *client);
+void control_dry_run_command(
+    struct control_client *client, struct controller *controller,
+    const struct group_event *command);
 
 #endif

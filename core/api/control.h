@@ -45,6 +45,17 @@ struct pool;
  * effect. `warnings` has one warning per line, or is "". Both are valid only during the call. */
 typedef void control_reloaded_fn(void *arg, const struct baton_error *failed, const char *warnings);
 
+/* A request for a dry run; see check/dry_run/dry_run.h. */
+struct control_dry_run {
+    char group[GROUP_NAME_MAX]; /* "": the dry run of a reload */
+    json_t *events;
+    bool is_command, all, html;
+    int64_t seed;
+};
+
+/* Callback for the end of a dry run. It owns `report`, which is NULL if `failed` is not. */
+typedef void control_dry_run_fn(void *arg, json_t *report, const struct baton_error *failed);
+
 struct control_setup {
     const char *socket; /* path of the UNIX socket; copied; a missing directory is created */
     struct event_base *base;
@@ -58,7 +69,10 @@ struct control_setup {
     void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
     /* Returns true if the last configuration reload skipped group number `index`. May be NULL. */
     bool (*reload_was_skipped)(void *arg, int index);
-    void *reload_arg;
+    /* Starts a dry run, and steals its events. Calls `done` as `reload` does. */
+    void (*dry_run)(
+        void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);
+    void *reload_arg;             /* `arg` of the three functions above */
     const struct config_api *api; /* <api> settings; borrowed until control_reload */
     const char *state_directory;  /* holds the API's certificate and tokens */
     /* listen address of the load balancer health check; copied; or NULL */

@@ -18,3 +18,20 @@ json_t *text_to_json(const char *text)
     }
     return string;
 }
+
+const char *json_text_at(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text == NULL ? "" : text;
+}
+
+int64_t json_int_at(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+bool json_bool_at(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}

@@ -1,10 +1,16 @@
-/* Converts arbitrary bytes to a JSON string, which must be valid UTF-8. */
+/* Converts arbitrary bytes to a JSON string, which must be valid UTF-8, and reads members. */
 #ifndef BATON_BASE_TEXT_JSON_H
 #define BATON_BASE_TEXT_JSON_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 /* Returns `text` as a JSON string, with invalid UTF-8 repaired. Never returns NULL. */
 json_t *text_to_json(const char *text);
+
+const char *json_text_at(const json_t *object, const char *key); /* "" if the key is missing */
+int64_t json_int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
+bool json_bool_at(const json_t *object, const char *key);
 
 #endif

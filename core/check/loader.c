@@ -257,8 +257,7 @@ struct loader_file {
     UT_hash_handle hh;
 };
 
-/* Like loader_read_module, but reads each file only once for a policy file and its cache. */
-static enum baton_err read_cached(
+enum baton_err loader_read_cached(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error)
 {
@@ -297,6 +296,11 @@ void loader_clear_cache(struct loader_cache *cache)
         free(file->text);
         free(file);
     }
+    loader_trim_cache(cache);
+}
+
+void loader_trim_cache(struct loader_cache *cache)
+{
     policy_free_bytecode_cache(cache->chunks);
     cache->chunks = NULL;
 }
@@ -307,7 +311,7 @@ enum baton_err loader_load_policy(
     struct loader_options reading = *options;
     struct policy_source source = {
         .file = options->file,
-        .read = options->cache != NULL ? read_cached : loader_read_module,
+        .read = options->cache != NULL ? loader_read_cached : loader_read_module,
         .chunks = options->cache != NULL ? &options->cache->chunks : NULL,
         .read_arg = &reading,
         .add_globals = options->add_globals != NULL ? options->add_globals : loader_add_globals,

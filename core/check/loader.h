@@ -22,6 +22,9 @@ struct loader_cache {
 /* Empties the cache. The policies that were loaded with it stay valid. */
 void loader_clear_cache(struct loader_cache *cache);
 
+/* Frees only the bytecode. The files remain, so that a dry run loads what the daemon has loaded. */
+void loader_trim_cache(struct loader_cache *cache);
+
 struct loader_options {
     struct loader_cache *cache; /* may be NULL */
     const char *file;
@@ -54,6 +57,11 @@ enum baton_err loader_load_policy(
 enum baton_err loader_read_file(
     const char *file, char **text, size_t *len, struct baton_error *error);
 enum baton_err loader_read_module(
+    void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
+    struct baton_error *error);
+
+/* Like loader_read_module, but reads each file only once for a policy file and its cache. */
+enum baton_err loader_read_cached(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error);
 

@@ -1,7 +1,8 @@
 #include "check/policy_trial.h"
 
 #include "base/text.h"
-#include "check/loader.h"
+#include "base/text_json.h"
+#include "check/dry_run/dry_run.h"
 #include "check/readiness_facts.h"
 
 #include <stdio.h>
@@ -16,30 +17,47 @@ static void warn_missing_hooks(const struct policy_trial_setup *setup, struct po
 {
     char text[FACTS_HOOK_TEXT_MAX];
 
-    if (setup->hooks_directory != NULL &&
-        readiness_lacks_hook(setup->hooks_directory, out->policy, text, sizeof text)) {
+    if (setup->simulation->config != NULL &&
+        readiness_lacks_hook(
+            setup->simulation->config->hooks_directory, out->policy, text, sizeof text)) {
         setup->found(
             setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
         out->warnings++;
     }
 }
 
-/* Turns the explorer's result into a warning if the group is blocked even without faults. Such runs
- * prove nothing: the policy may be correct, but use commands that the simulator can't answer. */
-static void warn_always_blocked(const struct policy_trial_setup *setup, struct policy_trial *out)
+/* Warns if the group is not well even without a fault. Such runs prove nothing:
+ * the policy may be correct, but use commands that the simulator can't answer. */
+static void warn_unwell(const struct policy_trial_setup *setup, struct policy_trial *out)
 {
-    char text[GROUP_TEXT_MAX * 2];
+    const char *why = json_text_at(json_array_get(out->failures, 1), "warning");
+    char text[BATON_ERROR_TEXT_MAX];
 
-    if (!out->result.failed || out->result.failure.kind != EXPLORE_BLOCKED) {
-        return;
+    out->is_unwell = why[0] != '\0';
+    if (out->is_unwell) {
+        snprintf(text, sizeof text, "the group is not well even without a fault: %s", why);
+        setup->found(
+            setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
+        out->warnings++;
     }
-    snprintf(
-        text, sizeof text, "the policy was not explored (tested with faults), because %s",
-        out->result.failure.text);
-    setup->found(setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
-    out->warnings++;
-    out->explored = false;
-    explore_result_fini(&out->result);
+}
+
+static void check_failures(struct policy_trial *out)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(out->failures, i, row)
+    {
+        if (!out->result.failed && json_object_get(row, "why") != NULL) {
+            out->result.failed = true;
+            out->result.failure.kind = EXPLORE_BROKEN;
+            out->result.failure.scenario = strdup(json_text_at(row, "scenario"));
+            snprintf(
+                out->result.failure.text, sizeof out->result.failure.text, "if the %s: %s",
+                json_text_at(row, "failure"), json_text_at(row, "why"));
+        }
+    }
 }
 
 static int find_least_preferred(const struct site *site)
@@ -145,7 +163,7 @@ static void check_planned_move(const struct run_setup *run, struct policy_trial 
 {
     struct explore_failure failure;
 
-    if (out->explored && out->result.livelock[0] == '\0' &&
+    if (out->result.livelock[0] == '\0' &&
         planned_move_fails(run, policy_definition(out->policy), &failure)) {
         free(out->result.failure.scenario);
         out->result.failure = failure;
@@ -157,7 +175,7 @@ enum baton_err policy_trial_run(
     const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error)
 {
     struct explore_setup exploration = {
-        .faults = setup->faults > 0 ? setup->faults : 1,
+        .faults = setup->faults,
         .jobs = setup->jobs,
         .time_ms = setup->time_ms > 0 ? setup->time_ms : POLICY_TRIAL_TIME_MS,
         .progress = setup->progress,
@@ -167,17 +185,8 @@ enum baton_err policy_trial_run(
 
     memset(out, 0, sizeof *out);
     out->faults = exploration.faults;
-    err = simulation_load_policy(
-        setup->file, setup->lua_directory, setup->limits, setup->site, &out->simulation, error);
-    if (err != BATON_OK) {
-        return err;
-    }
-    simulation_enable_peers(out->simulation, setup->peers);
-    out->simulation->store = setup->store;
-    simulation_fill_setup(out->simulation, &exploration.run);
-    err = exploration.run.load(
-        exploration.run.load_arg, loader_stub_world(), NULL, &out->simulation->site, &out->policy,
-        error);
+    simulation_fill_setup(setup->simulation, &exploration.run);
+    err = simulation_inspect_policy(setup->simulation, &out->policy, error);
     if (err == BATON_OK) {
         err = lint_validate(out->policy, error);
     }
@@ -186,31 +195,40 @@ enum baton_err policy_trial_run(
     }
     out->warnings = lint_policy(out->policy, setup->found, setup->arg);
     warn_missing_hooks(setup, out);
-    err = explore(&exploration, &out->result, error);
-    out->explored = err == BATON_OK;
-    warn_always_blocked(setup, out);
+    out->failures = dry_run_failures(setup->simulation, error);
+    if (out->failures == NULL) {
+        return error->code;
+    }
+    warn_unwell(setup, out);
+    if (setup->faults > 0) {
+        err = explore(&exploration, &out->result, error);
+        out->explored =
+            err == BATON_OK && !(out->result.failed && out->result.failure.kind == EXPLORE_BLOCKED);
+    }
+    if (!out->explored) {
+        explore_result_fini(&out->result);
+    }
+    check_failures(out);
     check_planned_move(&exploration.run, out);
     return err;
 }
 
 void policy_trial_fini(struct policy_trial *trial)
 {
-    if (trial->explored) {
-        explore_result_fini(&trial->result);
-    }
+    explore_result_fini(&trial->result);
+    json_decref(trial->failures);
     policy_free(trial->policy);
-    simulation_free(trial->simulation);
 }
 
 enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton_error *error)
 {
     const struct policy *policy = trial->policy;
 
-    if (!trial->explored || !trial->result.failed) {
+    if (!trial->result.failed) {
         return BATON_OK;
     }
     return baton_fail(
-        error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy),
+        error, BATON_INVALID, "%s:%d: simulation: %s", policy_file(policy),
         policy_definition_line(policy), trial->result.failure.text);
 }
 
@@ -219,10 +237,6 @@ void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t
     const struct explore_result *result = &trial->result;
     char what[64] = "single faults";
 
-    if (!trial->explored) {
-        snprintf(text, size, "not explored");
-        return;
-    }
     if (trial->faults > 1) {
         snprintf(what, sizeof what, "faults, up to %d at once,", trial->faults);
     }

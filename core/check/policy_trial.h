@@ -1,4 +1,5 @@
-/* A policy trial lints a policy and explores it briefly in the simulator, before it is used.
+/* A policy trial lints a policy and plays the common failures and a planned move in the simulator.
+ * It can also explore it.
  *
  * Only `baton policy check` runs a trial. It forks, and blocks up to its time limit. */
 #ifndef BATON_CHECK_POLICY_TRIAL_H
@@ -11,27 +12,23 @@
 #define POLICY_TRIAL_TIME_MS 60000 /* default time limit for simulating one group's policy */
 
 struct policy_trial_setup {
-    const char *file, *lua_directory;
-    const struct policy_limits *limits;
-    const struct site *site;
-    const char *hooks_directory;      /* NULL if the policy is checked without a configuration */
-    const struct config_peers *peers; /* NULL: one controller manages all nodes */
-    struct run_store store;           /* peer mode: placement of the etcd members */
-    int faults;                       /* maximum simultaneous faults; 0 means 1 */
-    int64_t time_ms;                  /* time limit; 0: POLICY_TRIAL_TIME_MS */
-    int jobs;                         /* parallel processes; 0: one per CPU core */
+    struct simulation *simulation; /* borrowed */
+    int faults;                    /* maximum simultaneous faults to explore; 0: no search */
+    int64_t time_ms;               /* time limit; 0: POLICY_TRIAL_TIME_MS */
+    int jobs;                      /* parallel processes; 0: one per CPU core */
     lint_found_fn *found;
     void (*progress)(void *arg, const struct explore_progress *progress); /* optional callback */
     void *arg; /* passed to the warning and progress callbacks */
 };
 
 struct policy_trial {
-    struct simulation *simulation;
+    json_t *failures;      /* see dry_run_failures */
     struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
     int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
+    bool is_unwell; /* the simulated group is not well even without a fault */
     bool explored;
-    struct explore_result result; /* fault simulation result; valid if `explored` */
+    struct explore_result result; /* has a failure of any part; the rest only if `explored` */
 };
 
 /* Loads, lints and explores a policy, reading its file only once. If the simulator can't answer the

@@ -65,8 +65,8 @@ bool readiness_lacks_hook(
         if (event != NULL && count_hooks(hooks_directory, event) == 0) {
             snprintf(
                 text, size,
-                "no program can be run in %.150s/%s.d: the hook works in the simulation, but in "
-                "batond it would fail, and so would each move; put a program there; see "
+                "no program can be run in %.150s/%s.d: the hook would fail, and so would each "
+                "move; put a program there; see "
                 "baton-hooks(7)",
                 hooks_directory, event);
             return true;

@@ -2,6 +2,8 @@
  * so that restoring a snapshot of that heap does not discard them. */
 #include "check/simulation.h"
 #include "base/embed.h"
+#include "base/text.h"
+#include "base/text_json.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
 #include "engine/policy/host.h"
@@ -11,45 +13,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 EMBED_TEXT(simulated_edit, BATON_SIMULATED_EDIT);
 
-struct cached_module {
-    struct cached_module *next;
-    char *name, *file, *text;
-    size_t len;
-};
-
 /* ---- Loading the policy ------------------------------------------------------------------- */
 
-/* Returns a copy of a module's text and path from the cache. The policy host frees the text. */
-static enum baton_err read_module_cached(
-    void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
-    struct baton_error *error)
+static struct loader_options make_options(const struct simulation *simulation)
 {
-    struct simulation *simulation = arg;
-    struct cached_module *module = simulation->modules;
-
-    while (module != NULL && strcmp(module->name, name) != 0) {
-        module = module->next;
-    }
-    if (module == NULL) {
-        struct loader_options options = {
-            .file = simulation->policy_file, .lua_directory = simulation->lua_directory};
-        enum baton_err err = loader_read_module(&options, name, text, len, file, file_size, error);
-
-        if (err != BATON_OK) {
-            return err;
-        }
-        module = malloc(sizeof *module);
-        *module =
-            (struct cached_module){simulation->modules, strdup(name), strdup(file), *text, *len};
-        simulation->modules = module;
-    }
-    *text = memcpy(malloc(module->len + 1), module->text, module->len + 1);
-    *len = module->len;
-    snprintf(file, file_size, "%s", module->file);
-    return BATON_OK;
+    return (struct loader_options){.cache = simulation->cache,
+                                   .file = simulation->policy_file,
+                                   .lua_directory = simulation->lua_directory};
 }
 
 /* Registers the Lua globals, and applies any simulated configuration edit. [-0, +0] MAY_THROW */
@@ -75,36 +49,94 @@ static enum baton_err load_cached_policy(
     struct policy **out, struct baton_error *error)
 {
     struct simulation *simulation = arg;
+    struct loader_options options = make_options(simulation);
     struct policy_source source = {
         .file = simulation->policy_file,
         .text = simulation->policy_text,
         .len = simulation->policy_len,
-        .read = read_module_cached,
+        .read = loader_read_cached,
         .add_globals = prepare_lua,
-        .read_arg = simulation,
+        .read_arg = &options,
         .declares = true,
-        .chunks = &simulation->chunks,
+        .chunks = &simulation->cache->chunks,
     };
 
     (void)scenario;
     return policy_new(&source, site, &simulation->limits, world, out, error);
 }
 
-/* Returns true if fence.d has a program. File ownership is not checked, because a simulation may
- * run as any user, from a copy of the files. */
-static bool has_fence_hook(const struct config *config)
+enum baton_err simulation_inspect_policy(
+    struct simulation *simulation, struct policy **out, struct baton_error *error)
 {
-    struct hooks_folder folder;
-    char path[4096];
-    bool found = false;
+    return load_cached_policy(simulation, loader_stub_world(), NULL, &simulation->site, out, error);
+}
 
-    snprintf(path, sizeof path, "%s/fence.d", config->hooks_directory);
-    hooks_scan_directory(path, &folder);
-    for (int i = 0; i < folder.n; i++) {
-        found = found || folder.file[i].state == HOOKS_ON || folder.file[i].state == HOOKS_REFUSED;
+enum baton_err simulation_set_policy(
+    struct simulation *simulation, const char *policy_file, struct baton_error *error)
+{
+    char *name = text_format_alloc(POLICY_PATH "%s", policy_file), path[4096];
+    struct loader_options options = make_options(simulation);
+    enum baton_err err;
+
+    free(simulation->policy_text);
+    simulation->policy_text = NULL;
+    simulation->policy_file = policy_file;
+    err = loader_read_cached(
+        &options, name, &simulation->policy_text, &simulation->policy_len, path, sizeof path,
+        error);
+    free(name);
+    return err;
+}
+
+/* Implements sim_hooks.list. File ownership counts only in batond, because a command may run as any
+ * user, on a copy of the files. */
+static const char *list_hooks(void *arg, const char *event)
+{
+    struct simulation *simulation = arg;
+
+    if (json_object_get(simulation->hooks, event) == NULL) {
+        char path[4096], names[1024] = "";
+        struct text_buffer out = {names, sizeof names, 0};
+        struct hooks_folder folder;
+
+        snprintf(path, sizeof path, "%s/%s.d", simulation->config->hooks_directory, event);
+        hooks_scan_directory(path, &folder);
+        for (int i = 0; i < folder.n && (folder.refused[0] == '\0' || !simulation->borrows); i++) {
+            if (folder.file[i].state == HOOKS_ON ||
+                (folder.file[i].state == HOOKS_REFUSED && !simulation->borrows)) {
+                text_append(&out, "%s%s", out.len > 0 ? ", " : "", folder.file[i].name);
+            }
+        }
+        hooks_folder_fini(&folder);
+        json_object_set_new(simulation->hooks, event, text_to_json(names));
     }
-    hooks_folder_fini(&folder);
-    return found;
+    return json_text_at(simulation->hooks, event);
+}
+
+static void convert_beginning(struct scenario *scenario)
+{
+    struct tm local = {
+        .tm_year = scenario->begins.tm_year,
+        .tm_mon = scenario->begins.tm_mon,
+        .tm_mday = scenario->begins.tm_mday,
+        .tm_hour = scenario->begins.tm_hour,
+        .tm_min = scenario->begins.tm_min,
+        .tm_sec = scenario->begins.tm_sec,
+        .tm_isdst = -1};
+
+    scenario->wall_ms = local.tm_mday != 0 ? (int64_t)mktime(&local) * 1000 : 0;
+}
+
+enum baton_err simulation_read_scenario(
+    const struct simulation *simulation, const char *file, const char *text, size_t len,
+    struct scenario **out, struct baton_error *error)
+{
+    enum baton_err err = scenario_read(file, text, len, &simulation->site, out, error);
+
+    if (err == BATON_OK) {
+        convert_beginning(*out);
+    }
+    return err;
 }
 
 void simulation_fill_setup(struct simulation *simulation, struct run_setup *setup)
@@ -114,7 +146,7 @@ void simulation_fill_setup(struct simulation *simulation, struct run_setup *setu
     setup->peers = simulation->peers.times.ttl_ms > 0 ? &simulation->peers : NULL;
     setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
     setup->store = simulation->store;
-    setup->no_fence_hook = simulation->config != NULL && !has_fence_hook(simulation->config);
+    setup->hooks = (struct sim_hooks){simulation->config != NULL ? list_hooks : NULL, simulation};
     setup->load = load_cached_policy;
     setup->load_arg = simulation;
 }
@@ -126,18 +158,14 @@ void simulation_free(struct simulation *simulation)
     if (simulation == NULL) {
         return;
     }
-    policy_free_bytecode_cache(simulation->chunks);
-    while (simulation->modules != NULL) {
-        struct cached_module *module = simulation->modules;
-
-        simulation->modules = module->next;
-        free(module->name);
-        free(module->file);
-        free(module->text);
-        free(module);
+    if (!simulation->borrows) {
+        loader_clear_cache(simulation->cache);
+        free(simulation->cache);
+        config_free(simulation->config);
     }
+    json_decref(simulation->hooks);
+    free(simulation->shipped_lua);
     free(simulation->policy_text);
-    config_free(simulation->config);
     free(simulation);
 }
 
@@ -184,60 +212,81 @@ void simulation_enable_peers(struct simulation *simulation, const struct config_
     }
 }
 
+static struct simulation *create_simulation(struct loader_cache *cache)
+{
+    struct simulation *simulation = calloc(1, sizeof *simulation);
+
+    simulation->borrows = cache != NULL;
+    simulation->cache = cache != NULL ? cache : calloc(1, sizeof *cache);
+    simulation->hooks = json_object();
+    return simulation;
+}
+
+/* Hands out the simulation, or frees it after an error. Returns `err`. */
+static enum baton_err finish_opening(
+    struct simulation *simulation, enum baton_err err, struct simulation **out)
+{
+    *out = err == BATON_OK ? simulation : NULL;
+    if (err != BATON_OK) {
+        simulation_free(simulation);
+    }
+    return err;
+}
+
+static enum baton_err describe_group(struct simulation *simulation, struct baton_error *error)
+{
+    const struct config *config = simulation->config;
+    const struct config_group *group = simulation->group;
+
+    simulation->lua_directory = config->lua_directory;
+    simulation->limits = (struct policy_limits){group->memory_max, group->instructions_max};
+    config_describe_group(config, group, &simulation->site);
+    simulation_enable_peers(simulation, config->peers);
+    simulation->store = etcd_placement_from_config(config, group);
+    if (config->pool != NULL) {
+        simulation->pool = (struct run_pool){config->pool->ttl_ms, config->pool->renew_ms,
+                                             CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
+    }
+    return simulation_set_policy(simulation, group->policy_file, error);
+}
+
 enum baton_err simulation_load_config(
     const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error)
 {
-    struct simulation *simulation = calloc(1, sizeof *simulation);
-    enum baton_err err;
+    struct simulation *simulation = create_simulation(NULL);
+    enum baton_err err = config_load(config_file, &simulation->config, error);
 
-    *out = NULL;
-    err = config_load(config_file, &simulation->config, error);
-    if (err == BATON_OK) {
-        err = select_group(simulation, group, error);
+    err = err == BATON_OK ? select_group(simulation, group, error) : err;
+    err = err == BATON_OK ? describe_group(simulation, error) : err;
+    if (lua_directory != NULL) {
+        simulation->lua_directory = lua_directory;
     }
-    if (err == BATON_OK) {
-        simulation->policy_file = simulation->group->policy_file;
-        simulation->lua_directory =
-            lua_directory != NULL ? lua_directory : simulation->config->lua_directory;
-        simulation->limits = (struct policy_limits){simulation->group->memory_max,
-                                                    simulation->group->instructions_max};
-        config_describe_group(simulation->config, simulation->group, &simulation->site);
-        simulation_enable_peers(simulation, simulation->config->peers);
-        simulation->store = etcd_placement_from_config(simulation->config, simulation->group);
-        if (simulation->config->pool != NULL) {
-            simulation->pool = (struct run_pool){simulation->config->pool->ttl_ms,
-                                                 simulation->config->pool->renew_ms,
-                                                 CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
-        }
-        err = loader_read_file(
-            simulation->policy_file, &simulation->policy_text, &simulation->policy_len, error);
-    }
-    if (err != BATON_OK) {
-        simulation_free(simulation);
-        return err;
-    }
-    *out = simulation;
-    return BATON_OK;
+    return finish_opening(simulation, err, out);
+}
+
+enum baton_err simulation_open_group(
+    struct config *config, const struct config_group *group, struct loader_cache *cache,
+    struct simulation **out, struct baton_error *error)
+{
+    struct simulation *simulation = create_simulation(cache);
+
+    simulation->config = config;
+    simulation->group = group;
+    return finish_opening(simulation, describe_group(simulation, error), out);
 }
 
 enum baton_err simulation_load_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error)
 {
-    struct simulation *simulation = calloc(1, sizeof *simulation);
-    enum baton_err err;
+    struct simulation *simulation = create_simulation(NULL);
 
-    *out = NULL;
-    simulation->policy_file = policy_file;
+    if (lua_directory == NULL) {
+        lua_directory = simulation->shipped_lua = config_shipped_path("lua");
+    }
     simulation->lua_directory = lua_directory;
     simulation->limits = *limits;
     simulation->site = *site;
-    err = loader_read_file(policy_file, &simulation->policy_text, &simulation->policy_len, error);
-    if (err != BATON_OK) {
-        simulation_free(simulation);
-        return err;
-    }
-    *out = simulation;
-    return BATON_OK;
+    return finish_opening(simulation, simulation_set_policy(simulation, policy_file, error), out);
 }

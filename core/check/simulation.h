@@ -5,9 +5,12 @@
 #define BATON_CHECK_SIMULATION_H
 
 #include "base/error.h"
+#include "check/loader.h"
 #include "config/config.h"
 #include "engine/policy/policy.h"
 #include "sim/scenario/run.h"
+
+#include <jansson.h>
 
 struct simulation {
     struct config *config;            /* NULL if only a policy file was opened */
@@ -20,8 +23,10 @@ struct simulation {
     struct run_store store; /* placement of the etcd members, from the configuration */
     char *policy_text;      /* cached, so that simulations read no file */
     size_t policy_len;
-    struct cached_module *modules; /* Lua modules, cached on first use */
-    struct policy_chunk *chunks;
+    struct loader_cache *cache;
+    json_t *hooks; /* the programs of each event that was looked up */
+    bool borrows;  /* `config` and `cache` belong to the caller */
+    char *shipped_lua;
 };
 
 /* Opens a simulation from a configuration file. A NULL `group` selects the first enabled group; a
@@ -33,6 +38,30 @@ enum baton_err simulation_load_config(
 enum baton_err simulation_load_policy(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error);
+/* Opens a simulation of a loaded group. Borrows all arguments, and takes the files from `cache`. */
+enum baton_err simulation_open_group(
+    struct config *config, const struct config_group *group, struct loader_cache *cache,
+    struct simulation **out, struct baton_error *error);
+
+/* Opens a simulation of a policy on two example nodes that suit it, with a fence hook. Borrows the
+ * settings `param`. A NULL `lua_directory` selects the shipped one. */
+enum baton_err simulation_load_example(
+    const char *policy_file, const char *lua_directory, const struct world_pair *param,
+    int n_params, struct simulation **out, struct baton_error *error);
+
+/* Reads the policy file, which is borrowed, and uses it from now on. */
+enum baton_err simulation_set_policy(
+    struct simulation *simulation, const char *policy_file, struct baton_error *error);
+
+/* Loads the policy only to inspect it. The caller frees it. */
+enum baton_err simulation_inspect_policy(
+    struct simulation *simulation, struct policy **out, struct baton_error *error);
+
+/* Like scenario_read, for the simulation's nodes and in the local time zone. */
+enum baton_err simulation_read_scenario(
+    const struct simulation *simulation, const char *file, const char *text, size_t len,
+    struct scenario **out, struct baton_error *error);
+
 void simulation_free(struct simulation *simulation);
 /* Makes the simulation use peer mode with the settings in `peers`. Does nothing for NULL. */
 void simulation_enable_peers(struct simulation *simulation, const struct config_peers *peers);

@@ -261,10 +261,11 @@ struct world_request {
             const char *query;
             /* use a new ssh login: an open connection may outlive the right to log in */
             bool fresh;
-            bool share;        /* Windows: log in to the group's share before the command runs */
-            bool urgent;       /* the command gets a remote session ahead of waiting probes */
-            bool housekeeping; /* the command changes only Baton's own files, not a resource */
-            bool confidential; /* input and output are file contents, which reports must omit */
+            const char *summary; /* what a dry run shows instead of `argv`, or NULL */
+            bool share;          /* Windows: log in to the group's share before the command runs */
+            bool urgent;         /* the command gets a remote session ahead of waiting probes */
+            bool housekeeping;   /* the command changes only Baton's own files, not a resource */
+            bool confidential;   /* input and output are file contents, which reports must omit */
             /* NULL, or the tool ("rsync", "robocopy") whose progress output the command prints.
              * Used only to display the progress. */
             const char *progress;

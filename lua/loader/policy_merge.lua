@@ -139,6 +139,22 @@ local function find_ineffective(core, spec, base, text)
     return ineffective
 end
 
+-- Returns "file:line" of a key of the policy, without the directory. Only tables and functions know their line.
+local function locate_key(core, spec, key, text)
+    local file, first = core.where(spec):match "([^/]*):(%d+)$"
+    if not file then
+        return nil
+    end
+    local number = 0
+    for line in text:gmatch "[^\n]*" do
+        number = number + 1
+        if number >= tonumber(first) and line:find(key, 1, true) and line:find("^%s*" .. key .. "%s*=") then
+            return file .. ":" .. number
+        end
+    end
+    return file .. ":" .. first
+end
+
 --- Merges a policy with its base. Raises an error for an unknown key.
 ---@param core table  the host's primitives
 ---@param spec PolicySpec  a copy of the policy's table; modified in place
@@ -151,6 +167,8 @@ function policy_merge.extend(core, spec, base_value, text)
     local inherited = base and base.spec or {}
     local merged = { spec = spec, ineffective = find_ineffective(core, spec, base, text),
         removals = tables.merge({}, base and base.removals or {}) }
+    spec.health_at = spec.health and locate_key(core, spec, "health", text) or nil
+    spec.remediation_at = spec.remediation and locate_key(core, spec, "remediation", text) or nil
     for _, key in ipairs { "probes", "requires" } do
         local own = core.make("policy", nil, spec[key] or core.make("policy", nil, spec))
         for name, item in pairs(own) do

@@ -27,6 +27,10 @@ local INIT = script_file "commands/init.sh" .. "\n"
 
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
+local function summarize(line, command)
+    return { command = command, summary = not line:find "\n" and line or nil }
+end
+
 --- Returns the name of a resource's transient unit, without ".service".
 ---@param name string  the name of the resource
 ---@return string
@@ -69,9 +73,11 @@ function commands.new(options)
     end
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
-        start = options.init and remote.shell(LIFT .. START, unit, lines.start, lines.status, options.init)
-            or remote.shell(REPORTING_START, unit, lines.start, lines.status),
-        stop = remote.shell(options.init and STOP or REPORTING_STOP, unit, lines.stop, lines.status),
+        start = summarize(lines.start, options.init
+            and remote.shell(LIFT .. START, unit, lines.start, lines.status, options.init)
+            or remote.shell(REPORTING_START, unit, lines.start, lines.status)),
+        stop = summarize(lines.stop,
+            remote.shell(options.init and STOP or REPORTING_STOP, unit, lines.stop, lines.status)),
         kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
         status = make_command("status", STATUS, unit, lines.status),
     }, options)

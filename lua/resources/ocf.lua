@@ -194,7 +194,8 @@ function ocf.agent(options)
     return resource.new({
         kind = "ocf", name = name, system = "linux", disk = DISKS[agent], tripwire = true,
         directory = agent == "Filesystem" and parameters.directory and parameters.directory:gsub("(.)/+$", "%1") or nil,
-        start = make_agent_command(START), stop = make_agent_command(STOP),
+        start = { command = make_agent_command(START), summary = ("%s start  # %s"):format(path, name) },
+        stop = { command = make_agent_command(STOP), summary = ("%s stop  # %s"):format(path, name) },
         kill = make_agent_command(KILL), status = make_agent_command(STATUS),
         checks = function(r, list)
             return { make_validation_check(r, list, make_agent_command(VALIDATE), parameters),

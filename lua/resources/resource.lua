@@ -222,6 +222,23 @@ local function send_command(r, verb, node, timeout, per_server)
     return node:exec(fields)
 end
 
+--- Returns how many results of the current task the simulator has made up. The policy host sets this.
+---@type fun(): integer
+resource.count_invented = function() return 0 end
+
+-- Calls a resource's own function. If the simulator does not know its commands, the model of the resource answers.
+local function call_function(r, verb, node, timeout)
+    local invented = resource.count_invented()
+    local result, detail = r[verb](node)
+    if resource.count_invented() == invented then
+        return result, detail
+    elseif verb ~= "status" then
+        return node:exec { command = { verb }, effect = r.sim_name .. "." .. verb, housekeeping = true,
+            timeout = timeout }
+    end
+    return node:exec { command = { verb }, query = "status:" .. r.sim_name, timeout = timeout }.out:match "^1 (%a+)"
+end
+
 local function parse_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
     if status and status.timed_out and (r.port or r.probes or r.check) then
@@ -236,7 +253,7 @@ end
 -- status checker does.
 local function request_status_separately(r, node, per_server)
     if type(r.status) == "function" then
-        local state, detail = r.status(node)
+        local state, detail = call_function(r, "status", node, resource.status_timeout)
         if state == nil and not require("guard_text").lacks_return(r.status) then
             return nil, detail or "no answer"
         end
@@ -417,7 +434,7 @@ end
 local function run_command(r, verb, node, timeout)
     local command = r[verb]
     if type(command) == "function" then
-        local done, why = command(node)
+        local done, why = call_function(r, verb, node, timeout)
         if type(done) == "table" then
             return remote.to_outcome(resource.await_timeout(done, timeout))
         end

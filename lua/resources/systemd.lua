@@ -34,10 +34,13 @@ function systemd.unit(options)
     local directory = mount and "/" .. mount:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
         return string.char(tonumber(hex, 16))
     end)
+    local function make_command(verb, script)
+        return { command = remote.shell(script, unit), summary = ("systemctl %s %s"):format(verb, unit) }
+    end
     return resource.new({
         kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = mount and true,
         directory = directory, status_is_proof = true,
-        start = remote.shell(START, unit), stop = remote.shell(STOP, unit), kill = remote.shell(KILL, unit),
+        start = make_command("start", START), stop = make_command("stop", STOP), kill = make_command("kill", KILL),
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), query = "journal" },
     }, options)
 end

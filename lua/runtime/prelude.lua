@@ -483,6 +483,7 @@ end
 local function load_policy()
     local policy_loader, resource = require "policy_loader", require "resource"
     resource.set_wait_reason, resource.reject_result = core.note, reject_result
+    resource.count_invented = core.count_invented
     require "housekeeping"
     require "witness"
     require "json" -- A function of the policy may require it later.

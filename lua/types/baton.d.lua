@@ -572,6 +572,7 @@ function from_base64(text) end
 ---   "service.stop" all. If the command runs on another machine, prefix the node: node.name .. ".service:postfix.stop"
 ---@field query? string       the condition that the command tests, for the simulator: "service:postfix.running", with a
 ---   node prefix as in `effect`. The verbs stopped, down and gone test that RESOURCE is down; all others that it is up
+---@field summary? string     what a dry run shows instead of a long script, such as "systemctl stop db"
 ---@field fresh? boolean      log in again even if a connection is open (default: false)
 ---@field per_server? boolean  in a probe or check: the command asks about the server, so it runs once for all groups
 ---   that send it at the same time (default: false)

@@ -53,6 +53,40 @@ function ends(time) end
 ---@return ScenarioItem
 function begins(time) end
 
+-- ---- The past -----------------------------------------------------------------------------------
+
+assume = {}
+
+--- Assumes that a node has been in its state for `seconds`. All assumptions have one time. Until then the policy repairs
+--- and moves nothing, and the story begins there.
+---@param node string
+---@param seconds number
+---@return ScenarioAction
+function assume.state_for(node, seconds) end
+
+--- Assumes that a node's health has not changed for `seconds`.
+---@param node string
+---@param seconds number
+---@return ScenarioAction
+function assume.health_for(node, seconds) end
+
+--- Assumes that a remediation, such as "restart in place", was tried `seconds` ago.
+---@param node string
+---@param remediation string
+---@param seconds number
+---@return ScenarioAction
+function assume.attempt(node, remediation, seconds) end
+
+--- Assumes a failover `seconds` ago. List the oldest first.
+---@param seconds number
+---@return ScenarioAction
+function assume.failover(seconds) end
+
+--- Assumes that an operator has forced the service onto this unhealthy node.
+---@param node string
+---@return ScenarioAction
+function assume.forced(node) end
+
 -- ---- Your own probes ----------------------------------------------------------------------------
 
 --- Makes a probe fail on a node, from now on.

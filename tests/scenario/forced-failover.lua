@@ -3,7 +3,7 @@
 -- failover.
 return scenario "a forced failover" {
     set { restarts = 0, failback = false, share_every = 5 },
-    at(50,  lose_share "server02"),
+    at(50,  read_only_share "server02"),
     at(120, failover { to = "server02", reason = "the primary's fan is dying" }),
     at(180, failover { to = "server02", force = true, reason = "the share check is wrong" }),
     at(600, crash_service "server02"),

@@ -4,7 +4,7 @@ return scenario "the share is briefly unavailable" {
     at(60, lose_share "server01"),
     at(68, restore_share "server01"),
     expect.active("server01", { from = 20, to = 200 }),
-    expect.outage { at_most = 0 },
+    expect.outage { at_most = 8 },
     expect.never "a move",
     ends(200),
 }

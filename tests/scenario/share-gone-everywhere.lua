@@ -5,7 +5,7 @@ return scenario "the share is gone everywhere" {
     at(400, restore_share()),
     expect.owner("server01", { from = 20, to = 500 }),
     expect.active("server01", { by = 440 }),
-    expect.outage { at_most = 0 },
+    expect.outage { at_most = 340 },
     expect.never "a move",
     expect.never "a block",
     ends(500),

@@ -4,7 +4,7 @@ return scenario "the share is gone on the primary" {
     at(60,  lose_share "server01"),
     at(300, restore_share "server01"),
     expect.serves("server02", { from = 100, to = 350 }),
-    expect.outage { at_most = 5 },
+    expect.outage { at_most = 20 },
     expect.active("server01", { by = 400 }),
     expect.moves { exactly = 2 },
     expect.never "a block",

@@ -15,7 +15,6 @@ embed(install/new_ssh.c BATON_NEW_ASKPASS_SH install/new_askpass.sh)
 embed(install/new_winrm.c BATON_NEW_SERVER_PS1 install/new_server.ps1)
 embed(install/new_fence.c BATON_WATCHER_COMMON_SH ../../lua/scripts/watcher/common.sh)
 embed(install/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
-embed(verify/report/report_html.c BATON_REPORT_CSS verify/report/report.css)
 
 add_executable(baton cli/main.c commands.c run_migrate.c)
 target_compile_definitions(baton PRIVATE BATON_BIN_DIRECTORY="${CMAKE_INSTALL_FULL_BINDIR}")

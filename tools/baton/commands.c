@@ -12,6 +12,7 @@ const struct command commands[] = {
      "  baton why mail\n"},
     {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", 1, 1, command_failover,
      "move the service to another node", NULL,
+     "  baton failover mail --dry-run\n"
      "  baton failover mail --wait\n"
      "  baton failover mail --to server02 --reason \"kernel update on server01\"\n"},
     {"failback", "[GROUP]", 1, 1, command_failback,
@@ -69,21 +70,28 @@ const struct command commands[] = {
      "  baton fsm --decisions\n"
      "  baton fsm --format svg > machine.svg\n"},
     {"policy check", "FILE", 1, 1, command_policy_check,
-     "load a policy, warn of likely mistakes, and simulate faults", "Needs no batond.\n",
+     "load a policy, warn of mistakes, and show how failures end", "Needs no batond.\n",
      "  baton policy check mail.lua\n"
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
-    {"simulate", "CONFIG SCENARIO…", 2, ARGS_COUNT_MAX, command_simulate,
-     "run scenarios in virtual time, and check their expectations",
-     "Needs no batond. Exits with 1 at the first expectation that fails.\n",
-     "  baton simulate /etc/baton/baton.xml lunch.lua\n"
+    {"simulate", "[CONFIG|POLICY] SCENARIO…|EVENT…", 1, ARGS_COUNT_MAX, command_simulate,
+     "show what would happen after a fault, or run scenarios",
+     "Events start from the group's present state in batond. With a file, or without\n"
+     "batond, they start from a healthy group. No server is contacted. Common events:\n"
+     "crash NODE, recover NODE, hang NODE, crash_service NODE, fail_probe NODE PROBE,\n"
+     "cut NODE controller, lose_share and kill_daemon; baton-scenario(7) has all.\n"
+     "Exits with 1 if an expectation or one of Baton's own checks fails.\n",
+     "  baton simulate crash server01\n"
+     "  baton simulate crash server01 at 2m recover server01 --save lunch.lua\n"
+     "  baton simulate mail.lua fail_probe server01 service\n"
      "  baton simulate /etc/baton/baton.xml scenarios/*.lua --junit report.xml\n"
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
-    {"explore", "CONFIG", 1, 1, command_explore,
-     "find the shortest fault sequence that breaks a policy",
-     "Needs no batond. Exits with 1 if it finds faults that break the policy.\n",
+    {"explore", "[CONFIG|POLICY]", 0, 1, command_explore,
+     "try every single fault, and find one that breaks the policy",
+     "Needs no batond. Exits with 1 if it finds one, or if the search is cut short.\n"
+     "Each further fault at once takes several hundred times as long.\n",
      "  baton explore /etc/baton/baton.xml\n"
-     "  baton explore /etc/baton/baton.xml --faults 1 --seeds 100000 --jobs 8\n"},
+     "  baton explore mail.lua --faults 2 --seeds 100000 --jobs 8\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
      "check on every server that a failover would work",
      "Needs no batond. Changes nothing, except that it writes a file to the share\n"
@@ -163,6 +171,7 @@ const struct command commands[] = {
     {"version", "", 0, 0, command_version, "print the version of baton, and of batond if it runs",
      NULL, "  baton version\n"},
     {"reload", "", 0, 0, command_reload,
-     "reload the configuration and policies; an error changes nothing", NULL, "  baton reload\n"},
+     "reload the configuration and policies; an error changes nothing", NULL,
+     "  baton reload --dry-run\n  baton reload\n"},
 };
 const size_t n_commands = sizeof commands / sizeof commands[0];

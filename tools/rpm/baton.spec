@@ -62,7 +62,7 @@ install -m 644 tools/systemd/units %{buildroot}%{_sysconfdir}/baton/units
 install -m 644 README.md SECURITY.md .github/CHANGELOG.md %{buildroot}%{_docdir}/%{name}
 
 %check
-build/tools/baton/baton policy check --time 5 policies/postfix-floating-ip.lua
+build/tools/baton/baton policy check policies/postfix-floating-ip.lua
 
 # The scripts call systemd directly, because its macros do not exist where rpmbuild runs on Debian.
 %post

@@ -42,17 +42,20 @@ static const struct route {
     {GET, "/v1/history", OBSERVER, queries_history,
      "group node kind probe search since until after limit observations"},
     {GET, "/v1/events", OBSERVER, api_serve_events, "group observations"},
-    {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait " COMMON_KEYS},
-    {POST, GROUP "/failback", OPERATOR, actions_failback, "wait " COMMON_KEYS},
+    {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait dry_run " COMMON_KEYS},
+    {POST, GROUP "/failback", OPERATOR, actions_failback, "wait dry_run " COMMON_KEYS},
     {POST, GROUP "/drill", OPERATOR, actions_drill,
      "at cancel wait fence node dry_run " COMMON_KEYS},
     {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " COMMON_KEYS},
     {POST, GROUP "/resume", OPERATOR, actions_resume, COMMON_KEYS},
     {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " COMMON_KEYS},
-    {POST, GROUP "/maintenance", OPERATOR, actions_maintenance, "node until end wait " COMMON_KEYS},
+    {POST, GROUP "/maintenance", OPERATOR, actions_maintenance,
+     "node until end wait dry_run " COMMON_KEYS},
     {POST, GROUP "/announce", OPERATOR, actions_announce, COMMON_KEYS},
     {POST, GROUP "/alerts", OPERATOR, control_receive_alerts, NULL},
-    {POST, "/v1/reload", OPERATOR, actions_reload, "reason by"},
+    {POST, "/v1/reload", OPERATOR, actions_reload, "reason by dry_run"},
+    /* The response has the commands of the resources, which an observer may not read. */
+    {POST, "/v1/simulate", OPERATOR, control_simulate, "group events all html seed"},
     {GET, "/v1/tokens", LOCAL, control_token_list, ""},
     {POST, "/v1/tokens", LOCAL, control_token_add, "name role expires_ms"},
     {POST, "/v1/tokens/remove", LOCAL, control_token_remove, "name"},
@@ -265,8 +268,9 @@ static bool admit_command(struct routing *routing, const struct command *command
         control_find_group(routing->api->control, routing->group, NULL);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
     const char *reason = command->reason != NULL ? command->reason : "";
+    bool is_dry = command->dry_run || routing->route->run == control_simulate;
 
-    if (routing->route->keys != NULL && !routing->caller.local &&
+    if (routing->route->keys != NULL && !routing->caller.local && !is_dry &&
         reason[strspn(reason, " ")] == '\0') {
         api_send_error(
             routing->request, 400, "invalid",
@@ -281,7 +285,7 @@ static bool admit_command(struct routing *routing, const struct command *command
             group->name, (long long)group->epoch, (long long)command->epoch);
         return false;
     }
-    return idempotency_admit(routing->api, routing->request);
+    return is_dry || idempotency_admit(routing->api, routing->request);
 }
 
 static void dispatch_request(struct routing *routing)

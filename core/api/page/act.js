@@ -7,7 +7,7 @@ import { can_take_over, format_move_title, render_steps } from "./group.js";
 import { get_blocked_advice } from "./words.js";
 
 const box = document.getElementById("ask");
-let ask = null; // { what, group, node, to, epoch, before, sent, busy, error, late }
+let ask = null; // { what, group, node, to, epoch, before, sent, busy, error, late, dry }
 
 const titles = {
     failover: "Fail over", failback: "Fail back", drill: "Drill", cancel: "Cancel the drill", pause: "Pause", resume: "Resume",
@@ -22,8 +22,9 @@ function list_targets({ what, group }) {
     return others.sort((a, b) => (b.healthy === "yes") - (a.healthy === "yes") || a.priority - b.priority);
 }
 
-// Returns the end of a sentence with the expected outage: from the last drill, or else from the last move.
+// Returns the end of a sentence with the outage of the last drill or move, unless a dry run tells it.
 function describe_outage(group, rows) {
+    if (ask.dry) return " meanwhile.";
     const last = group.drill?.last;
     if (last?.ok && last.failover_ms !== null) return ` for about ${format_elapsed(Math.max(last.failover_ms, last.failback_ms ?? 0))} (last drill).`;
     const end = rows?.find(row => row.kind === "move-end" && row.outcome === "ok" && row.move_kind !== "remediation");
@@ -63,9 +64,39 @@ function render_consequence({ what, group, node, to }, rows) {
     }
 }
 
-export function open_command_dialog(what, group, node) {
-    ask = { what, group, node, epoch: group.epoch };
+// Returns the keys of a command's request that its dry run has too.
+const describe_command = ({ what, group, node, to }) => ({
+    ...(what === "failover" && { to, ...(group.nodes.find(one => one.name === to).healthy !== "yes" && { force: true }) }),
+    ...(what === "confirm-stopped" && { node }),
+    ...(what.startsWith("maintenance") && { node, end: what === "maintenance-end" }),
+});
+
+async function request_dry_run() {
+    if (!["failover", "failback", "maintenance"].includes(ask.what)) return;
+    const { redraw } = ask, body = describe_command(ask), dry = ask.dry = {}; // a later request replaces ask.dry
+    try {
+        dry.report = await send_command(ask.group.name, ask.what, { ...body, dry_run: true, ...(body.force && { reason: "dry run" }) });
+    } catch (error) {
+        dry.error = `${error.code === "refused" ? "This would be refused" : "The dry run has failed"}: ${error.message}`;
+    }
+    redraw();
+}
+
+function render_dry_run({ report, error }) {
+    if (!report) return el(error ? "p.bad" : "p.soft", null, error ?? "Simulating…");
+    return [
+        el("ol", null, report.story.map(line => el("li", null,
+            el("span.soft", null, `${((line.at_ms - report.present_ms) / 1000).toFixed(1)} s`), el("span", null, line.node ?? ""),
+            el(line.kind === "command" ? "code" : "span", null, line.text, line.policy_line && el("span.soft", null, ` (${line.policy_line})`))))),
+        el(report.outcome.serves ? "p.outcome" : "p.outcome.bad", null, report.outcome.text),
+        report.warning && el("p.bad", null, create_icon("warn"), " ", report.warning),
+        el("p.soft", null, `Assumed: ${report.assumptions.join("; ")}.`)];
+}
+
+export function open_command_dialog(what, group, node, redraw) {
+    ask = { what, group, node, redraw, epoch: group.epoch };
     if (["failover", "failback", "drill"].includes(what)) ask.to = list_targets(ask)[0]?.name;
+    request_dry_run();
     box.replaceChildren();
     render_command_dialog({});
     box.showModal();
@@ -74,20 +105,19 @@ export function open_command_dialog(what, group, node) {
 
 export function choose_target(to) {
     ask.to = to;
+    request_dry_run();
 }
 
 export async function submit_command_dialog(form) {
     const asked = ask; // the dialog may be closed before the response arrives
-    const at = form.get("at"), reason = form.get("reason"), { what, group, node, to, epoch } = asked, target = group.nodes.find(one => one.name === to);
+    const at = form.get("at"), reason = form.get("reason"), { what, group, node, epoch } = asked;
     const until = form.get("until"), maintains = what.startsWith("maintenance");
     const moves = what === "maintenance" && find_active_node(group)?.name === node;
     Object.assign(asked, { busy: true, error: null });
     try {
         await send_command(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
-            ...(what === "failover" && { to, ...(target.healthy !== "yes" && { force: true }) }),
-            ...(what === "confirm-stopped" && { node }),
-            ...(maintains && { node, end: what === "maintenance-end" }),
+            ...describe_command(asked),
             ...(until && { until: new Date(until).toISOString() }),
             ...(what === "cancel" && { cancel: true }),
             ...(at && { at: new Date(at).toISOString() }),
@@ -102,8 +132,10 @@ export async function submit_command_dialog(form) {
 // Updates the dialog after a command was refused because the group has moved meanwhile.
 function refresh_dialog(group) {
     const to = ask.to && list_targets({ ...ask, group })[0]?.name;
-    if (ask.to && !to) ask.late = true;
-    else Object.assign(ask, { group, epoch: group.epoch, to });
+    ask.late = Boolean(ask.to && !to);
+    if (ask.late) return;
+    Object.assign(ask, { group, epoch: group.epoch, to });
+    request_dry_run();
 }
 
 function render_move_progress(move) {
@@ -126,6 +158,7 @@ export function render_command_dialog({ group: now, move, rows }) {
                 el("input", { type: "radio", name: "to", value: node.name, checked: node.name === to, "data-on": "target" }),
                 node.name, node.healthy !== "yes" && el("span.soft", null, " unhealthy")))),
             el("div.stack", { "data-key": "consequence" }, render_consequence(ask, rows)),
+            ask.dry && el("div.dry", { "data-key": "dry", "aria-live": "polite" }, el("h3", null, "Dry run"), render_dry_run(ask.dry)),
             el("label", null, el("span", null, "Reason, for the history"),
                 el("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" }))),
         error && el("p.bad", { role: "alert", "data-key": "error" }, create_icon("fail"), " ", error),

@@ -251,7 +251,7 @@ const handlers = {
 document.addEventListener("click", event => {
     const button = event.target.closest("[data-do]"), what = button?.dataset.do;
     if (what in handlers) handlers[what](event);
-    else if (what) open_command_dialog(what, known.group, button.dataset.node);
+    else if (what) open_command_dialog(what, known.group, button.dataset.node, schedule_render);
     schedule_render();
 });
 

@@ -232,6 +232,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
     c->phase = setup->phase;
+    c->held = setup->held;
     c->servers = setup->servers;
     c->on_record = setup->on_record;
     c->record_arg = setup->record_arg;
@@ -323,6 +324,12 @@ enum baton_err controller_start_maintenance(
     event.u.operator.command = GROUP_CMD_MAINTENANCE;
     event.u.operator.until_wall_ms = until_wall_ms;
     return submit_command(controller, &event, node, by, reason, error);
+}
+
+void controller_assume(struct controller *controller, const struct group_assumption *assumption)
+{
+    group_assume(controller->group, assumption);
+    controller->held = false;
 }
 
 enum baton_err controller_reload_policy(

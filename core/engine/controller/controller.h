@@ -42,14 +42,15 @@ struct controller_setup {
     struct world *world;        /* borrowed */
     struct servers *servers;    /* borrowed; shared with the other groups. NULL: there are none */
     bool shadow;                /* dry run (see group.h); `world` must then be read-only */
-    bool fencing_tokens;        /* store the last epoch on each node as a fencing token */
-    bool peers;                 /* peer mode: batond runs on every node */
-    int self;                   /* peer mode: this daemon's node, the only one that it probes */
-    struct lease_times times;   /* peer mode only */
-    uint32_t machine;           /* peer mode: hash of this machine and boot */
-    bool peer_consent;          /* peer mode: keep serving without etcd if all peers agree */
-    bool guardian;              /* peer mode: baton-guardian stops the service if batond fails */
-    int64_t delay_ms;           /* delay before the first probes and status checks */
+    bool held;           /* the policy begins no remediation or move before controller_assume */
+    bool fencing_tokens; /* store the last epoch on each node as a fencing token */
+    bool peers;          /* peer mode: batond runs on every node */
+    int self;            /* peer mode: this daemon's node, the only one that it probes */
+    struct lease_times times; /* peer mode only */
+    uint32_t machine;         /* peer mode: hash of this machine and boot */
+    bool peer_consent;        /* peer mode: keep serving without etcd if all peers agree */
+    bool guardian;            /* peer mode: baton-guardian stops the service if batond fails */
+    int64_t delay_ms;         /* delay before the first probes and status checks */
     /* Fraction (0 to 1) of its interval by which each probe is advanced once, so that the probes of
      * many groups don't coincide. The probes of a server take both values from its first group. */
     double phase;
@@ -94,6 +95,14 @@ enum baton_err controller_run_command(
 enum baton_err controller_start_maintenance(
     struct controller *controller, int node, int64_t until_wall_ms, const char *by,
     const char *reason, struct baton_error *error);
+/* Returns the refusal that a move or maintenance command would get now, or BATON_OK. Changes
+ * nothing. `command` has only `u.operator`. Another peer may still refuse a forwarded command. */
+enum baton_err controller_check_command(
+    struct controller *controller, const struct group_event *command, struct baton_error *error);
+
+/* For the simulator: applies group_assume, and ends `held`. */
+void controller_assume(struct controller *controller, const struct group_assumption *assumption);
+
 /* Peer mode only: records in etcd that `server` is permanently removed, so that a new configuration
  * can be agreed without it. The server need not be in this node's configuration. Returns
  * BATON_REFUSED if another command is pending. */

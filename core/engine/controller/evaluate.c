@@ -158,7 +158,7 @@ void evaluate_policy(struct controller *c)
         return;
     }
     evaluate_health(c);
-    if (!evaluate_remediations(c)) {
+    if (!c->held && !evaluate_remediations(c)) {
         evaluate_guards(c);
     }
 }

@@ -353,6 +353,7 @@ struct controller {
     struct world *world;
     int64_t delay_ms; /* delay before the first probes; 0 afterwards */
     double phase;
+    bool held;
     struct servers *servers;
     struct server_member *member; /* one for each node; NULL without `servers` */
     controller_record_fn *on_record;

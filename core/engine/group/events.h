@@ -197,7 +197,7 @@ enum group_notice {
     GROUP_NOTICE_CANCELLED,      /* a move ended before its target became the owner */
     GROUP_NOTICE_FAILED,         /* a move failed after its target became the owner */
     GROUP_NOTICE_UNEXPECTED,     /* a standby runs a resource */
-    GROUP_NOTICE_REMEDIATION,    /* a remediation begins or ends */
+    GROUP_NOTICE_REMEDIATION,    /* a remediation begins (`value[0]` is 1) or ends */
     GROUP_NOTICE_BLOCKED,        /* the group is blocked and makes no move */
     GROUP_NOTICE_PAUSED,         /* an operator has paused the group */
     GROUP_NOTICE_RESUMED,        /* the group is no longer paused or blocked */

@@ -68,6 +68,24 @@ enum baton_err group_process_event(
     struct group *group, const struct group_event *event, struct group_effects *effects,
     struct baton_error *error);
 
+/* Returns what group_process_event would return for an operator's command. Changes nothing. */
+enum baton_err group_check_command(
+    const struct group *group, const struct group_event *event, struct baton_error *error);
+
+/* A fact about the past of a group. A simulation begins with these instead of living through it. */
+struct group_assumption {
+    enum group_assumption_kind {
+        GROUP_ASSUME_STATE = 0, /* the node has been in its state since then */
+        GROUP_ASSUME_HEALTH,    /* the node's health has not changed since then */
+        GROUP_ASSUME_ATTEMPT,   /* `remediation` was tried on the node */
+        GROUP_ASSUME_FAILOVER,  /* the group has failed over; the oldest must come first */
+        GROUP_ASSUME_FORCED,    /* an operator has forced the service onto the unhealthy node */
+    } kind;
+    int node, remediation;
+    int64_t at_ms; /* by the group's clock; may be negative */
+};
+void group_assume(struct group *group, const struct group_assumption *assumption);
+
 /* Returns the time at which group_process_event needs the next GROUP_EV_TICK, or GROUP_NEVER_MS. */
 int64_t group_next_wakeup_ms(const struct group *group);
 
@@ -200,6 +218,7 @@ const char *group_outcome_name(enum group_outcome outcome);
 const char *group_answer_name(enum group_answer answer);
 const char *group_blocked_name(enum group_blocked blocked);
 const char *group_notice_name(enum group_notice notice);
+bool group_is_notice_name(const char *event); /* of a notice that runs hooks */
 const char *group_record_kind_name(enum group_record_kind kind);
 /* Converts the name of a record kind to its enum value. Returns false for an unknown name. */
 bool group_parse_record_kind(const char *name, enum group_record_kind *kind);

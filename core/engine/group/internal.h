@@ -149,6 +149,9 @@ void node_init(struct group *g, int node);
 /* Adapts the node's probes to new `rules`. Call it before the group's rules are replaced. */
 void node_remap_probes(struct group *g, int node, const struct group_rules *rules);
 void node_mark_inactive_probes(struct group *g);
+/* Make the group's time the beginning of the node's state, or of its health. */
+void node_date_state(struct group *g, int node);
+void node_date_health(struct group *g, int node);
 void node_set_verdict(struct group *g, int node, enum group_answer verdict, const char *why);
 void node_copy_from_peer(struct group *g, int node, const struct group_member *member);
 void node_apply_transition(

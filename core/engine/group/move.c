@@ -68,9 +68,10 @@ void move_begin(
             "%s begins: %s → %s: %s", move_title(g), group_node_name(g, g->move.from),
             group_node_name(g, target), why);
     } else {
-        effects_add_notice(
+        record = effects_add_notice(
             fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", move_title(g),
             group_node_name(g, target), why);
+        record->value[0] = 1;
     }
 }
 

@@ -214,3 +214,15 @@ const char *group_node_name(const struct group *group, int node)
 {
     return node >= 0 && node < group->n_nodes ? group->node[node].name : "nobody";
 }
+
+bool group_is_notice_name(const char *event)
+{
+    int i;
+
+    for (i = 0; i < GROUP_NOTICES; i++) {
+        if (strcmp(event, group_notice_name((enum group_notice)i)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

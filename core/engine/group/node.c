@@ -149,6 +149,21 @@ void node_apply_transition(
     SET_TEXT(record->name, fsm_event_name(event));
 }
 
+void node_date_state(struct group *g, int node)
+{
+    g->node[node].fsm.since_ms = g->now_ms;
+}
+
+void node_date_health(struct group *g, int node)
+{
+    struct group_node_health *health = &g->node[node].health;
+
+    health->since_ms = g->now_ms;
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        health->probe[i].since_ms = g->now_ms;
+    }
+}
+
 bool group_is_probe_inactive(const struct group *group, int node, int probe)
 {
     enum group_probe_on on = group->rules.probe[probe].on;

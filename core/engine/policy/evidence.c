@@ -94,6 +94,15 @@ static int probe_stub(lua_State *L)
     return outcome != GROUP_UNKNOWN;
 }
 
+/* Implements count_invented(): the task's results that the simulator has made up. [-0, +1] */
+static int count_invented(lua_State *L)
+{
+    struct policy_task *task = host_get_policy(L)->current;
+
+    lua_pushinteger(L, task != NULL ? task_find_root(task)->invented : 0);
+    return 1;
+}
+
 /* Implements keep_off(node, why, switches_on): sets those fields of the node's server_member.
  * [-0, +0] MAY_THROW */
 static int keep_off(lua_State *L)
@@ -159,6 +168,7 @@ void evidence_register_functions(lua_State *L)
         {"report_recovery", report_recovery},
         {"report_shutdown", report_shutdown},
         {"probe_stub", probe_stub},
+        {"count_invented", count_invented},
         {"keep_off", keep_off},
         {"has_busy_server", has_busy_server},
         {"other_groups_on", other_groups_on},

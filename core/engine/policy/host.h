@@ -123,7 +123,7 @@ struct policy_task {
     bool used, ready, queued, started, ended, failed, timed_out, shadowed;
     int account;       /* enum host_account; that of the parent, unless the task is isolated */
     bool isolated;     /* an error ends only this task and its children; true for a root task */
-    bool invented;     /* the task has got a result that the simulator made up */
+    int invented;      /* number of results that the simulator made up */
     size_t answer_len; /* length of the task's longest answer, which raises its budget */
     bool pure;         /* the policy declares that the task changes no Lua state */
     bool deliberate;   /* the task failed by error() or assert(), not by a script bug */

@@ -29,7 +29,7 @@ struct policy_chunk {
     struct policy_chunk *next;
     char name[HOST_FILE_MAX + 1]; /* Lua chunk name: "@" and the file name */
     char *code;
-    size_t len;
+    size_t len, size;
 };
 
 void policy_free_bytecode_cache(struct policy_chunk *chunks)
@@ -48,7 +48,10 @@ static int append_bytecode(lua_State *L, const void *code, size_t len, void *arg
     struct policy_chunk *chunk = arg;
 
     (void)L;
-    chunk->code = realloc(chunk->code, chunk->len + len);
+    if (chunk->len + len > chunk->size) {
+        chunk->size = 2 * (chunk->len + len);
+        chunk->code = realloc(chunk->code, chunk->size);
+    }
     memcpy(chunk->code + chunk->len, code, len);
     chunk->len += len;
     return 0;

@@ -109,6 +109,7 @@ struct policy_resource {
 };
 
 struct policy_table {
+    const char *health_at, *remediation_at; /* where these keys are: "default.lua:34"; or NULL */
     const char *stop_list; /* the guardian's stop commands; NULL outside peer mode */
 
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */

@@ -349,6 +349,15 @@ static void read_alerts(lua_State *L, int index)
     lua_pop(L, 1);
 }
 
+static const char *read_place(lua_State *L, int index, const char *key)
+{
+    const char *place =
+        lua_getfield(L, index, key) == LUA_TSTRING ? table_anchor_string(L, -1) : NULL;
+
+    lua_pop(L, 1);
+    return place;
+}
+
 static void flag_infrequent_probes(struct policy_table *table)
 {
     int64_t status_ms =
@@ -378,6 +387,8 @@ void table_read_policy(lua_State *L)
         policy->health_ref = store_function(L, index, "health", "policy");
     }
     lua_pop(L, 1);
+    policy->table.health_at = read_place(L, index, "health_at");
+    policy->table.remediation_at = read_place(L, index, "remediation_at");
     policy->table.rules.n_remediations =
         read_list(L, index, "remediation", GROUP_ACTIONS_MAX, read_remediation);
     policy->table.rules.n_transitions =

@@ -382,7 +382,7 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
         record_reply(task, result);
     }
     root = find_isolated(task);
-    root->invented = root->invented || result->invented;
+    root->invented += result->invented;
     root->answer_len = result->out_len > root->answer_len ? result->out_len : root->answer_len;
     task->result = result;
     limits_reset_budget(task->policy);

@@ -226,6 +226,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
         .pool = daemon->pool,
         .reload = daemon_reload,
         .reload_was_skipped = reload_was_skipped,
+        .dry_run = daemon_dry_run,
         .reload_arg = daemon,
         .api = &config->api,
         .state_directory = config->state_directory,
@@ -316,6 +317,7 @@ static void free_daemon(struct daemon *daemon)
     if (daemon->journal != NULL) {
         journal_close(daemon->journal);
     }
+    daemon_cancel_dry_runs(daemon);
     pool_mode_free(daemon->shared);
     certificate_expiry_free(daemon->expiry);
     etcd_health_free(daemon->etcd_health);

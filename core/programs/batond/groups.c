@@ -228,7 +228,7 @@ static enum baton_err add_all_groups(struct daemon *daemon, struct baton_error *
             err = daemon_policy_load(daemon, daemon->config, &config->group[i], &loaded[i], error);
         }
     }
-    loader_clear_cache(&daemon->config->cache);
+    loader_trim_cache(&daemon->config->cache);
     for (int i = 0; i < config->n_groups; i++) {
         struct group_memory memory = {0};
 

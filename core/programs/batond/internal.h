@@ -6,6 +6,7 @@
 
 #include "api/control.h"
 #include "check/certificate_expiry.h"
+#include "check/dry_run/dry_run.h"
 #include "check/etcd_health.h"
 #include "check/loader.h"
 #include "config/config.h"
@@ -28,7 +29,7 @@ struct daemon_setup { /* the strings are borrowed */
 /* A reference-counted configuration. The I/O layer and the groups' policies point into it. */
 struct daemon_config {
     struct config *config;
-    struct loader_cache cache; /* kept only in a pool, where groups are loaded at any time */
+    struct loader_cache cache;
     int refcount;
 };
 
@@ -59,6 +60,7 @@ struct daemon {
     struct event *signal[DAEMON_SIGNALS];
     struct event *watchdog;
     struct reload_trial *trial;
+    struct dry_run_job *dry_runs;
     int runner; /* connection to baton-runner, which runs hooks as another user; 0: none */
     char filter_error[160]; /* error of syscall_filter_load; empty on success */
 };
@@ -141,7 +143,31 @@ void reload_trial_free(struct reload_trial *trial);
  * `arg` is the daemon; `done` may be NULL, see control.h. */
 void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg);
 
+/* Returns BATON_REFUSED while a move or another operation of any group is in progress. */
+enum baton_err reload_require_idle(const struct daemon *daemon, struct baton_error *error);
+
+/* ---- dry_run.c, reload_preview.c ---- */
+
+/* Implements `dry_run` of control_setup. */
+void daemon_dry_run(
+    void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);
+/* Ends the dry runs in progress. Call it after closing the journal. */
+void daemon_cancel_dry_runs(struct daemon *daemon);
+enum baton_err daemon_open_simulation(
+    struct daemon_config *config, const char *group, struct simulation **out,
+    struct baton_error *error);
+/* Returns what a reload would change, or NULL with its refusal. Blocks. */
+json_t *reload_preview(
+    struct daemon *daemon, const struct dry_run *dry_run, struct baton_error *error);
+
 /* ---- reload.c ---- */
+
+/* Returns true if the group of a new configuration is new or changed for this daemon. May set
+ * `error` to the refusal of the reload. Uses no I/O of the daemon. */
+bool reload_changes_group(
+    const struct daemon *daemon, struct daemon_config *config, const struct config_group *wanted,
+    struct baton_error *error);
+bool reload_is_group_well(const struct group *group);
 
 /* Loads and applies the configuration and policies, all or nothing. `checked` has a CHECK_DIGEST
  * line for each checked group; the reload fails if the files have changed since. */

@@ -60,7 +60,7 @@ static bool can_skip_group(const struct group_update *update, const struct confi
            strcmp(update->slot->config->config->hooks_directory, config->hooks_directory) == 0;
 }
 
-static bool is_group_well(const struct group *group)
+bool reload_is_group_well(const struct group *group)
 {
     for (int i = 0; i < group->n_nodes; i++) {
         if (group->node[i].fsm.state != (i == group->owner ? FSM_ACTIVE : FSM_STANDBY)) {
@@ -68,6 +68,31 @@ static bool is_group_well(const struct group *group)
         }
     }
     return true;
+}
+
+bool reload_changes_group(
+    const struct daemon *daemon, struct daemon_config *config, const struct config_group *wanted,
+    struct baton_error *error)
+{
+    const struct config_group *was = reload_find_group(daemon->config->config, wanted->name);
+    int index = daemon_find_group(daemon, wanted->name);
+    struct site site;
+    struct loader_options options =
+        loader_make_options(config->config, wanted, loader_stub_world(), &site);
+    struct group_update update = {
+        .loaded.site = &site, .changed = was == NULL || was->text_hash != wanted->text_hash};
+
+    if (index < 0) {
+        return config_is_local_group(config->config, wanted) && update.changed &&
+               (was == NULL || reload_check_machines(wanted, was, error) == BATON_OK);
+    }
+    options.cache = &config->cache;
+    update.slot = daemon->group[index];
+    if (loader_load_policy(&options, &update.loaded.policy, error) == BATON_OK) {
+        update.changed = update.changed || has_policy_changed(&update);
+    }
+    policy_free(update.loaded.policy);
+    return !can_skip_group(&update, config->config);
 }
 
 /* Runs all steps of a group's reload that can fail, before any change is applied. */
@@ -86,7 +111,7 @@ static enum baton_err prepare_group(
         return BATON_OK;
     }
     if (update->slot != NULL && can_skip_group(update, config->config) &&
-        is_group_well(controller_group(update->slot->controller)) &&
+        reload_is_group_well(controller_group(update->slot->controller)) &&
         check_has_digest(checked, controller_policy(update->slot->controller))) {
         return BATON_OK;
     }
@@ -242,7 +267,7 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
         free(update[i].memory);
     }
     free(update);
-    loader_clear_cache(&new_config->cache);
+    loader_trim_cache(&new_config->cache);
     daemon_config_unref(new_config);
     return err;
 }

@@ -221,8 +221,7 @@ static enum baton_err spawn_check(struct reload_trial *trial, struct baton_error
     return BATON_OK;
 }
 
-/* Returns BATON_REFUSED while a move or another operation of any group is in progress. */
-static enum baton_err require_idle(const struct daemon *daemon, struct baton_error *error)
+enum baton_err reload_require_idle(const struct daemon *daemon, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     int i;
@@ -239,7 +238,8 @@ static void start_check(struct reload_trial *trial)
 
     notify_reloading();
     /* Skip the check if the reload would be refused anyway; a running move also needs the CPU. */
-    if (require_idle(trial->daemon, &error) != BATON_OK || spawn_check(trial, &error) != BATON_OK) {
+    if (reload_require_idle(trial->daemon, &error) != BATON_OK ||
+        spawn_check(trial, &error) != BATON_OK) {
         finish_reload(trial, &error, "");
     }
 }

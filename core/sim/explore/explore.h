@@ -52,7 +52,7 @@ struct explore_progress {
 
 struct explore_setup {
     struct run_setup run; /* simulation settings; the search sets scenario, seed and quiet */
-    int faults;           /* faults per run; 2 by default, at most EXPLORE_FAULTS_MAX */
+    int faults;           /* faults per run; at most EXPLORE_FAULTS_MAX */
     int depth;            /* fault injection points per simulation; 0: EXPLORE_DEPTH */
     int64_t seeds;        /* number of random runs after the systematic search */
     uint64_t first_seed;

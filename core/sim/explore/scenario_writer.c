@@ -93,7 +93,8 @@ static void write_action(FILE *out, const struct sim *sim, const struct scenario
     case SCENARIO_RELOAD:
         fprintf(out, "reload { edit = \"%s\" }", scenario_edit[action->edit]);
         break;
-    case SCENARIO_STUB: /* The explorer makes none. */
+    case SCENARIO_STUB: /* The explorer makes neither. */
+    case SCENARIO_ASSUME:
         break;
     case SCENARIO_JOIN:
         write_lua_string(out, "", sim_host_name(sim, action->fault.place), "");

@@ -79,7 +79,8 @@ static void create_world(struct run *run)
     }
     /* Windows nodes have no delayed writes to the share, because SMB writes through. */
     sim->has_share = site->share != NULL && !is_windows_node(&site->node[0]);
-    sim->no_fence_hook = run->setup.no_fence_hook;
+    sim->needs_share = site->share != NULL;
+    sim->hooks = run->setup.hooks;
     sim->shared = run->setup.pool != NULL;
     sim_store_set_members(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;

@@ -14,8 +14,52 @@ static void trace_probe_change(
     }
     trace_add_decision(run, RUN_PROBE, record->node, false, message);
     entry.outcome = (enum group_outcome)record->to;
+    run->failing[record->node] &= ~(UINT32_C(1) << record->probe);
+    run->failing[record->node] |= (uint32_t)(entry.outcome != GROUP_OK) << record->probe;
     entry.name = record->name;
     trace_add_entry(run, &entry, "%s %s", run_node_name(run, record->node), message);
+}
+
+/* A probe that does not run in its node's new role has no result, and no record says so. */
+static void trace_inactive_probes(struct run *run, const struct group *g)
+{
+    for (int node = g->first_node; node < g->end_node; node++) {
+        for (int i = 0; i < g->rules.n_probes; i++) {
+            struct run_entry entry = {
+                .kind = RUN_PROBE,
+                .node = node,
+                .level = WORLD_DEBUG,
+                .name = g->rules.probe[i].name};
+
+            if ((run->failing[node] >> i & 1) != 0 && group_is_probe_inactive(g, node, i)) {
+                run->failing[node] &= ~(UINT32_C(1) << i);
+                trace_add_entry(run, &entry, "%s %s is inactive", g->node[node].name, entry.name);
+            }
+        }
+    }
+}
+
+/* Returns the line of the policy that has led to a change of state, or NULL. */
+static const char *find_policy_line(
+    const struct controller *controller, const struct group_record *record)
+{
+    const struct group *g = controller_group(controller);
+
+    if (strcmp(record->name, fsm_event_name(FSM_HEALTHY)) == 0 ||
+        strcmp(record->name, fsm_event_name(FSM_UNHEALTHY)) == 0 ||
+        strcmp(record->name, fsm_event_name(FSM_RECOVERED)) == 0) {
+        return g->node[record->node].maintenance.why[0] == '\0'
+                   ? policy_definition(controller_policy(controller))->health_at
+                   : NULL;
+    }
+    for (int i = 0; i < g->rules.n_transitions; i++) {
+        const char *name = g->rules.transition[i].name, *cited = strstr(g->move.why, name);
+
+        if (cited != NULL && cited[strlen(name)] == ')') {
+            return strchr(name, ',') + 2;
+        }
+    }
+    return NULL;
 }
 
 static void trace_step(
@@ -76,17 +120,21 @@ static void drop_repeated_reason(struct run *run, const struct group_record *rec
 }
 
 static void trace_state_change(
-    struct run *run, const struct group_record *record, const char *message)
+    struct run *run, const struct controller *controller, const struct group_record *record,
+    const char *message)
 {
     struct run_entry entry = {.kind = RUN_STATE, .node = record->node, .level = WORLD_INFO};
 
     entry.from = (enum fsm_state)record->from;
     entry.to = (enum fsm_state)record->to;
+    entry.summary = record->text;
+    entry.policy_line = run->texts ? find_policy_line(controller, record) : NULL;
     run->state_line = trace_add_entry(run, &entry, "%s", message);
     snprintf(run->state_why, sizeof run->state_why, "%s", record->text);
 }
 
-static void trace_notice(struct run *run, const struct group_record *record)
+static void trace_notice(
+    struct run *run, const struct controller *controller, const struct group_record *record)
 {
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = record->node, .level = controller_record_level(record)};
@@ -104,6 +152,10 @@ static void trace_notice(struct run *run, const struct group_record *record)
     trace_add_decision(run, RUN_NOTICE, record->node, true, record->text);
     drop_repeated_reason(run, record);
     entry.name = group_notice_name(record->notice);
+    entry.begins = record->notice == GROUP_NOTICE_REMEDIATION && record->value[0] == 1;
+    if (entry.begins && record->move_kind == (int)GROUP_MOVE_REMEDIATION) {
+        entry.policy_line = policy_definition(controller_policy(controller))->remediation_at;
+    }
     trace_add_entry(run, &entry, "%s", record->text);
 }
 
@@ -151,10 +203,11 @@ void controller_trace_on_record(
         }
         break;
     case GROUP_REC_TRANSITION:
-        trace_state_change(run, record, message);
+        trace_inactive_probes(run, g);
+        trace_state_change(run, controller, record, message);
         break;
     case GROUP_REC_NOTICE:
-        trace_notice(run, record);
+        trace_notice(run, controller, record);
         break;
     case GROUP_REC_ANSWER:
         trace_command_reply(run, record);

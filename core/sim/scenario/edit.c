@@ -53,6 +53,11 @@ void edit_apply(struct run *run, const struct scenario_action *action)
     struct run_entry entry = {
         .kind = RUN_OPERATOR, .node = GROUP_NOBODY, .level = WORLD_INFO, .outcome = GROUP_OK};
 
+    if (action->kind == SCENARIO_RELOAD && run->setup.edited != NULL) {
+        run->site = *run->setup.edited->site;
+        run->setup.load_arg = run->setup.edited->load_arg;
+        run->sim->hooks = run->setup.hooks = run->setup.edited->hooks;
+    }
     if (action->settings[0] != '\0') {
         apply_settings(run, action->settings);
         trace_add_entry(run, &entry, "operator: changes settings in the configuration");
@@ -64,14 +69,6 @@ void edit_apply(struct run *run, const struct scenario_action *action)
         trace_add_entry(
             run, &entry, "operator: changes the %s of the resources", scenario_edit[action->edit]);
     }
-}
-
-void edit_copy_settings(const struct run *run, struct site *site)
-{
-    site->param = run->site.param;
-    site->n_params = run->site.n_params;
-    site->edits = run->site.edits;
-    site->renames = run->site.renames;
 }
 
 void edit_declare_resources(struct run *run, const struct policy_table *table)
@@ -100,7 +97,7 @@ static enum baton_err reload_daemon(struct run_instance *instance, struct baton_
     enum baton_err err;
     int line;
 
-    edit_copy_settings(run, &instance->site);
+    instance_init_site(run, (int)(instance - run->instance));
     if ((err = instance_load_policy(instance, world, &policy, error)) != BATON_OK) {
         return err;
     }

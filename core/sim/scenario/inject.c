@@ -344,6 +344,37 @@ static enum baton_err add_stub(
     return BATON_OK;
 }
 
+static enum baton_err apply_assumption(
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
+{
+    struct group_assumption fact = {
+        action->assumption, action->node, 0, run->sim->now_ms - action->since_ms};
+
+    for (int i = 0; i < run->n_instances; i++) {
+        struct controller *controller = run->instance[i].controller;
+        const struct group_rules *rules =
+            controller != NULL ? &controller_group(controller)->rules : NULL;
+        char known[BATON_ERROR_TEXT_MAX / 2] = "";
+
+        if (rules == NULL) {
+            continue;
+        }
+        fact.remediation = -1;
+        for (int k = 0; k < rules->n_remediations; k++) {
+            names_append(known, sizeof known, rules->remediation[k].action.name);
+            fact.remediation =
+                strcmp(rules->remediation[k].action.name, action->name) == 0 ? k : fact.remediation;
+        }
+        if (fact.kind == GROUP_ASSUME_ATTEMPT && fact.remediation < 0) {
+            return baton_fail(
+                error, BATON_INVALID, "there is no remediation '%s'; there are: %s", action->name,
+                known);
+        }
+        controller_assume(controller, &fact);
+    }
+    return BATON_OK;
+}
+
 enum baton_err run_execute_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
@@ -375,6 +406,9 @@ enum baton_err run_execute_action(
         break;
     case SCENARIO_STUB:
         err = add_stub(run, &run->scenario->stub[action->stub], error);
+        break;
+    case SCENARIO_ASSUME:
+        err = apply_assumption(run, action, error);
         break;
     case SCENARIO_JOIN:
         break;

@@ -62,7 +62,7 @@ bool instance_is_powered_off(const struct run *run, int instance)
 /* ---- Start and stop ---------------------------------------------------------------------- */
 
 /* Sets a daemon's view of the configuration: a peer's own node is "local", the others "peer". */
-static void init_site(struct run *run, int instance)
+void instance_init_site(struct run *run, int instance)
 {
     struct site *site = &run->instance[instance].site;
     int i;
@@ -90,7 +90,7 @@ void instance_init_all(struct run *run)
         instance->node = run_is_peer_mode(run) ? i : GROUP_NOBODY;
         instance->place = run_is_peer_mode(run) ? SIM_NODE + i : SIM_CONTROLLER + i;
         group_memory_init(&instance->memory);
-        init_site(run, i);
+        instance_init_site(run, i);
     }
 }
 
@@ -154,7 +154,7 @@ enum baton_err instance_load_policy(
     }
     if (!run->resources_declared) {
         build_declare_resources(run, *policy);
-    } else if (run->settings != NULL) {
+    } else if (run->settings != NULL || run->setup.edited != NULL) {
         edit_declare_resources(run, policy_definition(*policy));
     }
     return BATON_OK;
@@ -173,6 +173,7 @@ enum baton_err instance_create_controller(
     }
     setup.on_record = controller_trace_on_record;
     setup.record_arg = instance;
+    setup.held = instance->run->sim->now_ms < instance->run->scenario->present_ms;
     setup.fencing_tokens = peers == NULL;
     if (peers != NULL) {
         setup.peers = true;
@@ -196,7 +197,7 @@ enum baton_err instance_start(struct run *run, int index, struct baton_error *er
     struct policy *policy;
     enum baton_err err;
 
-    edit_copy_settings(run, &instance->site);
+    instance_init_site(run, index);
     if (run->setup.pool == NULL) {
         err = instance_create_controller(instance, world, &instance->memory, error);
     } else if ((err = instance_load_policy(instance, world, &policy, error)) == BATON_OK) {

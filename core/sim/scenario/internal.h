@@ -14,6 +14,7 @@
  *   request_trace.c     adds requests to the timeline
  *   command_text.c      formats a request as a command line
  *   expectation.c       checks the expectations during the run
+ *   settle.c            runs until nothing more is to be expected
  *   stall.c             explains why no failover happens during an outage
  *   verdict.c           formats the result of each expectation
  *   digest.c            hashes the state of a run */
@@ -194,6 +195,7 @@ struct run {
     int64_t frozen_ms, broken_ms; /* when an invariant first broke; first policy error; -1: never */
     int64_t epoch_fell_ms;        /* when the epoch in etcd first decreased; -1: never */
     char frozen[GROUP_TEXT_MAX], broken[GROUP_TEXT_MAX];
+    uint32_t failing[GROUP_NODES_MAX]; /* the probes that the timeline last showed as not ok */
     int64_t points;
     struct run_point *point;
     struct livelock livelock;
@@ -214,8 +216,6 @@ static inline bool instance_is_running(const struct run_instance *instance)
 
 /* edit.c */
 void edit_apply(struct run *run, const struct scenario_action *action);
-/* Copies the current, possibly edited, configuration into a daemon's `site`. */
-void edit_copy_settings(const struct run *run, struct site *site);
 /* Reloads the daemon `only`, or all for GROUP_NOBODY. A refused reload returns BATON_OK. */
 enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error);
 /* Declares to the simulator the resources of a policy that was loaded with edited settings. */
@@ -247,6 +247,7 @@ enum baton_err instance_load_policy(
 enum baton_err instance_create_controller(
     struct run_instance *instance, struct world *world, const struct group_memory *memory,
     struct baton_error *error);
+void instance_init_site(struct run *run, int instance);
 void instance_init_all(struct run *run);
 void instance_fini_all(struct run *run);
 enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
@@ -305,8 +306,6 @@ void controller_trace_on_record(
     void *arg, const struct controller *controller, const struct group_record *record);
 
 /* request_trace.c */
-/* True if an event name is that of a notification, which has its own timeline entry. */
-bool request_trace_is_notice(const char *event);
 bool request_trace_changes_state(const struct world_request *request);
 void request_trace_on_start(struct run *run, const struct sim_trace *trace);
 void request_trace_on_result(struct run *run, const struct sim_trace *trace);

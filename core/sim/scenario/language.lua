@@ -224,7 +224,8 @@ local shapes = {
 }
 
 local function new_action(kind, fields)
-    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub" }, kind)
+    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub", "assume" },
+        kind)
     fields.at, fields.node, fields.restart_ms = fields.at or NOBODY, fields.node or NOBODY, fields.restart_ms or -1
     fields.fault = fields.fault or {}
     fields.fault.place, fields.fault.other = fields.fault.place or NOWHERE, fields.fault.other or NOWHERE
@@ -383,6 +384,22 @@ end
 
 local alerts = { down = make_alert_injector("alert.down", true), clear = make_alert_injector("alert.clear", false) }
 
+-- ---- Assumptions, in the order of enum group_assumption_kind --------------------------------
+
+local assume = {}
+local parse_field = { node = parse_node, since_ms = parse_time,
+    name = function(value, fn) return check_string(value, fn, "a remediation", host.name_size) end }
+
+for i, row in ipairs { { "state_for", "node", "since_ms" }, { "health_for", "node", "since_ms" },
+    { "attempt", "node", "name", "since_ms" }, { "failover", "since_ms" }, { "forced", "node" } } do
+    local fn = "assume." .. row[1]
+    assume[row[1]] = function(...)
+        local given, fields = { check_args(fn, #row - 1, #row - 1, ...) }, { assumption = i - 1 }
+        for k = 2, #row do fields[row[k]] = parse_field[row[k]](given[k - 1], fn) end
+        return new_action("assume", fields)
+    end
+end
+
 -- ---- Expectations -------------------------------------------------------------------------
 
 local expect = {}
@@ -530,13 +547,13 @@ end
 
 function api.begins(...)
     local text = check_string(check_args("begins", 1, 1, ...), "begins", "the time", host.name_size)
-    local year, month, day, hour, minute =
-        match(#text <= 5 and "2026-01-01 " .. text or text, "^(2%d%d%d)%-(%d%d)%-(%d%d) (%d%d?):([0-5]%d)$")
+    local year, month, day, hour, minute, second = match(#text <= 5 and "2026-01-01 " .. text or text,
+        "^(2%d%d%d)%-(%d%d)%-(%d%d) (%d%d?):([0-5]%d)%f[%D]:?([0-5]?%d?)$")
     if not year or month < "01" or month > "12" or day < "01" or day > "31" or tonumber(hour) > 23 then
         fail('begins: write a local time as "22:30" or "2027-03-28 01:30", not "%s"', text)
     end
     return new_scenario_item("begins", { tm_year = tonumber(year) - 1900, tm_mon = tonumber(month) - 1,
-        tm_mday = tonumber(day), tm_hour = tonumber(hour), tm_min = tonumber(minute) })
+        tm_mday = tonumber(day), tm_hour = tonumber(hour), tm_min = tonumber(minute), tm_sec = tonumber(second) })
 end
 
 function api.ends(...)
@@ -571,6 +588,10 @@ function add_to_scenario.at(each)
                 fail_at_line(each.line, "a scenario has at most %d answers", host.stubs_max)
             end
             items[handle].stub, made.stubs[#made.stubs + 1] = #made.stubs, items[handle].answer
+        end
+        if items[handle].assumption then
+            made.present_ms = step.when == AT and (made.present_ms or step.at_ms) == step.at_ms and step.at_ms
+                or fail_at_line(each.line, "all assumptions must have the same time, in seconds")
         end
         named_ms = math.max(named_ms, last_at.ms + math.max(items[handle].restart_ms, 0))
         table.insert(made.events, { line = each.line, when = step.when, at_ms = step.at_ms, step = step.step,
@@ -711,12 +732,14 @@ function env.string.format(form, ...)
 end
 
 env.alert = export_functions(alerts, {}, function(name) fail_unknown_name("alert", name, { "down", "clear" }) end)
+env.assume = export_functions(assume, {},
+    function(name) fail_unknown_name("assumption", name, get_sorted_keys(assume)) end)
 env.expect = export_functions(expect, {},
     function(name) fail_unknown_name("expectation", name, get_sorted_keys(expect)) end,
     function() fail("expect needs a name, as in expect.never \"two nodes serve\" or expect.active …") end)
 
 export_functions(api, env, function(name)
-    local others = { "alert", "expect" }
+    local others = { "alert", "assume", "expect" }
     for fn in pairs(api) do
         others[#others + 1] = not find_index(fault_names, fn) and fn or nil
     end

@@ -230,6 +230,7 @@ static void read_action(lua_State *L, struct scenario_action *action)
     READ_INT(action, restart_ms);
     READ(action, keep_records, lua_toboolean);
     READ_INT(action, command);
+    READ_INT(action, assumption);
     READ_INT(action, at);
     READ_INT(action, node);
     READ(action, force, lua_toboolean);
@@ -312,6 +313,7 @@ static void read_beginning(lua_State *L, struct scenario *scenario)
         READ_INT(&scenario->begins, tm_mday);
         READ_INT(&scenario->begins, tm_hour);
         READ_INT(&scenario->begins, tm_min);
+        READ_INT(&scenario->begins, tm_sec);
     }
     lua_pop(L, 1);
 }
@@ -345,6 +347,7 @@ static void read_scenario(lua_State *L, struct reader *reader)
     scenario->file = read_string_field(L, "file");
     scenario->name = read_string_field(L, "name");
     READ_INT(scenario, line);
+    READ_INT(scenario, present_ms);
     READ_INT(scenario, end_ms);
     read_beginning(L, scenario);
     read_list(L, "stubs", read_stub, scenario);

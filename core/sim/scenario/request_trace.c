@@ -41,16 +41,14 @@ static const char *effect_name(const struct world_request *request)
     return "";
 }
 
-bool request_trace_is_notice(const char *event)
+/* Returns the programs that a request for hooks would run, or "". */
+static const char *list_hooks(const struct run *run, const struct world_request *request)
 {
-    int i;
+    const struct sim_hooks *hooks = &run->setup.hooks;
 
-    for (i = 0; i < GROUP_NOTICES; i++) {
-        if (strcmp(event, group_notice_name((enum group_notice)i)) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return request->kind == WORLD_HOOK && hooks->list != NULL
+               ? hooks->list(hooks->arg, request->u.hook.event)
+               : "";
 }
 
 static bool is_shown_in_timeline(const struct world_request *request)
@@ -60,7 +58,7 @@ static bool is_shown_in_timeline(const struct world_request *request)
         return request_trace_changes_state(request); /* Lease renewals would fill the timeline. */
     }
     return request->kind == WORLD_EXEC || request->kind == WORLD_ADDRESS ||
-           (request->kind == WORLD_HOOK && !request_trace_is_notice(request->u.hook.event)) ||
+           (request->kind == WORLD_HOOK && !group_is_notice_name(request->u.hook.event)) ||
            world_request_query(request) != NULL || request_trace_changes_state(request);
 }
 
@@ -80,7 +78,7 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
     char *whole;
 
-    if (!is_shown_in_timeline(request)) {
+    if (!is_shown_in_timeline(request) && list_hooks(run, request)[0] == '\0') {
         return;
     }
     if (run->tracked->n_active == RUN_REQUESTS_MAX) {
@@ -122,6 +120,8 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     whole =
         slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
     entry.command = whole;
+    entry.summary =
+        request->kind == WORLD_EXEC ? request->u.exec.summary : list_hooks(run, request);
     slot->entry = trace_add_entry(run, &entry, "%s", text);
     memory_free(whole);
 }

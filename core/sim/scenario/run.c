@@ -278,16 +278,22 @@ enum baton_err run_next_event(
     return err;
 }
 
+enum baton_err run_advance(struct run *run, int64_t until_ms, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+
+    for (bool more = true; more && err == BATON_OK;) {
+        err = run_next_event(run, until_ms, &more, error);
+    }
+    return err;
+}
+
 enum baton_err run_scenario(struct run *run, struct baton_error *error)
 {
-    bool more = true;
+    enum baton_err err = run_advance(run, run->scenario->end_ms, error);
 
-    while (more) {
-        enum baton_err err = run_next_event(run, run->scenario->end_ms, &more, error);
-
-        if (err != BATON_OK) {
-            return err;
-        }
+    if (err != BATON_OK) {
+        return err;
     }
     run_update_snapshot(run);
     expectation_check_interval(run, run->snapshot_ms, run->sim->now_ms, true);

@@ -48,6 +48,10 @@ struct run_entry {
     const char *name;
     const char *text;    /* human-readable message with node names; never NULL */
     const char *command; /* the untruncated command line of a RUN_COMMAND entry; else "" */
+    /* The reason of a state, a command as a person would type it, or the programs of a hook event;
+     * else "". */
+    const char *summary;
+    const char *policy_line; /* what has decided a state or remediation: "shop.lua:3"; or "" */
 };
 
 /* An interval in which a node's state, ownership and service did not change; used for drawing. */
@@ -86,10 +90,13 @@ struct run_setup {
     void *record_arg;
     const struct scenario *scenario;
     uint64_t seed;
-    bool no_fence_hook; /* fence.d has no program, so the fence hook fails */
-    bool quiet;         /* keep no timeline, only states and counters (for the explorer) */
-    bool unchecked;     /* nodes execute even expired commands; to test the explorer */
-    bool all_queries;   /* show all read-only commands, even with unchanged results */
+    struct sim_hooks hooks;
+    /* The edited configuration, whose site, hooks and policy a reload loads; or NULL. Its nodes and
+     * floating addresses must be the same. */
+    const struct run_setup *edited;
+    bool quiet;       /* keep no timeline, only states and counters (for the explorer) */
+    bool unchecked;   /* nodes execute even expired commands; to test the explorer */
+    bool all_queries; /* show all read-only commands, even with unchanged results */
     /* this simulation is of a second group on the same nodes (second_group.c): it serves on
      * `second_node`, and ignores the scenario's events */
     bool second;
@@ -118,6 +125,17 @@ enum baton_err run_execute_action(
  * stopped (world/exclusion.c), a broken invariant (the group is frozen), a policy error, or endless
  * remediation. */
 enum baton_err run_scenario(struct run *run, struct baton_error *error);
+
+/* Runs all events up to `until_ms`. */
+enum baton_err run_advance(struct run *run, int64_t until_ms, struct baton_error *error);
+
+/* Runs the scenario until its actions are done and no further reaction is to be expected, or to its
+ * end. A failback that the policy delays is awaited only with `awaits_failback`. */
+enum baton_err run_until_quiet(struct run *run, bool awaits_failback, struct baton_error *error);
+
+/* Finds a guard of a transition to the state `to` that waits for a time; the earliest. */
+bool run_find_waiting_guard(
+    const struct controller *controller, enum fsm_state to, struct controller_verdict *found);
 
 /* Returns the number of decision points so far: a probe or a node's health changed, a move or step
  * began or ended, or a record became durable. The explorer injects faults at these points. */

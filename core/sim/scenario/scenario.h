@@ -46,6 +46,8 @@ enum scenario_action_kind {
     SCENARIO_RELOAD, /* reload { edit = "names", set = { … } } */
     SCENARIO_JOIN,   /* start a second group on node `fault.place`: second_group "server02" */
     SCENARIO_STUB,   /* fail_probe, pass_probe, command_prints, url_answers */
+    SCENARIO_ASSUME, /* assume.attempt("server01", "restart in place", 60): `node`, `name`,
+                        `since_ms` */
 };
 
 enum scenario_edit { /* what a configuration edit changes in all resources except addresses */
@@ -62,6 +64,7 @@ struct scenario_action {
     int64_t restart_ms;     /* delay until a killed daemon restarts; -1: no restart */
     bool keep_records;      /* a killed daemon's pending journal writes succeed */
     enum group_command command;
+    enum group_assumption_kind assumption;
     /* The daemon that the action addresses: a peer's node, or GROUP_NOBODY for any that runs. To
      * kill or start a pooled controller: 0 or 1. */
     int at;
@@ -160,10 +163,13 @@ struct scenario {
     int n_stubs;
     struct sim_stub stub[SIM_STUBS_MAX];
     struct {
-        int tm_year, tm_mon, tm_mday, tm_hour, tm_min;
+        int tm_year, tm_mon, tm_mday, tm_hour, tm_min, tm_sec;
     } begins; /* local time, as in struct tm; all 0 if the scenario has none */
     int64_t
         wall_ms; /* `begins`, converted by the caller, who knows the time zone; 0: the default */
+    /* The time of the assumptions, or 0. What precedes it only sets the scene: the policy does not
+     * act, and reports leave it out. */
+    int64_t present_ms;
     int64_t end_ms;
 };
 

@@ -58,6 +58,8 @@ int timeline_add(struct timeline *timeline, const struct run_entry *entry)
         grow_array(timeline->entry, timeline->n_entries, &timeline->size_entries, sizeof made);
     made.text = copy_string(timeline, entry->text);
     made.name = copy_string(timeline, entry->name);
+    made.summary = copy_string(timeline, entry->summary);
+    made.policy_line = copy_string(timeline, entry->policy_line);
     made.command = copy_string(timeline, entry->command);
     timeline->entry[timeline->n_entries] = made;
     return timeline->n_entries++;

@@ -28,6 +28,8 @@ int trace_add_entry(struct run *run, const struct run_entry *entry, const char *
     made.peer = entry->kind == RUN_OPERATOR ? entry->peer : run->reporter;
     made.name = entry->name != NULL ? entry->name : "";
     made.command = entry->command != NULL ? entry->command : "";
+    made.summary = entry->summary != NULL ? entry->summary : "";
+    made.policy_line = entry->policy_line != NULL ? entry->policy_line : "";
     expectation_check_log(run, text);
     return timeline_add(&run->timeline, &made);
 }
@@ -286,7 +288,7 @@ static bool is_traced_elsewhere(const struct world_log *log)
     return strcmp(log->event, "step") == 0 || strcmp(log->event, "alert") == 0 ||
            strcmp(log->event, "grant") == 0 ||
            (strcmp(log->event, "probe") == 0 && log->level == WORLD_INFO) ||
-           request_trace_is_notice(log->event);
+           group_is_notice_name(log->event);
 }
 
 const char *run_policy_error(const struct run *run)

@@ -100,6 +100,10 @@ static bool can_answer_client(const struct sim *sim, int node)
             return false;
         }
     }
+    if (sim->needs_share &&
+        (at->share == SIM_SHARE_GONE || !model_is_link_up(sim, SIM_NODE + node, SIM_SHARE))) {
+        return false;
+    }
     return !at->disk_hangs && !at->disk_full && sim_is_node_serving(sim, node) &&
            model_is_link_up(sim, SIM_CLIENT, SIM_NODE + node) && is_client_link_usable(sim, node);
 }

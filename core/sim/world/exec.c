@@ -598,8 +598,7 @@ void exec_run_request(struct sim *sim, struct event *event)
         if (event->op == HOOK_VETO && sim->veto) {
             event->end = END_VETO;
             event->code = 1;
-        } else if (sim->no_fence_hook && (event->op == HOOK_FENCE || event->op == HOOK_STATUS)) {
-            event->effect = false;
+        } else if (event->op == HOOK_MISSING) {
             event->end = END_NO_HOOK;
         } else if (event->op == HOOK_FENCE) {
             event->effect = false;

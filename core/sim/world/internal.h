@@ -154,6 +154,7 @@ struct event {
 
 enum event_hook {
     HOOK_OTHER = 0,
+    HOOK_MISSING, /* an action needs a hook that is not installed */
     HOOK_VETO,
     HOOK_FENCE,
     HOOK_STATUS

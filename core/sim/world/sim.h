@@ -409,6 +409,18 @@ struct sim_stub {
 
 #define SIM_STUBS_MAX 64
 
+/* The installed hooks. `list` returns an event's programs as "10-a, 20-b", or "". Without it, every
+ * hook that an action needs counts as installed. */
+struct sim_hooks {
+    const char *(*list)(void *arg, const char *event);
+    void *arg;
+};
+
+static inline bool sim_lacks_hook(const struct sim_hooks *hooks, const char *event)
+{
+    return hooks->list != NULL && hooks->list(hooks->arg, event)[0] == '\0';
+}
+
 struct sim {
     int64_t wall_ms; /* wall clock at time 0 */
     int n_stubs;
@@ -435,13 +447,14 @@ struct sim {
     double drift_ppm;
     bool unchecked; /* nodes execute even expired commands; for tests of the explorer */
     bool veto;
+    bool needs_share; /* a node without the share answers no client */
     bool has_share, has_replica;
     int64_t job_ended_ms; /* when a node last finished a systemd job or a shutdown */
     bool beyond_watcher;  /* a Windows node counts as fenced, but still runs resources */
     bool models_arp;      /* a fence relies on ARP, so the nodes' ARP replies are modelled */
-    bool no_fence_hook;   /* the fence and fence-status hooks fail because none is installed */
-    struct {              /* the first start of a resource while another node had not stopped */
-        int64_t at_ms;    /* time of the violation; -1: none */
+    struct sim_hooks hooks;
+    struct {           /* the first start of a resource while another node had not stopped */
+        int64_t at_ms; /* time of the violation; -1: none */
         char text[GROUP_TEXT_MAX * 2];
     } unsafe;
     enum sim_fault_kind fence; /* whether fencing works, fails or falsely reports success */

@@ -422,6 +422,10 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
     event->to = event->from;
     if (strcmp(request->u.hook.event, "before-move") == 0) {
         event->op = HOOK_VETO;
+    } else if (
+        !group_is_notice_name(request->u.hook.event) &&
+        sim_lacks_hook(&sim->hooks, request->u.hook.event)) {
+        event->op = HOOK_MISSING;
     } else if (strcmp(request->u.hook.event, "fence") == 0) {
         event->op = HOOK_FENCE;
         event->effect = true;

@@ -105,6 +105,7 @@ const calls = {
     check: ["/v1/groups/files/check"],
     history: ["/v1/history?group=files&since=1h&limit=100&observations=true"],
     events: ["/v1/events?group=files"],
+    simulate: ["/v1/simulate", { body: { events: ["crash", "server01"] } }],
     pause: ["/v1/groups/files/pause", { body: { reason: "storage", by: "anna" } }],
     resume: ["/v1/groups/files/resume", { body: { reason: "storage is back" } }],
     failover: ["/v1/groups/files/failover", { body: { reason: "kernel update", wait: true, to: "server02" } }],

@@ -18,7 +18,7 @@ for script in POSTIN PREUN POSTUN; do rpm --dbpath "$work/database" -qp --qf "%{
 # shellcheck disable=SC2016  # for the inner shell
 unshare --mount sh -euxc 'mount -t overlay overlay -o "lowerdir=$PWD/files/usr:/usr" /usr
     cd /usr/share/doc/baton
-    baton policy check --time 1 /usr/share/baton/policies/postfix-floating-ip.lua
+    baton policy check /usr/share/baton/policies/postfix-floating-ip.lua
     batond --config example.xml --check
     baton migrate --help
     systemd-analyze verify /usr/lib/systemd/system/batond.service'

@@ -154,6 +154,12 @@ await runTest("a failback is requested by keyboard, and the dialog names its eff
     await page.keyboard.press("Enter");
     await shows(page, "dialog", "files stops on server02 and starts on server01. Clients are cut off");
 });
+await runTest("the dialog shows the dry run of the command line", async () => {
+    await shows(page, "dialog .dry .outcome", "server01 serves, after an outage of");
+    const { story } = JSON.parse(command("failback", "--dry-run", "--json"));
+    deepStrictEqual(await page.locator("dialog .dry li > :last-child").allTextContents(), story.map(line => line.text));
+    return story.some(line => line.kind === "command") && status().active_node === "server02";
+});
 await runTest("the dialog requires a reason", async () => {
     await page.keyboard.press("Enter");
     return (await page.locator("dialog .steps").count()) === 0 && status().active_node === "server02";

@@ -71,7 +71,7 @@ return scenario "the last of 96 resources is started by hand on the standby" {
 }
 END
 check "64 addresses and 32 agents are simulated" "$baton" simulate full move.lua
-check "... and explored" "$baton" explore full --faults 1 --time 5
+check "... and explored" grep "^Nothing was found" <<<"$("$baton" explore full --time 5)"
 
 cat >resynchronized.lua <<'END'
 return scenario "a copy is current again although the controller can't reach the primary" {

@@ -25,12 +25,8 @@ TEST(peer_configuration_is_explored_in_peer_mode)
              {"server02", "10.9.0.2", "local", 2, NULL, 0, 0},
              {"server03", "10.9.0.3", "peer", 3, NULL, 0, 0}},
     };
-    const struct policy_trial_setup setup = {
-        .file = SOURCE_DIR "/policies/default.lua",
-        .lua_directory = SOURCE_DIR "/lua",
-        .limits = &limits,
-        .site = &site,
-        .peers = &peers,
+    struct policy_trial_setup setup = {
+        .faults = 1,
         .time_ms = 1000,
         .found = ignore_finding,
     };
@@ -38,8 +34,15 @@ TEST(peer_configuration_is_explored_in_peer_mode)
     struct policy_trial rehearsal;
 
     site_resources_set(&site, "unit", unit, 2);
+    ck_assert_int_eq(
+        simulation_load_policy(
+            SOURCE_DIR "/policies/default.lua", SOURCE_DIR "/lua", &limits, &site,
+            &setup.simulation, &error),
+        BATON_OK);
+    simulation_enable_peers(setup.simulation, &peers);
     ck_assert_msg(policy_trial_run(&setup, &rehearsal, &error) == BATON_OK, "%s", error.text);
     ck_assert(rehearsal.explored);
     ck_assert_msg(policy_trial_error(&rehearsal, &error) == BATON_OK, "%s", error.text);
     policy_trial_fini(&rehearsal);
+    simulation_free(setup.simulation);
 }

@@ -107,6 +107,20 @@ void status_set_cell(
 struct simulation;
 /* Warns on stderr of problems that a simulation hides: poor etcd placement, or a missing hook. */
 void simulate_print_warnings(struct simulation *stage);
+/* Opens a configuration, or a policy (*.lua) with example nodes. NULL: the default configuration if
+ * it exists, else the default policy. */
+enum baton_err simulate_open(
+    const struct args *args, const char *file, struct simulation **out, struct baton_error *error);
+
+/* simulate_text.c: print a whole run, its result in one line, and a row of the failure table. */
+void simulate_print_run(const struct args *args, const json_t *run);
+void simulate_print_verdict(const json_t *run);
+void simulate_print_failure(const char *label, const json_t *row);
+
+/* what_if.c; each returns the exit code. The last two send `request` as a dry run, and free it. */
+int what_if_simulate(const struct args *args, const char *file, char **words, int count);
+int what_if_command(const struct args *args, json_t *request);
+int what_if_reload(const struct args *args, json_t *request);
 
 void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */
 void status_print_maintenance(FILE *out, const json_t *group, bool advises); /* maintenance.c */
@@ -215,9 +229,6 @@ static inline const char *args_group_name(const struct args *args)
     return args->n_args > 0 ? args->arg[0] : NULL;
 }
 
-const char *json_text_at(const json_t *object, const char *key); /* "" if the key is missing */
-int64_t json_int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
-bool json_bool_at(const json_t *object, const char *key);
 /* Returns the first object of `array` whose `key` is the string `value`, or NULL. */
 const json_t *json_find_item(const json_t *array, const char *key, const char *value);
 bool is_name_listed(const char *name, const char *const *names); /* `names` ends with NULL */

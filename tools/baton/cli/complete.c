@@ -6,6 +6,7 @@
 #include "commands.h"
 
 #include "base/names.h"
+#include "check/dry_run/dry_run.h"
 #include "config/config.h"
 #include "live/exec/hooks.h"
 #include "live/journal/journal.h"
@@ -140,6 +141,13 @@ static void complete_placeholder(const struct typed *typed, const char *word, co
     bool nodes = strncmp(word, "NODE", 4) == 0;
     size_t i;
 
+    if (current[0] != '\0' && typed->value_of == NULL &&
+        strcmp(typed->command->name, "simulate") == 0) {
+        for (i = 0; dry_run_event_name((int)i) != NULL; i++) {
+            print_completion(dry_run_event_name((int)i), current, "");
+        }
+        nodes = typed->n_args > 0;
+    }
     if (nodes || strncmp(word, "GROUP", 5) == 0) {
         if (typed->config != NULL || !complete_from_batond(typed, nodes, current)) {
             complete_from_config(typed, nodes, current);

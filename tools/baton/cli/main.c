@@ -121,6 +121,10 @@ static bool parse_arguments(
         *code = BATON_DONE;
         return false;
     }
+    if (args->all && !args->dry_run && options_find(command->name, "dry-run") != NULL) {
+        *code = report_usage_error(args, command, "--all needs --dry-run");
+        return false;
+    }
     args->has_group = command_takes_group(command);
     if (args->n_args + args->has_group < command->min_args || args->n_args > command->max_args) {
         snprintf(
@@ -287,7 +291,7 @@ static int report_unknown_command(const struct args *args, int argc, char **argv
 int main(int argc, char **argv)
 {
     const struct command *command;
-    struct args args = {.argv = argv, .seed = 1, .faults = 2, .seeds = 1000};
+    struct args args = {.argv = argv, .seed = 1};
     int used = 0, code = BATON_USAGE;
 
     apply_environment(&args);
@@ -312,9 +316,6 @@ int main(int argc, char **argv)
     command = find_command(argc, argv, &used);
     if (command == NULL) {
         return report_unknown_command(&args, argc, argv);
-    }
-    if (strcmp(command->name, "policy check") == 0) {
-        args.faults = 1; /* by default, simulate one fault at a time */
     }
     if (!parse_arguments(command, argc - used, argv + used, &args, &code)) {
         /* A usage error of `baton check` must not exit with 2, which means "critical" to Nagios. */

@@ -168,23 +168,6 @@ const char *get_step_symbol(const char *status)
     return ansi_is_enabled() ? signs[i].fancy : signs[i].plain;
 }
 
-const char *json_text_at(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
-int64_t json_int_at(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
-bool json_bool_at(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 const json_t *json_find_item(const json_t *array, const char *key, const char *value)
 {
     const json_t *object;

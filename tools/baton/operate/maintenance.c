@@ -53,7 +53,8 @@ int command_maintenance(const struct args *args)
     json_t *request;
     int code;
 
-    if (args->end == (args->reason != NULL || args->until != NULL)) {
+    if (args->end == (args->reason != NULL || args->until != NULL) &&
+        (args->end || !args->dry_run)) {
         return print_error(
             args, BATON_USAGE, "usage",
             "maintenance needs either --reason TEXT, which is shown in the status, or --end alone");
@@ -66,12 +67,17 @@ int command_maintenance(const struct args *args)
     json_object_set_new(request, "node", text_to_json(args->arg[1]));
     if (args->end) {
         json_object_set_new(request, "end", json_true());
-        return move_send_command(
-            args, request, "maintenance has ended: Baton checks the node again");
+        return args->dry_run
+                   ? what_if_command(args, request)
+                   : move_send_command(
+                         args, request, "maintenance has ended: Baton checks the node again");
     }
     if (args->until != NULL) {
         /* The time is sent as Unix milliseconds, because batond may use another time zone. */
         json_object_set_new(request, "until", json_integer(until_ms));
+    }
+    if (args->dry_run) {
+        return what_if_command(args, request);
     }
     json_object_set_new(request, "wait", json_true());
     code = move_follow(args, request);

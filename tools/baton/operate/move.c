@@ -161,6 +161,9 @@ static void print_started(const struct args *args, const json_t *answer)
 
 static int request_move(const struct args *args, json_t *request)
 {
+    if (args->dry_run) {
+        return what_if_command(args, request);
+    }
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
         return move_follow(args, request);
@@ -255,11 +258,13 @@ int command_announce(const struct args *args)
 int command_reload(const struct args *args)
 {
     int code;
-    json_t *answer = client_request_with_timeout(
-               args, move_build_request(args, "reload"), RELOAD_MS, &code),
-           *warning;
+    json_t *request = move_build_request(args, "reload"), *answer, *warning;
     size_t i;
 
+    if (args->dry_run) {
+        return what_if_reload(args, request);
+    }
+    answer = client_request_with_timeout(args, request, RELOAD_MS, &code);
     if (answer == NULL) {
         return code;
     }

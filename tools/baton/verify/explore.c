@@ -33,7 +33,7 @@ static void print_progress(void *arg, const struct explore_progress *progress)
         char age[48];
 
         snprintf(
-            left, sizeof left, ", %s left",
+            left, sizeof left, ", about %s left at this depth",
             date_format_duration((int64_t)(progress->left_s * 1000), age, sizeof age));
     }
     fprintf(
@@ -76,7 +76,8 @@ static void print_success(const struct args *args, const struct explore_result *
     }
     if (result->interrupted || !result->complete) {
         printf(
-            "%s before all faults were simulated.\nNothing was found so far.\n",
+            "%s before all faults were simulated.\nNothing was found so far, but the search was "
+            "cut short, and proves nothing.\n",
             result->interrupted ? "The search was interrupted" : "The time ran out");
         return;
     }
@@ -121,11 +122,11 @@ static void print_result(
 
     if (args->json) {
         object = json_pack(
-            "{s:b,s:b,s:b,s:I,s:I,s:I,s:I,s:I,s:I}", "ok", !result->failed, "complete",
-            result->complete, "interrupted", result->interrupted, "runs", (json_int_t)done->runs,
-            "states", (json_int_t)done->states, "pruned", (json_int_t)done->pruned, "decisions",
-            (json_int_t)result->points, "waits", (json_int_t)result->waits, "bound_ms",
-            (json_int_t)result->bound_ms);
+            "{s:b,s:b,s:b,s:I,s:I,s:I,s:I,s:I,s:I}", "ok", !result->failed && result->complete,
+            "complete", result->complete, "interrupted", result->interrupted, "runs",
+            (json_int_t)done->runs, "states", (json_int_t)done->states, "pruned",
+            (json_int_t)done->pruned, "decisions", (json_int_t)result->points, "waits",
+            (json_int_t)result->waits, "bound_ms", (json_int_t)result->bound_ms);
         if (result->livelock[0] != '\0') {
             json_object_set_new(object, "livelock", json_string(result->livelock));
         }
@@ -184,14 +185,14 @@ static int report_result(const struct args *args, const struct explore_result *r
     if (result->interrupted) {
         return BATON_INTERRUPTED;
     }
-    return result->failed ? BATON_NO : BATON_DONE;
+    return result->failed || !result->complete ? BATON_NO : BATON_DONE;
 }
 
 int command_explore(const struct args *args)
 {
     struct sigaction action = {.sa_handler = on_signal};
     struct explore_setup setup = {
-        .faults = (int)args->faults,
+        .faults = args->faults > 0 ? (int)args->faults : 1,
         .depth = (int)args->depth,
         .seeds = args->seeds,
         .first_seed = (uint64_t)args->seed,
@@ -204,7 +205,7 @@ int command_explore(const struct args *args)
     struct simulation *stage = NULL;
     int code;
 
-    if (simulation_load_config(args->arg[0], args->group, args->lua, &stage, &error) != BATON_OK) {
+    if (simulate_open(args, args->n_args > 0 ? args->arg[0] : NULL, &stage, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
     simulate_print_warnings(stage);
@@ -217,7 +218,11 @@ int command_explore(const struct args *args)
     if (explore(&setup, &result, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        code = report_result(args, &result);
+        char *file = (char *)(stage->config != NULL ? stage->config->file : stage->policy_file);
+        struct args named = *args;
+
+        named.arg = args->n_args > 0 ? args->arg : &file;
+        code = report_result(&named, &result);
     }
     explore_result_fini(&result);
     simulation_free(stage);

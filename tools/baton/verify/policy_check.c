@@ -1,5 +1,5 @@
 /* baton policy check: loads a policy as batond would, and prints its contents, lint warnings, and
- * the result of a short exploration. */
+ * how the common failures end. */
 #include "baton/cli/baton.h"
 
 #include "base/text_json.h"
@@ -7,26 +7,13 @@
 #include "check/policy_trial.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define PARAMS_MAX (ARGS_SETS_MAX * 2)
-
-/* Fills `site` with an example group of two nodes, for use without a configuration. */
-static void fill_example_group(struct site *site)
-{
-    memset(site, 0, sizeof *site);
-    site->group = "example";
-    site->floating = "192.0.2.100/24"; /* reserved for examples by RFC 5737 */
-    site->interface = "eth0";
-    site->share = "/srv/share";
-    site->gateway = "192.0.2.1";
-    site->n_nodes = 2;
-    site->node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
-    site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
-}
 
 /* Overrides the policy's parameters with the --set NAME=VALUE options, stored in `pair`. */
 static void override_settings(const struct args *args, struct site *site, struct world_pair *pair)
@@ -69,56 +56,6 @@ static const struct config_group *find_policy_group(
         }
     }
     return args->group == NULL && config->n_groups > 0 ? &config->group[0] : NULL;
-}
-
-/* Returns the number of the policy's resources in this group, or 0 if the policy does not load. */
-static int count_resources(const struct loader_options *options, bool *has_address)
-{
-    struct baton_error error;
-    struct policy *policy = NULL;
-    int count = 0;
-
-    if (loader_load_policy(options, &policy, &error) == BATON_OK) {
-        const struct group_rules *rules = &policy_definition(policy)->rules;
-
-        for (; count < rules->n_resources; count++) {
-            *has_address = *has_address || rules->resource[count].address;
-        }
-    }
-    policy_free(policy);
-    return count;
-}
-
-/* Adapts the example group to the policy: its operating system, an address and a service if the
- * policy has no resources, and no address if its resources need none. */
-static void fit_example_group(const struct args *args, const char *lua, struct site *site)
-{
-    static const struct world_pair address[] = {{"ip", "192.0.2.100/24"}, {"interface", "eth0"}};
-    static const struct world_pair unit[] = {{"name", "example.service"}, {"port", "80"}};
-    static const struct site_element resources[] = {
-        {.tag = "address", .file = "example.xml", .n_attributes = 2, .attribute = address},
-        {.tag = "unit", .file = "example.xml", .n_attributes = 2, .attribute = unit},
-    };
-    struct loader_options options = {
-        .file = args->arg[0], .lua_directory = lua, .site = site, .world = loader_stub_world()};
-    struct site windows = *site;
-    bool has_address = false;
-
-    if (count_resources(&options, &has_address) > 0) {
-        if (!has_address) {
-            site->floating = site->interface = NULL;
-        }
-        return;
-    }
-    site->resource = windows.resource = resources;
-    site->n_resources = 2;
-    windows.n_resources = 1;
-    windows.node[0].transport = windows.node[1].transport = "winrm";
-    windows.share = "\\\\nas\\share";
-    if (count_resources(&options, &has_address) == 0) {
-        options.site = &windows;
-        *site = count_resources(&options, &has_address) > 0 ? windows : *site;
-    }
 }
 
 static json_t *action_to_json(const struct group_action_rules *action)
@@ -288,10 +225,22 @@ static json_t *trial_to_json(const struct policy_trial *trial)
 static void print_findings(const struct args *args, const struct policy_trial *trial)
 {
     char text[POLICY_TRIAL_TEXT_MAX];
+    const json_t *row;
+    size_t i;
 
-    policy_trial_summarize(trial, text, sizeof text);
-    printf("  exploration\n    %s\n", text);
-    if (!trial->explored || !trial->result.failed) {
+    puts("  common failures    outage       outcome");
+    json_array_foreach(trial->failures, i, row)
+    {
+        simulate_print_failure(json_text_at(row, "failure"), row);
+    }
+    printf(
+        "  Simulated on %s. Add the service's own stop and start to each outage.\n",
+        args->config != NULL ? "the configured nodes" : "two example nodes with a fence hook");
+    if (trial->explored) {
+        policy_trial_summarize(trial, text, sizeof text);
+        printf("  exploration\n    %s\n", text);
+    }
+    if (!trial->result.failed) {
         return;
     }
     printf("    found: %s\n", trial->result.failure.text);
@@ -317,7 +266,7 @@ static enum baton_err save_failing_scenario(
 
 static const char *format_verdict(const struct policy_trial *trial, char *text, size_t size)
 {
-    if (trial->explored && trial->result.failed) {
+    if (trial->result.failed) {
         return "loads, but fails under simulated faults";
     }
     if (trial->explored && trial->result.livelock[0] != '\0') {
@@ -325,6 +274,9 @@ static const char *format_verdict(const struct policy_trial *trial, char *text, 
     }
     if (trial->explored && !trial->result.complete) {
         return "loads, but not all faults were simulated; raise --time";
+    }
+    if (trial->is_unwell) {
+        return "loads, but the simulation proves nothing";
     }
     if (trial->warnings == 0) {
         return "good";
@@ -346,12 +298,18 @@ static int print_result(
     if (err != BATON_OK && save_failing_scenario(args, trial, &error) != BATON_OK) {
         err = error.code;
     }
+    if (err == BATON_OK && trial->explored && !trial->result.complete) {
+        err = baton_fail(
+            &error, BATON_TIMEOUT, "%s: the search was cut short; raise --time",
+            policy_file(trial->policy));
+    }
     if (err == BATON_OK && args->strict && trial->warnings > 0) {
         err = baton_fail(
             &error, BATON_REFUSED, "%s: %d warning%s, and --strict is given",
             policy_file(trial->policy), trial->warnings, trial->warnings == 1 ? "" : "s");
     }
     json_object_set(object, "warnings", checking->warnings);
+    json_object_set(object, "failures", trial->failures);
     json_object_set_new(object, "exploration", trial_to_json(trial));
     if (args->json && err != BATON_OK) {
         json_object_set_new(object, "ok", json_false());
@@ -372,10 +330,8 @@ static int print_result(
     return err == BATON_OK ? BATON_DONE : BATON_NO;
 }
 
-/* Checks the policy and returns the exit code. `config` is NULL without --config. */
-static int check_policy(
-    const struct args *args, const char *lua, const struct config *config,
-    const struct policy_limits *limits, const struct site *site)
+/* Checks the policy and returns the exit code. */
+static int check_policy(const struct args *args, struct simulation *simulation)
 {
     struct checking checking = {
         .args = args,
@@ -383,13 +339,8 @@ static int check_policy(
         .progress = !args->json && isatty(STDERR_FILENO),
     };
     struct policy_trial_setup setup = {
-        .file = args->arg[0],
-        .lua_directory = lua,
-        .limits = limits,
-        .site = site,
-        .hooks_directory = config != NULL ? config->hooks_directory : NULL,
-        .peers = config != NULL ? config->peers : NULL,
-        .faults = (int)args->faults,
+        .simulation = simulation,
+        .faults = args->faults > 0 ? (int)args->faults : args->time_s > 0,
         .time_ms = args->time_s * 1000,
         .found = on_warning,
         .progress = checking.progress ? on_progress : NULL,
@@ -409,41 +360,44 @@ static int check_policy(
     return code;
 }
 
-int command_policy_check(const struct args *args)
+/* Opens the group that uses the policy, with the policy's file in place of the configured one. */
+static enum baton_err open_group(
+    const struct args *args, struct simulation **simulation, struct baton_error *error)
 {
-    struct policy_limits limits = {0};
-    struct site site;
-    const struct config_group *group;
     struct config *config = NULL;
-    struct baton_error error = {0};
-    struct world_pair pair[PARAMS_MAX];
-    int code;
+    enum baton_err err = config_load(args->config, &config, error);
+    const struct config_group *group = err == BATON_OK ? find_policy_group(args, config) : NULL;
 
-    if (args->config == NULL) {
-        char *lua = args->lua != NULL ? strdup(args->lua) : config_shipped_path("lua");
-
-        fill_example_group(&site);
-        override_settings(args, &site, pair);
-        fit_example_group(args, lua, &site);
-        code = check_policy(args, lua, NULL, &limits, &site);
-        free(lua);
-        return code;
-    }
-    if (config_load(args->config, &config, &error) != BATON_OK) {
-        return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
-    }
-    group = find_policy_group(args, config);
-    if (group == NULL) {
-        code = print_error(
-            args, BATON_NO, "not-found", "%s has no group %s", args->config,
-            args->group == NULL ? "at all" : args->group);
-    } else {
-        config_describe_group(config, group, &site);
-        override_settings(args, &site, pair);
-        limits = (struct policy_limits){group->memory_max, group->instructions_max};
-        code = check_policy(
-            args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);
+    if (err == BATON_OK) {
+        err = simulation_load_config(
+            args->config, group != NULL ? group->name : args->group, args->lua, simulation, error);
     }
     config_free(config);
+    return err == BATON_OK ? simulation_set_policy(*simulation, args->arg[0], error) : err;
+}
+
+int command_policy_check(const struct args *args)
+{
+    struct simulation *simulation = NULL;
+    struct baton_error error = {0};
+    struct world_pair pair[PARAMS_MAX];
+    struct site bare = {0};
+    int code;
+
+    if (fnmatch("*.xml", args->arg[0], 0) == 0) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "name the policy: baton policy check POLICY.lua --config %s", args->arg[0]);
+    }
+    if (args->config == NULL) {
+        override_settings(args, &bare, pair);
+        simulation_load_example(args->arg[0], args->lua, pair, bare.n_params, &simulation, &error);
+    } else if (open_group(args, &simulation, &error) == BATON_OK) {
+        override_settings(args, &simulation->site, pair);
+    }
+    code = error.code == BATON_OK
+               ? check_policy(args, simulation)
+               : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
+    simulation_free(simulation);
     return code;
 }

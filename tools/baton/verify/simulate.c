@@ -1,17 +1,17 @@
 /* baton simulate: runs scenarios in virtual time and reports the results. */
-#include "baton/verify/report/report.h"
+#include "baton/cli/baton.h"
 
 #include "base/text.h"
+#include "check/dry_run/dry_run.h"
 #include "check/etcd_placement.h"
-#include "check/loader.h"
 #include "check/readiness_facts.h"
+#include "check/report/report.h"
 #include "check/simulation.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define FILE_MAX    ((size_t)4 << 20) /* maximum scenario size in bytes */
@@ -20,12 +20,14 @@
 struct scenario_batch {
     const struct args *args;
     struct simulation *stage;
+    char **file; /* the scenarios */
+    int n_files;
     char **text; /* contents of each scenario file, all read before the first run */
     size_t *len;
     json_t *json;
     struct report_junit *junit;
     struct report_html *html;
-    int passed, total;
+    int passed, failed;
     char first_failure[BATON_ERROR_TEXT_MAX]; /* error of the first failed scenario */
 };
 
@@ -60,8 +62,7 @@ static char *read_scenario_file(const char *file, size_t *len, struct baton_erro
 /* Reads and parses all scenario files. `error` receives one line for each invalid file. */
 static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
-    const struct args *args = sim->args;
-    int count = args->n_args - 1, wrong = 0, i;
+    int count = sim->n_files, wrong = 0, i;
     struct text_buffer lines = {error->text, sizeof error->text, 0};
 
     sim->text = calloc((size_t)count, sizeof *sim->text);
@@ -69,7 +70,7 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
     for (i = 0; i < count; i++) {
         struct baton_error own = {0};
         struct scenario *scenario = NULL;
-        const char *file = args->arg[i + 1];
+        const char *file = sim->file[i];
 
         sim->text[i] = read_scenario_file(file, &sim->len[i], &own);
         if (sim->text[i] == NULL ||
@@ -84,40 +85,25 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
     return error->code;
 }
 
-static void convert_beginning(struct scenario *scenario)
-{
-    struct tm local = {
-        .tm_year = scenario->begins.tm_year,
-        .tm_mon = scenario->begins.tm_mon,
-        .tm_mday = scenario->begins.tm_mday,
-        .tm_hour = scenario->begins.tm_hour,
-        .tm_min = scenario->begins.tm_min,
-        .tm_isdst = -1};
-
-    scenario->wall_ms = local.tm_mday != 0 ? (int64_t)mktime(&local) * 1000 : 0;
-}
-
 static void report_result(struct scenario_batch *sim, const struct run_summary *summary)
 {
     const struct args *args = sim->args;
-    bool alone = args->n_args == 2;
+    json_t *run = report_to_json(summary);
 
     if (!summary->passed && sim->first_failure[0] == '\0') {
         snprintf(sim->first_failure, sizeof sim->first_failure, "%s", summary->why);
     }
-    sim->passed += summary->passed;
-    sim->total++;
+    sim->passed += summary->passed && summary->has_expectations;
+    sim->failed += !summary->passed;
     if (sim->json != NULL) {
-        report_json_add(sim->json, summary);
+        report_json_add(sim->json, run);
+    } else if (sim->n_files == 1 || args->all || !summary->passed) {
+        simulate_print_run(args, run);
+        fputs(sim->n_files > 1 ? "\n" : "", stdout);
     } else {
-        if (alone || args->all || !summary->passed) {
-            report_print_timeline(summary);
-        }
-        report_print_verdict(summary, alone || args->all || !summary->passed);
-        if (!alone && (args->all || !summary->passed)) {
-            putchar('\n');
-        }
+        simulate_print_verdict(run);
     }
+    json_decref(run);
     if (sim->junit != NULL) {
         report_junit_add(sim->junit, summary);
     }
@@ -189,17 +175,17 @@ static void print_batch_progress(int done, int total, const char *file)
 
 static enum baton_err simulate_all(struct scenario_batch *sim, struct baton_error *error)
 {
-    int count = sim->args->n_args - 1, i;
+    int count = sim->n_files, i;
     enum baton_err code = BATON_OK;
 
     for (i = 0; i < count && code == BATON_OK; i++) {
-        const char *file = sim->args->arg[i + 1];
+        const char *file = sim->file[i];
         struct scenario *scenario = NULL;
 
         print_batch_progress(i, count, file);
-        code = scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, error);
+        code =
+            simulation_read_scenario(sim->stage, file, sim->text[i], sim->len[i], &scenario, error);
         if (code == BATON_OK) {
-            convert_beginning(scenario);
             code = simulate_scenario(sim, scenario, error);
         }
         scenario_free(scenario);
@@ -241,12 +227,12 @@ static enum baton_err save_reports(struct scenario_batch *sim, struct baton_erro
 /* Refuses a report file that is also an input file, as when the argument of --junit is missing. */
 static enum baton_err check_report_paths(const struct args *args, struct baton_error *error)
 {
-    const char *report[] = {args->junit, args->html};
+    const char *report[] = {args->junit, args->html, args->out};
     int i, k;
 
-    for (i = 0; i < 2; i++) {
-        for (k = 0; report[i] != NULL && k < args->n_args; k++) {
-            if (is_same_file(report[i], args->arg[k])) {
+    for (i = 0; i < 3; i++) {
+        for (k = 0; report[i] != NULL && k < args->n_args + (args->config != NULL); k++) {
+            if (is_same_file(report[i], k < args->n_args ? args->arg[k] : args->config)) {
                 return baton_fail(
                     error, BATON_INVALID, "%s is an input file: name another file for the report",
                     report[i]);
@@ -258,15 +244,18 @@ static enum baton_err check_report_paths(const struct args *args, struct baton_e
 
 void simulate_print_warnings(struct simulation *stage)
 {
-    struct run_setup run = {0};
     struct policy *policy = NULL;
     char text[FACTS_HOOK_TEXT_MAX];
 
+    if (stage->config == NULL) {
+        fprintf(
+            stderr, "%s has no configuration: using two example nodes with a fence hook\n",
+            stage->policy_file);
+        return;
+    }
     etcd_placement_warn(stage->config, stage->group, &stage->store);
-    simulation_fill_setup(stage, &run);
     /* Ignore a policy that fails to load, because the simulation reports that error. */
-    if (run.load(run.load_arg, loader_stub_world(), NULL, &stage->site, &policy, NULL) ==
-            BATON_OK &&
+    if (simulation_inspect_policy(stage, &policy, NULL) == BATON_OK &&
         readiness_lacks_hook(stage->config->hooks_directory, policy, text, sizeof text)) {
         fprintf(
             stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_definition_line(policy),
@@ -275,20 +264,38 @@ void simulate_print_warnings(struct simulation *stage)
     policy_free(policy);
 }
 
-static enum baton_err run_batch(struct scenario_batch *sim, struct baton_error *error)
+static bool is_lua_file(const char *file)
+{
+    return strlen(file) > 4 && strcmp(file + strlen(file) - 4, ".lua") == 0;
+}
+
+enum baton_err simulate_open(
+    const struct args *args, const char *file, struct simulation **out, struct baton_error *error)
+{
+    static char *shipped; /* The simulation borrows the name. */
+
+    if (file == NULL && access(CONFIG_DEFAULT, F_OK) != 0 && errno == ENOENT) {
+        file = shipped = config_shipped_path("policies/default.lua");
+    }
+    if (file != NULL && is_lua_file(file)) {
+        return simulation_load_example(file, args->lua, NULL, 0, out, error);
+    }
+    return simulation_load_config(
+        file != NULL ? file : CONFIG_DEFAULT, args->group, args->lua, out, error);
+}
+
+static enum baton_err run_batch(
+    struct scenario_batch *sim, const char *file, struct baton_error *error)
 {
     const struct args *args = sim->args;
-    enum baton_err code = check_report_paths(args, error);
+    enum baton_err code = simulate_open(args, file, &sim->stage, error);
 
-    code = code != BATON_OK
-               ? code
-               : simulation_load_config(args->arg[0], args->group, args->lua, &sim->stage, error);
     if (code != BATON_OK) {
         return code;
     }
     sim->json = args->json ? report_json_new() : NULL;
     sim->junit = args->junit != NULL ? report_junit_new() : NULL;
-    sim->html = args->html != NULL ? report_html_new(args->n_args == 2) : NULL;
+    sim->html = args->html != NULL ? report_html_new(sim->n_files == 1) : NULL;
     simulate_print_warnings(sim->stage);
     code = load_scenarios(sim, error);
     code = code == BATON_OK ? simulate_all(sim, error) : code;
@@ -299,7 +306,7 @@ static void free_batch(struct scenario_batch *sim)
 {
     int i;
 
-    for (i = 0; sim->text != NULL && i < sim->args->n_args - 1; i++) {
+    for (i = 0; sim->text != NULL && i < sim->n_files; i++) {
         free(sim->text[i]);
     }
     free(sim->text);
@@ -310,12 +317,12 @@ static void free_batch(struct scenario_batch *sim)
     simulation_free(sim->stage);
 }
 
-int command_simulate(const struct args *args)
+static int run_scenarios(const struct args *args, const char *file, char **scenarios, int count)
 {
-    struct scenario_batch sim = {.args = args};
+    struct scenario_batch sim = {.args = args, .file = scenarios, .n_files = count};
     struct baton_error error = {0};
     int64_t begun_ms = client_now_ms();
-    enum baton_err code = run_batch(&sim, &error);
+    enum baton_err code = run_batch(&sim, file, &error);
 
     if (code != BATON_OK) {
         free_batch(&sim);
@@ -323,8 +330,8 @@ int command_simulate(const struct args *args)
     }
     if (sim.json != NULL) {
         print_json(sim.json);
-    } else if (sim.total > 1) {
-        printf("%d of %d scenarios passed\n", sim.passed, sim.total);
+    } else if (count > 1 && sim.passed + sim.failed > 0) {
+        printf("%d of %d scenarios passed\n", sim.passed, sim.passed + sim.failed);
     }
     if (fflush(stdout) != 0 || ferror(stdout)) {
         code = BATON_IO; /* output is incomplete, e.g. on a full disk */
@@ -340,5 +347,36 @@ int command_simulate(const struct args *args)
     if (code != BATON_OK) {
         return print_error(NULL, BATON_NO, baton_err_name(code), "%s", error.text);
     }
-    return sim.passed == sim.total ? BATON_DONE : BATON_NO;
+    return sim.failed == 0 ? BATON_DONE : BATON_NO;
+}
+
+static bool is_file_name(const char *word)
+{
+    return !dry_run_is_event(word) && (strpbrk(word, "./") != NULL || access(word, F_OK) == 0);
+}
+
+int command_simulate(const struct args *args)
+{
+    int first = args->config == NULL && args->n_args > 0 && is_file_name(args->arg[0]);
+    const char *file = first > 0 ? args->arg[0] : args->config;
+    struct baton_error error;
+
+    if (args->n_args == first) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "baton simulate: too few arguments. Name an event, as in: baton simulate crash "
+            "server01; or a configuration and a scenario");
+    }
+    if (check_report_paths(args, &error) != BATON_OK) {
+        return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
+    }
+    if (!is_file_name(args->arg[first])) {
+        return what_if_simulate(args, file, args->arg + first, args->n_args - first);
+    }
+    if (args->out != NULL) {
+        return print_error(
+            args, BATON_USAGE, "usage", "--save is for events; %s is a scenario already",
+            args->arg[first]);
+    }
+    return run_scenarios(args, file, args->arg + first, args->n_args - first);
 }

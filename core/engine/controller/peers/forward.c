@@ -251,23 +251,26 @@ enum baton_err controller_remove_server(
     return BATON_OK;
 }
 
-enum baton_err forward_command(
-    struct controller *c, const struct group_event *event, struct baton_error *error)
+/* Sets `*is_local` if this node executes the command. Otherwise checks that it can be forwarded. */
+static enum baton_err check_route(
+    const struct controller *c, const struct group_event *event, bool *is_local,
+    struct baton_error *error)
 {
-    struct lease_keeper *k = c->keeper;
+    const struct lease_keeper *k = c->keeper;
     enum group_command command = event->u.operator.command;
     bool pauses;
     int node;
 
+    *is_local = true;
     if (k == NULL || c->group->shadow || !k->snapshot.received) {
-        return controller_handle_event(c, event, error);
+        return BATON_OK;
     }
     pauses = command == GROUP_CMD_PAUSE ||
              (command == GROUP_CMD_RESUME && (k->snapshot.paused || has_epoch_regressed(c->group)));
     node = route_command(c, command, event->u.operator.node);
     if ((!pauses && (node == k->self || node < 0)) ||
         (command == GROUP_CMD_PAUSE && c->group->paused)) {
-        return controller_handle_event(c, event, error);
+        return BATON_OK;
     }
     if (k->forwarding.open) {
         return refuse_concurrent(k, error);
@@ -279,11 +282,34 @@ enum baton_err forward_command(
             "there",
             group_node_name(c->group, node));
     }
-    if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
-        return controller_handle_event(c, event, error);
+    *is_local = !pauses && event->u.operator.force && event->u.operator.reason == NULL;
+    return BATON_OK;
+}
+
+enum baton_err controller_check_command(
+    struct controller *controller, const struct group_event *command, struct baton_error *error)
+{
+    struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
+    bool is_local;
+    enum baton_err err = check_route(controller, command, &is_local, error);
+
+    event.u = command->u;
+    return err == BATON_OK && is_local ? group_check_command(controller->group, &event, error)
+                                       : err;
+}
+
+enum baton_err forward_command(
+    struct controller *c, const struct group_event *event, struct baton_error *error)
+{
+    enum group_command command = event->u.operator.command;
+    bool is_local;
+    enum baton_err err = check_route(c, event, &is_local, error);
+
+    if (err != BATON_OK || is_local) {
+        return err != BATON_OK ? err : controller_handle_event(c, event, error);
     }
     set_pending(c, event);
-    if (pauses) {
+    if (command == GROUP_CMD_PAUSE || command == GROUP_CMD_RESUME) {
         write_pause(c);
     } else {
         write_command(c, event);

@@ -237,6 +237,14 @@ void owner_init(struct group *g, const struct group_setup *setup)
     }
 }
 
+void owner_copy(struct group *copy, const struct group *g)
+{
+    if (g->peers != NULL) {
+        copy->peers = memory_calloc(1, sizeof *g->peers);
+        *copy->peers = *g->peers;
+    }
+}
+
 void owner_fini(struct group *g)
 {
     memory_free(g->peers);

@@ -45,6 +45,7 @@ struct ownership {
 
 /* Chooses journal-based or lease-based ownership, and loads the owner and the epoch. */
 void owner_init(struct group *g, const struct group_setup *setup);
+void owner_copy(struct group *copy, const struct group *g); /* duplicates what owner_fini frees */
 void owner_fini(struct group *g);
 
 #endif

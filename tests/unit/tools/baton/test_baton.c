@@ -666,7 +666,7 @@ TEST(a_policy_is_checked_with_its_settings)
     cli_run("policy check " SOURCE_DIR
             "/policies/smartermail-linux.lua --set unit=db.service --set "
             "smtp_port=2525 --faults 3 --time 1");
-    cli_expect_exit(0);
+    cli_expect_exit(1);
     cli_expect("loads, but not all faults were simulated");
     cli_expect("2. unit db.service");
     cli_run("policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set unit");
@@ -700,7 +700,7 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
         policy);
     fclose(policy);
     chmod(file, 0644);
-    snprintf(words, sizeof words, "policy check %s --json --out %s", file, scenario);
+    snprintf(words, sizeof words, "policy check %s --faults 1 --json --out %s", file, scenario);
     cli_run(words);
     cli_expect_exit(1);
     json = parse_json_output();
@@ -708,7 +708,7 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     ck_assert(json_is_false(json_object_get(json, "ok")));
     ck_assert_ptr_nonnull(strstr(
         json_string_value(json_object_get(json_object_get(json, "error"), "text")),
-        "blind.lua:5: exploration: "));
+        "blind.lua:5: simulation: "));
     ck_assert(json_is_string(json_object_get(found, "scenario")));
     ck_assert_int_eq(access(scenario, R_OK), 0);
     json_decref(json);
@@ -746,9 +746,7 @@ TEST(a_policy_that_the_simulated_world_can_not_test_is_a_warning)
 {
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua");
     cli_expect_exit(0);
-    cli_expect("warning: the policy was not explored (tested with faults), because "
-               "the group is blocked");
-    cli_expect("query = node.name .. \".service:NAME.running\"");
+    cli_expect("warning: the group is not well even without a fault");
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua --strict");
     cli_expect_exit(1);
 }
@@ -762,9 +760,8 @@ TEST(lint_findings_are_warnings_and_errors_with_strict)
     snprintf(words, sizeof words, "policy check %s", file);
     cli_run(words);
     cli_expect_exit(0);
-    cli_expect("odd.lua: good, with 5 warnings");
+    cli_expect("odd.lua: loads, but the simulation proves nothing");
     cli_expect("odd.lua:6: warning: probe smtp: with fall = 1");
-    cli_expect("not explored");
     snprintf(words, sizeof words, "policy check %s --strict", file);
     cli_run(words);
     cli_expect_exit(1);
@@ -786,13 +783,14 @@ TEST(exploration_honours_the_time_option)
 {
     json_t *json, *exploration;
 
-    cli_run("policy check " SOURCE_DIR "/policies/postfix-floating-ip.lua --time 1 --json");
-    cli_expect_exit(0);
+    cli_run("policy check " SOURCE_DIR
+            "/policies/postfix-floating-ip.lua --faults 2 --time 1 --json");
+    cli_expect_exit(1);
     json = parse_json_output();
     exploration = json_object_get(json, "exploration");
     ck_assert_int_gt(json_integer_value(json_object_get(exploration, "runs")), 0);
-    ck_assert_int_eq(json_integer_value(json_object_get(exploration, "faults")), 1);
-    ck_assert(json_is_boolean(json_object_get(exploration, "complete")));
+    ck_assert_int_eq(json_integer_value(json_object_get(exploration, "faults")), 2);
+    ck_assert(json_is_false(json_object_get(exploration, "complete")));
     ck_assert(json_is_null(json_object_get(exploration, "found")));
     ck_assert_uint_eq(json_array_size(json_object_get(json, "warnings")), 0);
     json_decref(json);
@@ -804,8 +802,8 @@ TEST(exploration_honours_the_time_option)
 TEST(time_limit_applies_to_a_policy_that_never_settles)
 {
     cli_run("policy check " NEVER_SETTLES " --time 1");
-    cli_expect_exit(0);
-    cli_expect("the time limit ended the exploration");
+    cli_expect_exit(1);
+    cli_expect("no endless remediation");
 }
 
 TEST(lint_warnings_are_printed_before_the_exploration)

@@ -172,7 +172,7 @@ TEST(fence_hook_without_a_program_gives_a_warning)
     static const char warning[] = "/fence.d: the fence would fail";
     char check[512], simulate[512];
 
-    snprintf(check, sizeof check, "policy check %s --config baton.xml --strict --time 1", policy);
+    snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
     write_config_with("policies/postfix-floating-ip.lua", "<fence kind=\"hook\"/>");
     ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 0);
@@ -190,8 +190,7 @@ TEST(fence_hook_without_a_program_gives_a_warning)
 
 TEST(start_hook_without_a_program_gives_a_warning)
 {
-    static const char warning[] =
-        "/address.d: the hook works in the simulation, but in batond it would fail";
+    static const char warning[] = "/address.d: the hook would fail";
     FILE *file = fopen("hooked.lua", "w");
 
     ck_assert_ptr_nonnull(file);
@@ -258,7 +257,7 @@ TEST(special_file_is_not_replaced)
 
 TEST(invalid_arguments_exit_with_2)
 {
-    ck_assert_int_eq(run_baton("explore"), 2);
+    ck_assert_int_eq(run_baton("explore one.xml two.xml"), 2);
     ck_assert_int_eq(run_baton("explore baton.xml --faults 5"), 2);
     ck_assert_int_eq(run_baton("explore baton.xml --seeds many"), 2);
     ck_assert_int_eq(run_baton("explore none.xml"), 1);

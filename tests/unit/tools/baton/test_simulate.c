@@ -1,7 +1,8 @@
 /* Tests `baton simulate`: exit codes, the first failed expectation with its line, identical
  * verdicts in every format, identical output for the same seed, and atomic report files. Also tests
  * the time axis of the HTML report with random event times. */
-#include "baton/verify/report/report.h"
+#include "baton/cli/baton.h"
+#include "check/report/report.h"
 #include "fixtures/temporary.h"
 #include "fixtures/terminal.h"
 #include "unit.h"
@@ -220,7 +221,7 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(scenario_with_met_expectations_passes)
 {
-    run_simulate("baton.xml good.lua");
+    run_simulate("baton.xml good.lua --all");
     expect_code(BATON_DONE);
     ck_assert_str_eq(err, "");
     expect_in(out, "the primary dies");
@@ -250,7 +251,7 @@ TEST(during_an_outage_lines_are_marked)
 {
     const char *at;
 
-    run_simulate("baton.xml good.lua");
+    run_simulate("baton.xml good.lua --all");
     at = strstr(out, "server01 crashes");
     ck_assert_ptr_nonnull(at);
     while (at[-1] != '\n') {
@@ -271,7 +272,7 @@ TEST(json_has_the_same_verdicts_as_text)
     char *text;
     size_t i;
 
-    run_simulate("baton.xml broken.lua");
+    run_simulate("baton.xml broken.lua --all");
     text = strdup(out);
     run_simulate("baton.xml broken.lua --json");
     expect_code(BATON_NO);
@@ -371,7 +372,7 @@ TEST(long_list_of_node_states_is_abbreviated)
                     "'server02') }\n"
                     "end\n"
                     "return scenario 'a busy day' (list)\n");
-    run_simulate("baton.xml busy.lua");
+    run_simulate("baton.xml busy.lua --all");
     expect_code(BATON_DONE);
     expect_in(out, ", 10 more, at the end Standby\n");
 }

@@ -100,7 +100,9 @@ static void write_scenario_heading(
 
     xml_writer_add_element(out, alone ? "h1" : "h2", NULL, "%s", summary->name);
     xml_writer_open(out, "p", "about");
-    write_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    write_badge(
+        out, summary->passed, summary->has_expectations ? "✓ passed" : "no expectations",
+        "✕ FAILED");
     xml_writer_add_text(out, " %s, group %s of ", summary->file, summary->group);
     for (i = 0; i < summary->n_nodes; i++) {
         xml_writer_add_text(
@@ -115,6 +117,7 @@ static void write_scenario_heading(
     if (!summary->passed) {
         xml_writer_add_element(out, "p", "why", "%s", summary->why);
     }
+    xml_writer_add_element(out, "p", NULL, "%s", json_text_at(summary->outcome, "text"));
     write_statistics(out, summary);
 }
 
@@ -286,9 +289,11 @@ static void write_index_row(struct report_html *html, const struct run_summary *
     xmlTextWriter *out = html->rows;
     char text[64];
 
-    xml_writer_open(out, "tr", summary->passed ? "passed" : "failed");
+    xml_writer_open(out, "tr", run_summary_verdict(summary));
     xml_writer_open(out, "td", NULL);
-    write_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    write_badge(
+        out, summary->passed, summary->has_expectations ? "✓ passed" : "no expectations",
+        "✕ FAILED");
     xml_writer_close(out);
     xml_writer_open(out, "td", "what");
     xml_writer_open(out, "a", NULL);
@@ -312,7 +317,7 @@ static void write_scenario_section(struct report_html *html, const struct run_su
     xmlTextWriter *out = html->out;
 
     xml_writer_open(out, "section", NULL);
-    xml_writer_set_attribute(out, "class", "scenario %s", summary->passed ? "passed" : "failed");
+    xml_writer_set_attribute(out, "class", "scenario %s", run_summary_verdict(summary));
     xml_writer_set_attribute(out, "id", "scenario-%d", html->n_scenarios);
     write_scenario_heading(out, summary, html->alone);
     report_draw_timeline(out, summary);
@@ -325,7 +330,7 @@ static void write_scenario_section(struct report_html *html, const struct run_su
 void report_html_add(struct report_html *html, const struct run_summary *summary)
 {
     html->n_scenarios++;
-    html->passed += summary->passed;
+    html->passed += summary->passed && summary->has_expectations;
     if (html->n_scenarios == 1) {
         snprintf(html->title, sizeof html->title, "%.200s", summary->name);
     }

@@ -10,10 +10,13 @@
 /* Returns true if the notice is a problem to mark in the drawing. */
 static bool is_problem_notice(const struct run_entry *entry)
 {
-    static const char *const names[] = {
-        "cancelled", "failed", "blocked", "unexpected-instance", NULL};
+    static const struct {
+        const char *name;
+    } problems[] = {{"cancelled"}, {"failed"}, {"blocked"}, {"unexpected-instance"}};
 
-    return is_name_listed(entry->name, names) && entry->level >= WORLD_WARNING;
+    return names_find(
+               NAMES_OF(problems, (int)(sizeof problems / sizeof problems[0])), entry->name) >= 0 &&
+           entry->level >= WORLD_WARNING;
 }
 
 bool marker_is_shown(const struct run_entry *entry)

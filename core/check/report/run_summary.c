@@ -184,6 +184,8 @@ static void load_timeline(struct run_summary *summary, struct run *run)
         *own = entry[i];
         own->name = copy_sanitised_text(summary, own->name != NULL ? own->name : "");
         own->text = copy_sanitised_text(summary, own->text);
+        own->summary = copy_sanitised_text(summary, own->summary);
+        own->policy_line = copy_sanitised_text(summary, own->policy_line);
         own->command = copy_sanitised_text(summary, own->command);
     }
     for (i = 0; i < summary->n_verdicts; i++) {
@@ -209,6 +211,9 @@ void run_summary_init(
     memset(summary, 0, sizeof *summary);
     summary->group = site->group;
     summary->seed = (int64_t)setup->seed;
+    summary->present_ms = setup->scenario->present_ms;
+    summary->has_expectations = setup->scenario->n_expects > 0;
+    summary->outcome = outcome_describe(run);
     summary->end_ms = run_now_ms(run);
     summary->peers = run_get_setup(run)->peers != NULL;
     summary->statistics = run_get_statistics(run);
@@ -233,10 +238,16 @@ void run_summary_fini(struct run_summary *summary)
         next = text->next;
         free(text);
     }
+    json_decref(summary->outcome);
     free(summary->entry);
     free(summary->verdict);
     free(summary->outage);
     free(summary->split_brain);
+}
+
+const char *run_summary_verdict(const struct run_summary *summary)
+{
+    return !summary->passed ? "failed" : summary->has_expectations ? "passed" : "ran";
 }
 
 bool run_summary_in_outage(const struct run_summary *summary, int64_t at_ms)

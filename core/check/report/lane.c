@@ -67,7 +67,7 @@ static void record_failure(struct drawing *d, const struct run_entry *entry)
     if (failure != NULL) {
         failure->to_ms = entry->at_ms;
     }
-    if (entry->outcome != GROUP_OK) {
+    if (entry->outcome != GROUP_OK && entry->level != WORLD_DEBUG) { /* Debug: it is inactive. */
         d->failure[d->n_failures++] = (struct draw_probe_failure){.node = entry->node,
                                                                   .from_ms = entry->at_ms,
                                                                   .to_ms = -1,

@@ -4,10 +4,11 @@
  * not access the run. Times are virtual, in ms since the daemon's start. No code here reads a
  * clock, so the same seed gives the same output. A report that covers several scenarios (JSON,
  * JUnit, HTML) is opened, added to, and ended. */
-#ifndef BATON_VERIFY_REPORT_REPORT_H
-#define BATON_VERIFY_REPORT_REPORT_H
+#ifndef BATON_CHECK_REPORT_REPORT_H
+#define BATON_CHECK_REPORT_REPORT_H
 
-#include "baton/cli/baton.h"
+#include "base/date.h"
+#include "base/text_json.h"
 
 #include "sim/scenario/run.h"
 
@@ -20,8 +21,10 @@ struct time_interval {
 struct run_summary {
     const char *file, *name; /* the scenario's file and name */
     const char *group;
-    int64_t seed, end_ms;
-    bool peers; /* true if batond ran on every node (peer mode) */
+    int64_t seed, present_ms, end_ms;
+    bool has_expectations; /* only such a scenario can pass; any can fail */
+    json_t *outcome;       /* see outcome_describe */
+    bool peers;            /* true if batond ran on every node (peer mode) */
     int n_nodes;
     const char *node[GROUP_NODES_MAX];
     int n_entries, n_spans, n_verdicts, n_outages, n_split_brains;
@@ -61,17 +64,24 @@ const char *run_summary_entry_node(
 const char *run_summary_entry_text(
     const struct run_summary *summary, const struct run_entry *entry);
 
-/* ---- Text ------------------------------------------------------------------------------ */
+/* Returns "passed", "failed", or "ran" for a scenario without expectations that has not failed. */
+const char *run_summary_verdict(const struct run_summary *summary);
 
-void report_print_timeline(const struct run_summary *summary);
-/* Prints "passed" or "FAILED", the scenario's name, and the failed expectations. With `every`,
- * prints all expectations and the statistics. */
-void report_print_verdict(const struct run_summary *summary, bool every);
+/* ---- story.c, outcome.c ---------------------------------------------------------------- */
+
+/* Returns the lines that a person needs of the timeline: [{"at_ms","kind","node","text",
+ * "policy_line","to"}]. The last two keys may be missing. */
+json_t *story_tell(const struct run_summary *summary);
+
+/* Returns how a run has ended: {"serves": NODE or null, "outage_ms", "needs_person", "brief",
+ * "text"}. */
+json_t *outcome_describe(struct run *run);
 
 /* ---- JSON ------------------------------------------------------------------------------ */
 
+json_t *report_to_json(const struct run_summary *summary);
 json_t *report_json_new(void);
-void report_json_add(json_t *document, const struct run_summary *summary);
+void report_json_add(json_t *document, json_t *scenario); /* borrows what report_to_json made */
 
 /* ---- JUnit XML ------------------------------------------------------------------------- */
 

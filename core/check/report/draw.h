@@ -2,8 +2,8 @@
  * that cross all lanes; lane.c draws one node's lane, marker.c the event flags above the lanes.
  *
  * Numbers are not formatted with %f, because its decimal point depends on the locale. */
-#ifndef BATON_VERIFY_REPORT_DRAW_H
-#define BATON_VERIFY_REPORT_DRAW_H
+#ifndef BATON_CHECK_REPORT_DRAW_H
+#define BATON_CHECK_REPORT_DRAW_H
 
 #include "report.h"
 

@@ -31,6 +31,7 @@ static json_t *entry_to_json(const struct run_summary *summary, const struct run
 
     set_optional_string(object, "name", entry->name);
     set_optional_string(object, "command", entry->command);
+    set_optional_string(object, "programs", entry->kind == RUN_HOOK ? entry->summary : "");
     set_optional_string(object, "peer", run_summary_node_name(summary, entry->peer));
     if (entry->kind == RUN_STATE) {
         json_object_set_new(object, "from", json_string(fsm_state_name(entry->from)));
@@ -96,9 +97,8 @@ json_t *report_json_new(void)
     return json_pack("{s:i,s:i,s:[]}", "passed", 0, "failed", 0, "scenarios");
 }
 
-void report_json_add(json_t *document, const struct run_summary *summary)
+json_t *report_to_json(const struct run_summary *summary)
 {
-    const char *count = summary->passed ? "passed" : "failed";
     json_t *object, *nodes = json_array(), *timeline = json_array(), *spans = json_array();
     json_t *verdicts = json_array();
     int i;
@@ -122,6 +122,21 @@ void report_json_add(json_t *document, const struct run_summary *summary)
         statistics_to_json(&summary->statistics), "verdicts", verdicts, "timeline", timeline,
         "spans", spans, "outages", intervals_to_json(summary->outage, summary->n_outages));
     set_optional_string(object, "why", summary->why);
-    json_object_set_new(document, count, json_integer(json_int_at(document, count) + 1));
-    json_array_append_new(json_object_get(document, "scenarios"), object);
+    if (summary->passed && !summary->has_expectations) {
+        json_object_set_new(object, "passed", json_null());
+    }
+    json_object_set_new(object, "present_ms", json_integer(summary->present_ms));
+    json_object_set_new(object, "story", story_tell(summary));
+    json_object_set(object, "outcome", summary->outcome);
+    return object;
+}
+
+void report_json_add(json_t *document, json_t *scenario)
+{
+    const json_t *passed = json_object_get(scenario, "passed");
+    const char *count = json_is_true(passed) ? "passed" : "failed";
+
+    json_object_set_new(
+        document, count, json_integer(json_int_at(document, count) + !json_is_null(passed)));
+    json_array_append(json_object_get(document, "scenarios"), scenario);
 }

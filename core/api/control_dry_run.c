@@ -1,0 +1,113 @@
+/* Handlers of dry runs. The real group says whether it would refuse a command; the daemon then has
+ * the simulator play it. */
+#include "api/command.h"
+#include "base/text.h"
+
+static void on_dry_run_done(void *arg, json_t *report, const struct baton_error *failed)
+{
+    struct control_client *client = control_end_async(arg);
+
+    if (client == NULL) {
+        json_decref(report);
+    } else if (failed != NULL) {
+        control_send_failure(client, failed);
+    } else {
+        control_send_ok(client, report);
+    }
+}
+
+static void start_dry_run(
+    struct control_client *client, const char *group, struct control_dry_run request)
+{
+    const struct control_setup *setup = &client->control->setup;
+
+    text_copy(request.group, sizeof request.group, group);
+    setup->dry_run(setup->reload_arg, &request, on_dry_run_done, control_begin_async(client));
+}
+
+void control_dry_run_reload(struct control_client *client)
+{
+    start_dry_run(
+        client, "",
+        (struct control_dry_run){.events = json_pack("[s]", "reload"), .is_command = true});
+}
+
+/* Returns a command in the words of `baton simulate`. */
+static json_t *spell_command(const struct group *group, const struct group_event *command)
+{
+    enum group_command what = command->u.operator.command;
+    int64_t until_ms = command->u.operator.until_wall_ms;
+    json_t *words = json_pack(
+        "[s]", what == GROUP_CMD_MAINTAINED ? "end_maintenance" : group_command_name(what));
+
+    if (command->u.operator.node != GROUP_NOBODY) {
+        json_array_append_new(words, json_sprintf("%s%s", what == GROUP_CMD_FAILOVER ? "to=" : "", group->node[command->u.operator.node].name));
+    }
+    if (command->u.operator.force) {
+        json_array_append_new(words, json_string("force=true"));
+    }
+    if (command->u.operator.reason != NULL && command->u.operator.reason[0] != '\0') {
+        char word[GROUP_TEXT_MAX / 2];
+
+        snprintf(word, sizeof word, "reason=%s", command->u.operator.reason);
+        json_array_append_new(words, text_to_json(word));
+    }
+    if (until_ms != 0) {
+        json_array_append_new(
+            words, json_sprintf("ends=%lld", ((long long)until_ms - group->wall_ms) / 1000 + 1));
+    }
+    if (group->peers != NULL) {
+        json_array_append_new(words, json_sprintf("at=%s", group->node[group->peers->self].name));
+    }
+    return words;
+}
+
+void control_dry_run_command(
+    struct control_client *client, struct controller *controller, const struct group_event *command)
+{
+    const struct group *group = controller_group(controller);
+    struct baton_error error;
+
+    if (controller_check_command(controller, command, &error) != BATON_OK) {
+        control_send_failure(client, &error);
+    } else {
+        start_dry_run(
+            client, group->name,
+            (struct control_dry_run){.events = spell_command(group, command), .is_command = true});
+    }
+}
+
+/* Returns the only group, or sends an error that lists the groups. */
+static const struct controller *require_sole_group(struct control_client *client)
+{
+    const struct control_setup *setup = &client->control->setup;
+    char text[BATON_ERROR_TEXT_MAX];
+    struct text_buffer out = {text, sizeof text, 0};
+
+    if (setup->n_controllers == 1) {
+        return setup->controller[0];
+    }
+    text_append(&out, "batond has %d groups: name one with --group", setup->n_controllers);
+    for (int i = 0; i < setup->n_controllers; i++) {
+        text_append(
+            &out, "%s %s", i == 0 ? ":" : ",", controller_group(setup->controller[i])->name);
+    }
+    control_send_error(client, BATON_INVALID, text);
+    return NULL;
+}
+
+void control_simulate(struct control_client *client, const struct command *command)
+{
+    const struct controller *controller = command->group != NULL
+                                              ? control_require_group(client, command->group)
+                                              : require_sole_group(client);
+
+    if (controller != NULL) {
+        start_dry_run(
+            client, controller_group(controller)->name,
+            (struct control_dry_run){.events = json_incref(command->events),
+                                     .all = command->all,
+                                     .html = command->html,
+                                     .seed = command->seed});
+    }
+}

@@ -1,0 +1,238 @@
+/* Writes the scenario of a dry run, plays it, and builds the report. */
+#include "check/report/report.h"
+#include "internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FILE_NAME  "what-if"
+#define HORIZON_MS (30 * 60 * 1000) /* longest simulation after the last event */
+
+/* Times for setting the scene. Slow probes need a longer one; if none helps, the last is used. */
+static const int64_t present_ms[] = {11000, 41000, 301000, 41000};
+
+struct play {
+    char *text; /* the scenario, without its end */
+    json_t *notes;
+    struct scenario *scenario;
+    struct run_setup edited;
+    struct run *run;
+};
+
+static void play_fini(struct play *play)
+{
+    run_free(play->run);
+    scenario_free(play->scenario);
+    json_decref(play->notes);
+    free(play->text);
+    *play = (struct play){0};
+}
+
+static char *add_end(const char *text, int64_t end_ms)
+{
+    return text_format_alloc("%s    ends(%s),\n}\n", text, TIME(end_ms));
+}
+
+static void write_title(FILE *out, const json_t *events)
+{
+    char title[GROUP_TEXT_MAX] = "what if";
+    struct text_buffer words = {title, sizeof title, strlen(title)};
+
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        text_append(
+            &words, "%s %s", i == 0 ? ":" : "", json_string_value(json_array_get(events, i)));
+    }
+    text_repair_utf8(title);
+    fputs("return scenario ", out);
+    words_write_string(out, title);
+    fputs(" {\n", out);
+}
+
+/* Writes the scenario, and plays it until just before the present. */
+static enum baton_err set_scene(
+    const struct dry_run *dry_run, struct play *play, struct baton_error *error)
+{
+    struct run_setup setup = {.seed = dry_run->seed, .all_queries = dry_run->all_queries};
+    int64_t last_ms = 0;
+    size_t len;
+    FILE *out = open_memstream(&play->text, &len);
+    enum baton_err err;
+    char *whole;
+
+    play->notes = json_object();
+    write_title(out, dry_run->events);
+    present_write(out, dry_run, play->notes);
+    fputs("\n", out);
+    err = words_write_events(out, dry_run, &last_ms, error);
+    fclose(out);
+    whole = add_end(play->text, last_ms + HORIZON_MS);
+    if (err == BATON_OK) {
+        err = simulation_read_scenario(
+            dry_run->simulation, FILE_NAME, whole, strlen(whole), &play->scenario, error);
+    }
+    free(whole);
+    simulation_fill_setup(dry_run->simulation, &setup);
+    setup.scenario = play->scenario;
+    if (dry_run->edited != NULL) {
+        simulation_fill_setup(dry_run->edited, &play->edited);
+        setup.edited = &play->edited;
+    }
+    err = err == BATON_OK ? run_new(&setup, &play->run, error) : err;
+    err = err == BATON_OK ? run_advance(play->run, dry_run->present_ms - 1, error) : err;
+    if (err == BATON_OK) {
+        json_object_set_new(play->notes, "warning", present_find_difference(dry_run, play->run));
+    }
+    return err;
+}
+
+static enum baton_err find_scene(
+    struct dry_run *dry_run, struct play *play, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+
+    for (size_t i = 0; i < sizeof present_ms / sizeof present_ms[0]; i++) {
+        play_fini(play);
+        dry_run->present_ms = present_ms[i];
+        err = set_scene(dry_run, play, error);
+        if (err != BATON_OK || json_object_get(play->notes, "warning") == NULL) {
+            break;
+        }
+    }
+    return err;
+}
+
+/* Removes the place in the generated scenario from an error. Returns false if it has none. */
+static bool strip_location(struct baton_error *error)
+{
+    bool has_location = strncmp(error->text, FILE_NAME ":", sizeof FILE_NAME) == 0;
+
+    if (has_location) {
+        text_copy(error->text, sizeof error->text, strchr(error->text, ' ') + 1);
+    }
+    return has_location;
+}
+
+static void advise(const struct simulation *simulation, struct baton_error *error)
+{
+    struct text_buffer out = {error->text, sizeof error->text, strlen(error->text)};
+    char nodes[512];
+
+    if (simulation->config != NULL && simulation->config->n_groups > 1) {
+        text_append(&out, " (in the group %s; see --group)", simulation->site.group);
+    }
+    if (strstr(error->text, "there are") == NULL) {
+        text_append(
+            &out, ". The nodes are: %s; baton-scenario(7) has the arguments of each event",
+            names_join(NODES_OF(&simulation->site), nodes, sizeof nodes));
+    }
+}
+
+static json_t *describe_source(const struct dry_run *dry_run)
+{
+    const struct simulation *simulation = dry_run->simulation;
+    const char *kind = dry_run->live != NULL        ? "batond"
+                       : simulation->config != NULL ? "configuration"
+                                                    : "policy";
+    const char *file =
+        simulation->config != NULL ? simulation->config->file : simulation->policy_file;
+    char text[BATON_ERROR_TEXT_MAX];
+
+    if (dry_run->live != NULL) {
+        snprintf(text, sizeof text, "the present state of %s in batond", simulation->site.group);
+    } else if (simulation->config != NULL) {
+        snprintf(
+            text, sizeof text, "the group %s of the configuration %s", simulation->site.group,
+            file);
+    } else {
+        snprintf(text, sizeof text, "the policy %s, on two example nodes with a fence hook", file);
+    }
+    return json_pack(
+        "{s:s,s:o,s:o}", "kind", kind, "file", text_to_json(file), "text", text_to_json(text));
+}
+
+static json_t *draw_page(const struct run_summary *summary)
+{
+    struct report_html *html = report_html_new(true);
+    const char *text;
+    json_t *page;
+    size_t len;
+
+    report_html_add(html, summary);
+    text = report_html_build(html, &len);
+    page = json_stringn(text, len);
+    report_html_free(html);
+    return page;
+}
+
+/* Adds what the real world may do differently. */
+static void add_caveats(const struct dry_run *dry_run, const struct play *play)
+{
+    const struct readiness *checks =
+        dry_run->live != NULL ? controller_readiness(dry_run->live) : NULL;
+    json_t *assumptions = json_object_get(play->notes, "assumptions");
+    char text[BATON_ERROR_TEXT_MAX];
+
+    if (play->scenario->n_stubs > 0) {
+        json_array_append_new(assumptions, json_string("a failing probe alone affects no client"));
+    }
+    json_array_append_new(
+        assumptions,
+        json_string(
+            dry_run->edited != NULL
+                ? "all else succeeds, also edited commands and probes, which were not tried"
+                : "all else succeeds"));
+    for (int i = 0; checks != NULL && i < readiness_count(checks); i++) {
+        const struct readiness_item *item = readiness_get_item(checks, i);
+
+        if (item->outcome == GROUP_FAIL && !readiness_is_builtin(item) &&
+            json_object_get(play->notes, "warning") == NULL) {
+            snprintf(
+                text, sizeof text,
+                "a real move may fail, because the check \"%s\" does; see baton preflight",
+                item->title);
+            json_object_set_new(play->notes, "warning", text_to_json(text));
+        }
+    }
+}
+
+static json_t *build_report(const struct dry_run *dry_run, struct play *play)
+{
+    char *text = add_end(play->text, run_now_ms(play->run));
+    struct baton_error failure = {0};
+    struct run_summary summary;
+    enum baton_err result;
+    json_t *report;
+
+    play->scenario->end_ms = run_now_ms(play->run);
+    result = run_scenario(play->run, &failure);
+    strip_location(&failure);
+    run_summary_init(&summary, play->run, result, &failure);
+    report = report_to_json(&summary);
+    add_caveats(dry_run, play);
+    json_object_update(report, play->notes);
+    json_object_set_new(report, "ok", json_true());
+    json_object_set_new(report, "source", describe_source(dry_run));
+    json_object_set_new(report, "scenario", text_to_json(text));
+    if (dry_run->html) {
+        json_object_set_new(report, "html", draw_page(&summary));
+    }
+    run_summary_fini(&summary);
+    free(text);
+    return report;
+}
+
+json_t *dry_run_play(struct dry_run *dry_run, struct baton_error *error)
+{
+    struct play play = {0};
+    enum baton_err err = dry_run->present_ms != 0 ? set_scene(dry_run, &play, error)
+                                                  : find_scene(dry_run, &play, error);
+    json_t *report = NULL;
+
+    if (err == BATON_OK && run_until_quiet(play.run, dry_run->awaits_failback, error) == BATON_OK) {
+        report = build_report(dry_run, &play);
+    } else if (strip_location(error)) {
+        advise(dry_run->simulation, error);
+    }
+    play_fini(&play);
+    return report;
+}

@@ -1,0 +1,40 @@
+/* Dry runs: answers "what if" for a group, without a scenario file.
+ *
+ * A dry run writes a scenario, and plays it in the simulator. The scenario first sets the scene
+ * (present.c), and then has the user's events (words.c). So a saved run is the same run.
+ *
+ * The functions block, and reach no node. batond calls them in a child process. */
+#ifndef BATON_CHECK_DRY_RUN_DRY_RUN_H
+#define BATON_CHECK_DRY_RUN_DRY_RUN_H
+
+#include "check/simulation.h"
+
+/* All members are borrowed. Only `simulation` and `events` are required. */
+struct dry_run {
+    struct simulation *simulation;
+    struct simulation *edited; /* what the event "reload" loads; see run_setup */
+    /* The words of the events: ["crash", "server01", "at", "2m", "recover", "server01"]. */
+    const json_t *events;
+    /* The real group, whose present state is the beginning. NULL: all is well. */
+    const struct controller *live;
+    const json_t *steps; /* the history's rows about the steps of `live`, for their durations */
+    int64_t wall_ms;     /* the present time; 0: the simulator's default */
+    uint64_t seed;
+    bool awaits_failback; /* see run_until_quiet */
+    bool all_queries, html;
+    int64_t present_ms; /* time for setting the scene. If 0, dry_run_play finds and stores it */
+};
+
+/* Returns the schema DryRun of openapi.json, or NULL with an error that names the valid words. */
+json_t *dry_run_play(struct dry_run *dry_run, struct baton_error *error);
+
+/* Returns true if `word` begins an event, or its time. */
+bool dry_run_is_event(const char *word);
+/* Returns the name of event number `index`, or NULL after the last. */
+const char *dry_run_event_name(int index);
+
+/* Plays the common failures on a healthy group. Returns a list of the schema Failure of
+ * openapi.json, or NULL. */
+json_t *dry_run_failures(struct simulation *simulation, struct baton_error *error);
+
+#endif

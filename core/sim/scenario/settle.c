@@ -1,0 +1,137 @@
+/* Decides when a what-if has its answer, so that the user need not say how long to simulate. */
+#include "internal.h"
+
+#define STEP_MS    1000
+#define HANDLED_MS 2000  /* quiet time that ends a run once its fault is dealt with */
+#define BLOCKED_MS 20000 /* the same for a group that waits for an operator */
+#define UNNOTICED_MS                                                                               \
+    130000 /* the same otherwise; covers leases and the recovery from an outage                    \
+            */
+#define VERDICTS_MAX (GROUP_NODES_MAX * GROUP_TRANSITIONS_MAX)
+
+bool run_find_waiting_guard(
+    const struct controller *controller, enum fsm_state to, struct controller_verdict *found)
+{
+    struct controller_verdict verdict[VERDICTS_MAX];
+    int count = controller_get_verdicts(controller, verdict, VERDICTS_MAX);
+
+    found->again_ms = GROUP_NEVER_MS;
+    for (int i = 0; i < count && !controller_group(controller)->paused; i++) {
+        if (verdict[i].to == to && verdict[i].answer != GROUP_YES &&
+            verdict[i].again_ms < found->again_ms) {
+            *found = verdict[i];
+        }
+    }
+    return found->again_ms != GROUP_NEVER_MS;
+}
+
+static bool is_guard_due(
+    const struct run *run, const struct controller *controller, enum fsm_state to)
+{
+    struct controller_verdict guard;
+
+    return run_find_waiting_guard(controller, to, &guard) && guard.again_ms < run->scenario->end_ms;
+}
+
+static bool has_work(
+    const struct run *run, const struct controller *controller, bool awaits_failback)
+{
+    const struct group *g = controller_group(controller);
+
+    if (controller_is_busy(controller) || g->blocked != GROUP_BLOCKED_NONE) {
+        return controller_is_busy(controller);
+    }
+    for (int i = 0; i < g->n_nodes && !run->snapshot.client; i++) {
+        int64_t until_ms = g->node[i].maintenance.wall.until_ms;
+
+        if (g->node[i].failures.start_backoff_ms > g->now_ms ||
+            (until_ms != 0 && until_ms - g->wall_ms < run->scenario->end_ms - run->sim->now_ms) ||
+            group_find_resource(g, i, GROUP_RESOURCE_STARTING) >= 0) {
+            return true;
+        }
+    }
+    return is_guard_due(run, controller, FSM_FAILING_OVER) ||
+           (awaits_failback && is_guard_due(run, controller, FSM_FAILING_BACK));
+}
+
+/* Returns the time within which the slowest probe notices a fault. */
+static int64_t compute_detection_ms(const struct controller *controller)
+{
+    const struct policy_table *table = policy_definition(controller_policy(controller));
+    int64_t most_ms = UNNOTICED_MS;
+
+    for (int i = 0; i < table->rules.n_probes; i++) {
+        int64_t ms =
+            (table->probe[i].every_ms + table->probe[i].timeout_ms) * table->rules.probe[i].fall;
+
+        most_ms = !table->rules.probe[i].external && ms > most_ms ? ms : most_ms;
+    }
+    return most_ms;
+}
+
+/* Returns true if a healthy node serves, and each action is a command that was executed, or a fault
+ * of a node that has changed its state since. */
+static bool is_all_handled(const struct run *run)
+{
+    int owner = run->snapshot.owner;
+    unsigned changed = 0;
+
+    if (!run->snapshot.client || owner < 0 || run->snapshot.healthy[owner] != GROUP_YES) {
+        return false;
+    }
+    for (int i = run->timeline.n_entries - 1; i >= 0; i--) {
+        const struct run_entry *entry = &run->timeline.entry[i];
+
+        if (entry->at_ms < run->scenario->present_ms) {
+            break;
+        }
+        changed |= entry->kind == RUN_STATE ? 1u << entry->node : 0;
+        if ((entry->kind == RUN_FAULT || entry->kind == RUN_DAEMON || entry->kind == RUN_ALERT) &&
+            (entry->node < 0 || (changed >> entry->node & 1) == 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_quiet(const struct run *run, int64_t action_ms, bool awaits_failback)
+{
+    const struct controller *first = run_first_controller(run);
+    int64_t quiet_ms =
+        run->sim->now_ms - (action_ms > run->snapshot_ms ? action_ms : run->snapshot_ms);
+
+    if (quiet_ms < HANDLED_MS || sim_has_pending_job(run->sim)) {
+        return false;
+    }
+    for (int i = 0; i < run->n_instances; i++) {
+        const struct controller *controller = run->instance[i].controller;
+
+        if (controller != NULL && has_work(run, controller, awaits_failback)) {
+            return false;
+        }
+    }
+    if (run->snapshot.blocked != GROUP_BLOCKED_NONE && !run->snapshot.client) {
+        return quiet_ms >= BLOCKED_MS;
+    }
+    return is_all_handled(run) ||
+           quiet_ms >= (first != NULL ? compute_detection_ms(first) : UNNOTICED_MS);
+}
+
+enum baton_err run_until_quiet(struct run *run, bool awaits_failback, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+    int64_t action_ms = 0;
+    int moves;
+
+    while (err == BATON_OK && inject_next_due_ms(run) != GROUP_NEVER_MS) {
+        action_ms = inject_next_due_ms(run);
+        err = run_advance(run, action_ms, error);
+    }
+    /* After a further move the fault may still be there, and failbacks would repeat for ever. */
+    moves = run->statistics.moves;
+    while (err == BATON_OK && run->livelock.at_ms < 0 && run->sim->now_ms < run->scenario->end_ms &&
+           !is_quiet(run, action_ms, awaits_failback && moves == run->statistics.moves)) {
+        err = run_advance(run, run->sim->now_ms + STEP_MS, error);
+    }
+    return err;
+}
