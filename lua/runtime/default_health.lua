@@ -51,7 +51,7 @@ function default_health.make(list)
         local spec, starting = tables.merge(tables.join(required), { shared = shared, tolerated = {} }), nil
         local is_watched = false
         for _, name in ipairs(required) do
-            is_watched = is_watched or list.services[name] ~= nil and list.probes[name].port ~= nil
+            is_watched = is_watched or list.probes[name].port ~= nil and not list.probes[name].host
         end
         for i, r in ipairs(list) do
             starting = starting or list:is_resource_starting(node, i) and r.name .. " is starting" or nil
