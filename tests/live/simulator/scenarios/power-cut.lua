@@ -4,5 +4,5 @@ return scenario "the active node loses power, and is fenced" {
     at(3, crash "server01"),
     at(15, recover "server01"),
     expect.serves("server02", { at = 26 }),
-    ends(26),
+    ends(40), -- A share probe from just before the boot times out, and the next one is delayed.
 }
