@@ -42,7 +42,7 @@ local seen_by_scenarios = {
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "hang_daemon", "recover_daemon", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
+    "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "stop", "start", "restart", "confirm_stopped", "maintenance",
     "end_maintenance", "assume",
     "alert", "reload", "second_group", "begins", "fail_probe", "pass_probe", "command_prints", "url_answers",
 }

@@ -93,8 +93,32 @@ static void run_move_command(
             "kind", group_move_kind_name(move->kind)));
 }
 
+/* Returns a group with a node of this name, unless the name is that of a group. */
+static const struct group *find_group_of_node(const struct control *control, const char *name)
+{
+    for (int i = 0; i < control->setup.n_controllers; i++) {
+        const struct group *group = controller_group(control->setup.controller[i]);
+
+        if (group_find_node(group, name) != GROUP_NOBODY) {
+            return control_knows_group(control, name, NULL) ? NULL : group;
+        }
+    }
+    return NULL;
+}
+
 void actions_failover(struct control_client *client, const struct command *command)
 {
+    const struct group *meant = find_group_of_node(client->control, command->group);
+    struct baton_error error;
+
+    if (meant != NULL) {
+        baton_fail(
+            &error, BATON_NOT_FOUND,
+            "%s is a server, not a group. To move there: baton failover %s --to %s", command->group,
+            client->control->setup.n_controllers == 1 ? meant->name : "GROUP", command->group);
+        control_send_failure(client, &error);
+        return;
+    }
     if (command->force && (command->reason == NULL || command->reason[0] == '\0')) {
         control_send_error(
             client, BATON_INVALID,
@@ -221,6 +245,45 @@ void actions_pause(struct control_client *client, const struct command *command)
 void actions_resume(struct control_client *client, const struct command *command)
 {
     run_journaled_command(client, command, GROUP_CMD_RESUME, NULL);
+}
+
+void actions_stop(struct control_client *client, const struct command *command)
+{
+    run_journaled_command(client, command, GROUP_CMD_STOP, NULL);
+}
+
+void actions_start(struct control_client *client, const struct command *command)
+{
+    const struct controller *controller = control_require_group(client, command->group);
+
+    if (controller != NULL && controller_group(controller)->stopped) {
+        run_journaled_command(client, command, GROUP_CMD_RESUME, NULL);
+    } else if (controller != NULL) {
+        control_send_error(
+            client, BATON_REFUSED,
+            controller_group(controller)->paused
+                ? "the group is paused, not stopped: `baton resume` ends that"
+                : "the group is not stopped");
+    }
+}
+
+void actions_restart(struct control_client *client, const struct command *command)
+{
+    run_journaled_command(client, command, GROUP_CMD_RESTART, NULL);
+}
+
+void actions_preflight(struct control_client *client, const struct command *command)
+{
+    const struct control_setup *setup = &client->control->setup;
+    struct controller *controller = control_require_group(client, command->group);
+
+    if (controller != NULL) {
+        if (setup->retry_logins != NULL) {
+            setup->retry_logins(setup->reload_arg);
+        }
+        controller_check_readiness(controller);
+        control_send_ok(client, NULL);
+    }
 }
 
 void actions_confirm_stopped(struct control_client *client, const struct command *command)

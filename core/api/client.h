@@ -20,6 +20,7 @@ struct evhttp_request;
 
 /* State of a client whose response is deferred until a move ends or a journal record is written. */
 struct control_wait {
+    bool has_run; /* the move has begun to act, so it can fail, but no longer be refused */
     const struct controller *controller; /* the group that the client waits for, or NULL */
     int64_t move_id;
     int64_t began_ms;

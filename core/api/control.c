@@ -157,7 +157,10 @@ void control_remove_controller(struct control *control, const struct controller 
         if (client->wait.controller == controller) {
             control_wait_finish(
                 client, false,
-                "another controller watches this group now: get the result from that controller");
+                control->setup.pool != NULL
+                    ? "another controller watches this group now: get the result from that "
+                      "controller"
+                    : "a reload has removed the group, or changed its nodes");
         }
     }
 }

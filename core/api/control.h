@@ -72,7 +72,9 @@ struct control_setup {
     /* Starts a dry run, and steals its events. Calls `done` as `reload` does. */
     void (*dry_run)(
         void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);
-    void *reload_arg;             /* `arg` of the three functions above */
+    /* Ends the wait after refused logins, and drops cached results of checks. May be NULL. */
+    void (*retry_logins)(void *arg);
+    void *reload_arg;             /* `arg` of the functions above */
     const struct config_api *api; /* <api> settings; borrowed until control_reload */
     const char *state_directory;  /* holds the API's certificate and tokens */
     /* listen address of the load balancer health check; copied; or NULL */

@@ -46,7 +46,8 @@ void control_wait_finish(struct control_client *client, bool completed, const ch
         json_object_set_new(
             line, "error",
             json_pack(
-                "{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text", text_to_json(text)));
+                "{s:s,s:o}", "code", wait->has_run ? "failed" : baton_err_name(BATON_REFUSED),
+                "text", text_to_json(text)));
     }
     control_wait_reset(client);
     control_send_response(client, line);
@@ -298,6 +299,9 @@ void control_wait_on_event(
         control_peers_on_write(client, record);
         return;
     }
+    wait->has_run |= (record->kind == GROUP_REC_ANSWER && record->outcome == GROUP_OK) ||
+                     (record->kind == GROUP_REC_STEP_END && record->step_kind != GROUP_STEP_ASK &&
+                      record->step_kind != GROUP_STEP_PREPARE);
     if (wait->forwarded) {
         control_peers_on_event(client, record, line);
         return;

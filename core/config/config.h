@@ -113,6 +113,18 @@ struct config_secret {
     char *name, *file;
 };
 
+#define CONFIG_RECEIVERS_MAX 16
+
+/* A receiver of messages: the mail or the webhook of a <notify>. */
+struct config_receiver {
+    int line;
+    const char *program; /* the hook in hooks/lib that sends a message */
+    char *target;        /* the value of mail= or webhook= */
+    char *settings;      /* lines of "NAME = VALUE" for the program */
+    int n_secrets;
+    struct world_pair secret[2]; /* further settings, each with the name of its <secret> */
+};
+
 /* The <etcd> element of <peers> or <controllers>. */
 struct config_etcd {
     int line;
@@ -197,6 +209,8 @@ struct config {
     enum config_log_to log_to;
     int log_level;   /* enum world_level */
     int64_t keep_ms; /* retention of probe results in the journal; default 7 days */
+    int n_receivers;
+    struct config_receiver *receiver;
     int n_secrets;
     struct config_secret *secret;
     const char **secret_name;   /* names of all <secret>s, borrowed from `secret` */

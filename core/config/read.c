@@ -384,6 +384,8 @@ static void read_root_child(const struct reader *r, const xmlNode *node)
         attribute_override(&config->control_socket, attribute_get_path(r, node, "socket"));
     } else if (xml_is_element(node, "api")) {
         api_read_config(r, node);
+    } else if (xml_is_element(node, "notify")) {
+        notify_read_config(r, node);
     } else if (xml_is_element(node, "log")) {
         read_log(node, config);
     } else if (xml_is_element(node, "lua")) {
@@ -490,11 +492,6 @@ void read_config(const xmlDoc *doc, const char *file, struct config *config, str
         read_root_child(&r, node);
     }
     conf_d_read(config, report);
-    if (config->n_groups == 0 && report->count == 0) {
-        report_add_error(
-            report, BATON_INVALID, file, xml_line(root),
-            "<baton> needs a <group>: add it here, or as a file in conf.d");
-    }
     for (i = 0; i < config->n_groups; i++) {
         set_default_policy(config, &config->group[i], report);
     }

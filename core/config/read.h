@@ -53,6 +53,8 @@ bool files_check_permissions(
 char *files_find_policy(const char *file, const char *policy, int line, struct report *report);
 
 void api_read_config(const struct reader *r, const xmlNode *node);
+void notify_read_config(const struct reader *r, const xmlNode *node);
+void notify_check_secrets(const struct config *config, struct report *report);
 void controllers_read_config(const struct reader *r, const xmlNode *node);
 void controllers_check_config(const struct config *config, struct report *report);
 /* Sets this controller's name in the pool: `self` (--node), else self= in XML, else the host

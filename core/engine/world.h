@@ -282,7 +282,8 @@ struct world_request {
         } address;
         struct {
             const char *event;
-            int64_t wall_ms; /* time of the event; passed as BATON_TIME (RFC 3339, UTC) */
+            const char *program; /* a shipped hook that runs instead of the event's; or NULL */
+            int64_t wall_ms;     /* time of the event; passed as BATON_TIME (RFC 3339, UTC) */
             const struct world_pair *fact; /* environment variables, without their prefix BATON_ */
             int n_facts;
             const char *json;           /* passed to each hook on stdin */
@@ -304,6 +305,7 @@ struct world_request {
             enum group_move_kind how; /* kind of move that changes the owner */
             const char *why;          /* reason for the move or pause */
             const struct group_member *member;         /* PUBLISH */
+            bool stops;                                /* PAUSE */
             bool try_write;                            /* VERIFY */
             const struct forwarded_command *forwarded; /* FORWARD */
             const struct lease_answer *answer;         /* ANSWER */

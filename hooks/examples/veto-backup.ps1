@@ -1,5 +1,5 @@
 #!/usr/bin/env pwsh
-# Vetoes planned moves during the nightly backup. The last output is the reason that `baton why` shows.
+# Vetoes planned moves during the nightly backup. The last output is the reason that `baton status --why` shows.
 #
 #   install -D veto-backup.ps1 /etc/baton/hooks/before-move.d/20-veto-backup.ps1
 $ErrorActionPreference = 'Stop'

@@ -12,6 +12,7 @@ newline='
 began=$(date +%s) deadline=8
 
 # Exit codes as in sysexits(3).
+EX_NOUSER=67
 EX_TEMPFAIL=75
 EX_CONFIG=78
 # Exit code that makes batond ignore the hook, because it is configured for another group.
@@ -28,14 +29,19 @@ die() { # EXIT-CODE MESSAGE...
 }
 
 # Sets $conf to /etc/baton/NAME.conf and checks it. NAME is the program's name without a leading number, so
-# 50-update-dns-db, a link to update-dns, reads update-dns-db.conf. The notify hooks share notify.conf.
+# 50-update-dns-db, a link to update-dns, reads update-dns-db.conf. The notify hooks share notify.conf. For <notify>,
+# batond passes the settings in BATON_SETTINGS instead.
 load_settings() {
+    conf='<notify>' settings=${BATON_SETTINGS:-}
+    unset BATON_SETTINGS
+    [ -z "$settings" ] || return 0
     name=${program#[0-9][0-9]-}
     case $name in
     *notify-mail | *notify-webhook | *notify-prtg) conf=${BATON_NOTIFY_CONF:-/etc/baton/notify.conf} ;;
     *) conf=${BATON_HOOK_CONF:-/etc/baton/$name.conf} ;;
     esac
     check_settings
+    settings=$(cat "$conf")
     only=$(get_setting group)
     [ -z "$only" ] || [ "$only" = "${BATON_GROUP:-}" ] ||
         die $EX_NOT_MINE "this hook is only for group $only, as set in $conf"
@@ -51,12 +57,14 @@ check_settings() {
 
 # list_settings NAME: prints the value of each line "NAME = value". Starts no process: the controller may be busy.
 list_settings() {
-    while IFS= read -r line || [ -n "$line" ]; do
+    rest=$settings$newline
+    while [ -n "$rest" ]; do
+        line=${rest%%"$newline"*} rest=${rest#*"$newline"}
         trim "${line%%=*}"
         [ "$trimmed" = "$1" ] && [ "$line" != "${line#*=}" ] || continue
         trim "${line#*=}"
         printf '%s\n' "$trimmed"
-    done <"$conf"
+    done
 }
 
 trim() {
@@ -124,6 +132,7 @@ get_number_setting() {
 # read_secret NAME: prints the first line, without CR, of the file that the setting NAME names; nothing if it is unset.
 read_secret() {
     secret_file=$(get_setting "$1")
+    [ "$conf" != '<notify>' ] || get_setting "${1%_file}"
     [ -n "$secret_file" ] || return 0
     check_private_file "$secret_file"
     head -n 1 "$secret_file" | tr -d '\r'
@@ -192,6 +201,7 @@ is_end_event() {
 
 # Prints a one-line summary of the event. For a blocked group that is the headline, which has the operator's command.
 format_summary() {
+    [ -z "${BATON_SUBJECT:-}" ] || { to_single_line "$BATON_SUBJECT" 400 && return; }
     if [ "${BATON_EVENT:-}" = blocked ] && [ -n "${BATON_HEADLINE:-}" ]; then
         to_single_line "$BATON_HEADLINE" 400
         return

@@ -4,6 +4,7 @@
 --- how an unreachable server is handled, and when the last drill ran.
 
 local autostart      = require "autostart"
+local comparison     = require "comparison"
 local cross_platform = require "cross_platform"
 local limits         = require "limits"
 local remote         = require "remote"
@@ -361,9 +362,11 @@ local source = {
     end,
 }
 
--- Exits with 3 if the interface $1 is missing, and with 4 if the IP version $2 is 6 and IPv6 is disabled on $1.
+-- Exits with 3 if the interface $1 is missing, with 5 if its link is down, and with 4 if the IP version $2 is 6 and
+-- IPv6 is disabled on $1.
 local CAN_TAKE = [[
-ip link show dev "$1" >/dev/null 2>&1 || exit 3
+link=$(ip link show dev "$1" 2>/dev/null) || exit 3
+case $link in *LOWER_UP*) ;; *) exit 5 ;; esac
 case $2 in 6) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
 
 -- The preflight check that a server can add each floating address; otherwise the service can't start there.
@@ -376,6 +379,9 @@ local can_take = {
             if result.failed and result.code == 3 then
                 return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
                     ("on %s: ip link; correct interface= of <address>"):format(node.name)
+            elseif result.failed and result.code == 5 then
+                return false, ("the link of %s is down"):format(one.interface),
+                    ("on %s: ip link set %s up, and check the cable"):format(node.name, one.interface)
             elseif result.failed and result.code == 4 then
                 return false, ("IPv6 is off on %s, the interface for %s"):format(one.interface, one.ip),
                     ("on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0"):format(node.name, one.interface)
@@ -498,6 +504,13 @@ local function query_running(list, node)
     return statuses and running, why
 end
 
+-- Returns the node that runs the service, or else the preferred one. Waits, unless the daemon knows it.
+local function find_active_node(list)
+    return group.active_node
+        or tables.find(group.nodes, function(node) return (query_running(list, node) or {}).service end)
+        or group.nodes[1]
+end
+
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
 -- effects: a fence's probe renews a lease, and `announced` sends ARP.
 local function should_run_probe(list, name, p, running)
@@ -618,6 +631,7 @@ function preflight.make_checks(spec, tools)
         list[#list + 1] = remember_pass(tools.list, autostart.make_check(spec.resources))
     end
     list[#list + 1] = remember_pass(tools.list, make_cgroup_check(spec))
+    list = tables.join(list, comparison.make_checks(spec.resources, function() return find_active_node(tools.list) end))
     list[#list + 1] = group.peers and make_guardian_check(spec) or nil
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))

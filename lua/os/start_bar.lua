@@ -48,7 +48,7 @@ end
 ---@param timeout number  seconds
 function start_bar.update(list, node, status, timeout)
     -- A node that runs the service may be adopted. A dry run of `baton restrict` has no boot ID.
-    local mode = group.paused and "clear" or node.owns_group and "lift"
+    local mode = group.paused and not group.stopped and "clear" or node.owns_group and not group.stopped and "lift"
         or (status.runs == false or status.boot == false) and "set"
     local wanted = mode and mode .. tostring(status.boot)
     if not mode or applied[node] == wanted then

@@ -68,6 +68,7 @@ function windows.address(entry)
         } },
     }
 end
+windows.address = require("origin").track("windows.address", windows.address)
 
 -- ---- Services ------------------------------------------------------------------------------
 
@@ -148,6 +149,7 @@ function windows.service(options)
         checks = make_service_checks,
     }, options)
 end
+windows.service = require("origin").track("windows.service", windows.service)
 
 --- Returns the resource of <service name="MailService"/>.
 ---@param element table  an entry of group.resources

@@ -1,7 +1,8 @@
 --- Guards: the conditions under which a transition happens. The functions of this file are globals of a policy.
 ---
 --- A guard is a function(node, group). It returns true or false, a reason, and the seconds after which its result may
---- change without a new observation (nil: never). `baton why` shows the reason, so it should state what was found.
+--- change without a new observation (nil: never). `baton status --why` shows the reason, so it should state what was
+--- found.
 ---
 --- Guards are stateless: they read the group's state (health_for, state_for, moves), so a policy reload loses nothing.
 

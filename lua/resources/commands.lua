@@ -82,6 +82,7 @@ function commands.new(options)
         status = make_command("status", STATUS, unit, lines.status),
     }, options)
 end
+commands.new = require("origin").track("commands.new", commands.new)
 
 --- Returns the resource of <commands name= start= stop= status= kill=/> or <commands name= init=/>.
 ---@param element table  an entry of group.resources

@@ -35,6 +35,7 @@ function container.new(options)
     end
     return make_resource("container", options.name, options.name, options)
 end
+container.new = require("origin").track("container.new", container.new)
 
 --- Returns the resource for a Compose project: `container.compose { directory = "/opt/app", port = 80 }`. Raises an
 --- error for an invalid option.
@@ -49,6 +50,7 @@ function container.compose(options)
     end
     return make_resource("compose", options.name or directory:match "[^/]*$", directory, options)
 end
+container.compose = require("origin").track("container.compose", container.compose)
 
 --- Returns the resource of <container name= runtime=/> or <compose directory= name= runtime=/>.
 ---@param element table  an entry of group.resources

@@ -25,5 +25,6 @@ function dovecot.instance(options)
     return resource.new(commands.new { name = "dovecot", start = argument .. START, stop = argument .. STOP,
         kill = argument .. KILL, status = argument .. STATUS }, options)
 end
+dovecot.instance = require("origin").track("dovecot.instance", dovecot.instance)
 
 return dovecot

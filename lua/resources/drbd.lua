@@ -181,6 +181,7 @@ function drbd.primary(options)
     require("requirements").of[r] = function(list) return make_replica_probe(list, name) end
     return r
 end
+drbd.primary = require("origin").track("drbd.primary", drbd.primary)
 
 --- Returns the resource of <drbd name=/>.
 ---@param element table  an entry of group.resources

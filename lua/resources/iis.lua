@@ -26,6 +26,7 @@ function iis.pool(options)
         status = powershell.request(STATUS, name),
     }, options)
 end
+iis.pool = require("origin").track("iis.pool", iis.pool)
 
 --- Returns the resource of <iis-pool name="SmarterMail"/>.
 ---@param element table  an entry of group.resources

@@ -102,6 +102,7 @@ function nlb.node(options)
     end
     return r
 end
+nlb.node = require("origin").track("nlb.node", nlb.node)
 
 --- Returns the resource of <nlb interface="WAN" drain="5"/>.
 ---@param element table  an entry of group.resources

@@ -203,6 +203,7 @@ function ocf.agent(options)
         end,
     }, options)
 end
+ocf.agent = require("origin").track("ocf.agent", ocf.agent)
 
 --- Returns the resource of <ocf name= agent= interval= parameter-file=>, with a <set name= value=/> per parameter.
 ---@param element table  an entry of group.resources

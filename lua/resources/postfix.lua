@@ -30,6 +30,7 @@ function postfix.instance(options)
     return resource.new(commands.new { name = "postfix", start = argument .. START, stop = argument .. STOP,
         kill = argument .. KILL, status = argument .. STATUS }, options)
 end
+postfix.instance = require("origin").track("postfix.instance", postfix.instance)
 
 --- Returns a probe that fails if Postfix's master process is dead. An smtpd that outlives its master keeps the port
 --- open, which looks like a busy server to an SMTP probe. The node is checked only while the SMTP probe is overdue.

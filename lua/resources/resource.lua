@@ -267,6 +267,8 @@ local function request_status_separately(r, node, per_server)
     end
     if result.failed and (result.out or ""):find "^no interface" then
         return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
+    elseif result.failed and (result.out or ""):find "^no link" then
+        return { state = "stopped", unready = true, detail = ("the link of %s is down"):format(r.status.interface) }
     end
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end

@@ -27,7 +27,7 @@ function systemd.unit(options)
     options = type(options) == "string" and { options } or options
     local unit = type(options) == "table" and options[1]
     if type(unit) ~= "string" then
-        error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 2)
+        error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 0)
     end
     resource.check_keys("systemd.unit", options, "name, …")
     local mount = unit:match "^(.*)%.mount$"
@@ -44,6 +44,7 @@ function systemd.unit(options)
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), query = "journal" },
     }, options)
 end
+systemd.unit = require("origin").track("systemd.unit", systemd.unit)
 
 --- Returns the resource of <unit name=/>.
 ---@param element table  an entry of group.resources

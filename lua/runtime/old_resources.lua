@@ -24,7 +24,7 @@ local find_first = tables.find
 local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed = 5, unknown = 6 }
 
 -- Resource fields ignored when comparing configurations: two are only for the simulator; a new port applies at once.
-local NOT_COMPARED = { sim_name = true, effect = true, own_port = true }
+local NOT_COMPARED = { sim_name = true, effect = true, own_port = true, origin = true }
 
 local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state is still checked on a stopped node
 

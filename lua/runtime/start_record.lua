@@ -7,6 +7,7 @@
 --- whose recorded resources differ from the configured ones gets an OldResources until they are proven stopped.
 
 local old_resources = require "old_resources"
+local origin        = require "origin"
 local remote        = require "remote"
 local serial        = require "serial"
 local shutdown      = require "shutdown"
@@ -42,7 +43,7 @@ local function snapshot_resources(list, host)
     local today = { users = {} }
     for i, r in ipairs(list) do
         today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false,
-            own_port = not r.shared_port and r.port or nil }
+            own_port = not r.shared_port and r.port or nil, origin = origin.find(r) }
         for _, key in ipairs(RECORDED) do
             today[i][key] = r[key]
         end
@@ -140,6 +141,9 @@ function Record:restore(saved)
             local entries = saved.nodes[node.name]
                 or saved.nodes[node.name] == nil and inherit_entries(saved)
                 or make_entries(saved.today, node)
+            for _, entry in ipairs(entries) do
+                origin.refresh(entry.definition)
+            end
             self.old[node] = old_resources.new(self, node, entries, make_entries(self.today, node))
         end
     end

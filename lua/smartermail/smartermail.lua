@@ -53,8 +53,8 @@ function smartermail.declare_settings(rules)
     }, SETTINGS), rules))
 end
 
---- Adds SmarterMail's preflight checks, the columns of `baton cluster`, and the steps of `baton init` and `baton
---- migrate` to the table of a policy, and returns that table.
+--- Adds SmarterMail's preflight checks, the columns of `baton status --servers`, and the steps of `baton init` and
+--- `baton migrate` to the table of a policy, and returns that table.
 ---@param spec PolicySpec
 ---@return PolicySpec
 function smartermail.with_tools(spec)

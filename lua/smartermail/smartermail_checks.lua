@@ -1,5 +1,5 @@
---- Preflight checks and `baton cluster` columns for SmarterMail. The checks follow SmarterTools' guide "Configuring
---- SmarterMail for Failover", and the columns SmarterMail's page "Failover Servers".
+--- Preflight checks and `baton status --servers` columns for SmarterMail. The checks follow SmarterTools' guide
+--- "Configuring SmarterMail for Failover", and the columns SmarterMail's page "Failover Servers".
 
 local bindings          = require "bindings"
 local cross_platform    = require "cross_platform"
@@ -630,7 +630,7 @@ function smartermail_checks.checks(spec)
     return list
 end
 
---- Returns the columns that a SmarterMail policy adds to `baton cluster`.
+--- Returns the columns that a SmarterMail policy adds to `baton status --servers`.
 ---@param spec SmarterMailChecks
 ---@return Check[]
 function smartermail_checks.columns(spec)

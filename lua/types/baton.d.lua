@@ -86,6 +86,7 @@ function Node:exec(request) end
 ---@field down_for number?   seconds since a node last served; nil while one does
 ---@field epoch integer  a counter that rises each time a node is given ownership of the group
 ---@field paused boolean
+---@field stopped boolean  an operator has stopped the group, which is then paused too
 ---@field moves number[]      age in seconds of each recent unplanned move
 ---@field floating string?    the first floating address, such as "10.9.0.100/24"
 ---@field interface string?   the network interface for the first floating address
@@ -162,7 +163,7 @@ param = {}
 ---   3)
 ---@field alerts? Alerts                the moves that an external alarm may trigger (default: alarms are only logged)
 ---@field checks? Check[]               checks that must pass for the group to be ready
----@field cluster? Check[]              the columns of `baton cluster`
+---@field cluster? Check[]              the columns of `baton status --servers`
 ---@field init? Step[]                  the steps of `baton init`, which sets up a fresh installation
 ---@field migrate? Step[]               the steps of `baton migrate`, which converts an existing installation
 ---@field clean? Step[]                 the steps of `baton migrate --clean`, which removes what a migration moved aside
@@ -426,8 +427,8 @@ function hook(event) end
 
 ---@class Check
 
---- A condition in the policy's `checks`, or a column in its `cluster`, whose detail `baton cluster` shows in the cell.
---- A check must have no side effects, and no failover decision depends on it.
+--- A condition in the policy's `checks`, or a column in its `cluster`, whose detail `baton status --servers` shows in
+--- the cell. A check must have no side effects, and no failover decision depends on it.
 ---@class CheckSpec
 ---@field name string
 ---@field title? string    the condition as a statement, such as "the clocks are in step" (default: the name)
@@ -580,7 +581,7 @@ function from_base64(text) end
 ---@field urgent? boolean     the command gets a session on the node before probes do, like a step (default: false)
 ---@field share? boolean      on Windows: log in to the group's share first (default: false); `powershell.run` sets this
 ---@field housekeeping? boolean  the command changes no resource, so scenarios do not count it (default: false)
----@field confidential? boolean  input and output are file contents, which `baton support` omits (default: false)
+---@field confidential? boolean  input and output are file contents, which a preflight report omits (default: false)
 ---@field progress? "rsync"|"robocopy"  the format of the command's progress output, for `baton migrate`
 
 --- Runs a program. Waits until it has exited and its output is closed, so a process that it leaves running on a node

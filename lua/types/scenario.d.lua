@@ -57,8 +57,8 @@ function begins(time) end
 
 assume = {}
 
---- Assumes that a node has been in its state for `seconds`. All assumptions have one time. Until then the policy repairs
---- and moves nothing, and the story begins there.
+--- Assumes that a node has been in its state for `seconds`. All assumptions have one time. Until then the policy
+--- repairs and moves nothing, and the story begins there.
 ---@param node string
 ---@param seconds number
 ---@return ScenarioAction
@@ -580,6 +580,21 @@ function pause(options) end
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function resume(options) end
+
+--- Runs `baton stop`.
+---@param options? { reason?: string, at?: string }
+---@return ScenarioAction
+function stop(options) end
+
+--- Runs `baton start`.
+---@param options? { reason?: string, at?: string }
+---@return ScenarioAction
+function start(options) end
+
+--- Runs `baton restart`.
+---@param options? { reason?: string, at?: string }
+---@return ScenarioAction
+function restart(options) end
 
 --- Runs `baton confirm-stopped` for a node.
 ---@param node string

@@ -102,7 +102,7 @@ function serial.equal(a, b, ignored)
         end
     end
     for key in pairs(b) do
-        if a[key] == nil then
+        if a[key] == nil and not ignored[key] then
             return false
         end
     end

@@ -4,14 +4,14 @@ groups:
   - name: baton
     rules:
       - alert: BatonServiceDown
-        expr: baton_group_active == 0 and baton_group_settling == 0
+        expr: baton_group_active == 0 and baton_group_settling == 0 unless baton_group_stopped == 1
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.group }}: no server is active"
           description: >-
             The service is down or impaired for 30 s, and a failover has not ended it.
-            See baton status {{ $labels.group }}. To see what Baton waits for: baton why {{ $labels.group }}.
+            See baton status {{ $labels.group }}. To see what Baton waits for: baton status {{ $labels.group }} --why.
 
       - alert: BatonBlocked
         expr: baton_group_blocked == 1

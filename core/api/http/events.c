@@ -116,6 +116,7 @@ static json_t *state_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct readiness *checks = controller_readiness(controller);
+    struct controller_service service;
     const struct site *site = policy_site(controller_policy(controller));
     json_t *nodes = json_array(), *state;
     int i;
@@ -141,6 +142,9 @@ static json_t *state_to_json(const struct controller *controller)
                                              : json_string(group_blocked_name(group->blocked)),
         "shadow", group->shadow, "moving", move_to_json(group), "unready",
         checks != NULL ? readiness_summary(checks).fail : 0, "nodes", nodes);
+    node_view_service(controller, &service);
+    json_object_set_new(state, "partial", json_boolean(service.is_partial));
+    json_object_set_new(state, "stopped", json_boolean(group->stopped));
     json_object_set_new(
         state, "serves", json_string(group_answer_name(node_view_is_serving(controller))));
     if (group->peers != NULL) {

@@ -80,7 +80,7 @@ static int get_http_status(const json_t *answer)
         int status;
     } known[] = {
         {"invalid", 400}, {"forbidden", 403}, {"not-found", 404}, {"refused", 409},
-        {"timeout", 504}, {"limit", 429},     {"elsewhere", 404},
+        {"timeout", 504}, {"limit", 429},     {"elsewhere", 404}, {"failed", 409},
     };
     const char *code = json_string_value(json_object_get(json_object_get(answer, "error"), "code"));
     size_t i;

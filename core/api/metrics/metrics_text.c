@@ -106,6 +106,11 @@ static void write_group_epoch(struct cursor *cursor)
     write_sample(cursor, cursor->group->epoch);
 }
 
+static void write_group_stopped(struct cursor *cursor)
+{
+    write_sample(cursor, cursor->group->stopped);
+}
+
 static void write_group_paused(struct cursor *cursor)
 {
     write_sample(cursor, cursor->group->paused);
@@ -497,6 +502,8 @@ static const struct metric {
      "Epoch of the group. It increases each time a node is granted ownership."},
     {"baton_group_paused", GROUP, "gauge", write_group_paused,
      "1 while an operator has paused the group."},
+    {"baton_group_stopped", GROUP, "gauge", write_group_stopped,
+     "1 while an operator has stopped the group."},
     {"baton_group_blocked", GROUP, "gauge", write_group_blocked,
      "1 for the label that names why the group is blocked; it then makes no move until an operator "
      "decides. "

@@ -21,7 +21,7 @@ export function list_commands(group) {
     const others = group.nodes.filter(node => node !== owner);
     const unseen = group.blocked?.name === "unconfirmed" && group.nodes.find(node => node.name === group.blocked.node && node.status === "unknown");
     const busy = group.move ? "a move is under way" : group.shadow ? "batond is in shadow mode"
-        : group.paused ? "the service is paused" : group.phase === "settling" && !group.blocked ? "Baton has just started"
+        : group.stopped ? "the service is stopped" : group.paused ? "the service is paused" : group.phase === "settling" && !group.blocked ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
         : group.blocked && !["unconfirmed", "ask"].includes(group.blocked.name) ? "Baton waits for your decision" : null;
     const better = owner ? others.filter(node => node.priority < owner.priority).sort((a, b) => a.priority - b.priority) : [];
@@ -38,7 +38,7 @@ export function list_commands(group) {
             : others.some(node => node.healthy === "yes") ? null : "no other server is healthy") },
         pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "batond is in shadow mode"
             : group.blocked?.name === "frozen" ? "Baton waits for your decision" : null },
-        resume: group.paused ? { label: "Resume…", no: null } : null,
+        resume: group.paused ? { label: group.stopped ? "Start…" : "Resume…", no: null } : null,
     };
 }
 
@@ -124,13 +124,16 @@ function render_move(move) {
         move.ended && el("p." + (move.ended.ok ? "good" : "bad"), null, create_icon(move.ended.ok ? "ok" : "fail"), " ", move.ended.text));
 }
 
+// A pass of a probe that runs rarely says nothing about a server that has stopped answering.
+const is_dead = node => node.status === "unknown" && !node.answers;
+
 function render_probe(group, node, one) {
-    const state = one.resting ? "idle" : one.status;
+    const old = one.status === "ok" && is_dead(node), state = old ? "unknown" : one.status;
     return el("li.probe." + state, { "data-key": one.name }, create_icon(state),
-        el("span.name", null, one.name, el("span.unseen", null, one.resting ? ": inactive on this server" : `: ${one.status}`)),
+        el("span.name", null, one.name, el("span.unseen", null, `: ${state}`)),
         create_chart_box(group.name, node.name, one.name),
-        el("span.number", null, one.resting || !one.latency_us ? "" : format_elapsed(one.latency_us / 1000)),
-        state !== "ok" && el("span.detail", null, one.resting ? "inactive on this server" : one.detail));
+        el("span.number", null, old || !one.latency_us ? "" : format_elapsed(one.latency_us / 1000)),
+        el("span.detail", null, `Tests that ${one.tests}. `, state !== "ok" && !old && capitalize(one.detail)));
 }
 
 const resource_sign = { running: "ok", stopped: "idle", pending: "idle", starting: "move", stopping: "move", failed: "fail" };
@@ -138,7 +141,7 @@ const resource_sign = { running: "ok", stopped: "idle", pending: "idle", startin
 // Renders the state of one resource on one node. An unreachable node keeps the last known states, until
 // a fence or an operator has confirmed that it is stopped.
 function render_resource_cell(node, one) {
-    const old = one.state !== "unknown" && node.status === "unknown" && !node.answers;
+    const old = one.state !== "unknown" && is_dead(node);
     const settled = one.state === "running" || one.state === "stopped", sign = (!old && resource_sign[one.state]) || "unknown";
     return el("td." + sign, null, create_icon(sign),
         old && node.clear ? "confirmed stopped" : old ? `was ${one.state}` : settled || one.began == null ? one.state : `${one.state} for ${format_duration(Date.now() - one.began).replaceAll(" ", "\u00a0")}`,
@@ -172,7 +175,7 @@ function render_node_card(group, node, me, lost) {
             `“${node.start_failure.step}” failed, ${format_time(Date.parse(node.start_failure.time))}: ${node.start_failure.error}`),
         node.stop_error && el("p.bad", null, `The last stop failed: ${node.stop_error}`),
         node.listener && el("p.bad", null, `Unexpected listener: ${node.listener}`),
-        el("ul.probes", null, node.probes.map(one => render_probe(group, node, one))),
+        el("ul.probes", null, node.probes.filter(one => !one.resting).map(one => render_probe(group, node, one))),
         can_begin_maintenance(group, node, me) && el("div.buttons", null, render_button("maintenance", "Maintenance…",
             { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
 }
@@ -188,17 +191,21 @@ function render_transition_reasons(group) {
 }
 
 function render_readiness(group) {
-    const checks = group.readiness?.checks.filter(check => check.since) ?? [];
+    const dead = group.nodes.filter(is_dead).map(node => node.name);
+    const checks = group.readiness?.checks.filter(check => check.since).map(check =>
+        dead.includes(check.node) && check.outcome === "ok" ? { ...check, outcome: "unknown", detail: "The server does not answer." } : check) ?? [];
+    const has_standby = group.nodes.some(node => node.state === "Standby" && node.healthy === "yes");
     if (!checks.length) return null;
     const bad = checks.filter(check => check.outcome !== "ok");
     const line = check => el("li", null, create_icon(check.outcome), el("details", null,
         el("summary", null, capitalize(check.title), check.node && ` (${check.node})`),
         el("p.detail", null, check.detail), check.outcome !== "ok" && check.advice && el("p.detail", null, check.advice)));
     return render_section("Ready for a failover?", "ready",
-        el("p", null, bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be run.`
+        !group.has_fence && el("p.soft", null, "No fence: a dead server will need a person to confirm that it is off."),
+        el("p", null, !has_standby ? "No: no other server is healthy." : bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be run.`
             : checks.length < group.readiness.checks.length ? `Not known yet: ${checks.length} of ${group.readiness.checks.length} checks passed so far.`
             : `Yes: all ${checks.length} checks passed.`),
-        bad.length > 0 && el("ul.why", null, bad.map(line)),
+        bad.length > 0 && el("ul.why", null, bad.filter(check => !dead.includes(check.node)).map(line)),
         bad.length < checks.length && el("details", null, el("summary.soft", null, `${checks.length - bad.length} passed`),
             el("ul.why", null, checks.filter(check => check.outcome === "ok").map(line))));
 }
@@ -216,7 +223,7 @@ export function render_group_page({ group, me, lost, move, machine, rows, alone 
             el("p.line", { "aria-live": "polite" }, summary.line),
             el("p.soft", null, owner?.state === "Active" && group.serves === "yes" && summary.level !== "move" ? `since ${format_time(owner.began)}, for ${format_duration(Date.now() - owner.began)}. ` : "", !summary.outage && el("b", null, summary.need)))),
         summary.outage && render_outage_note(group, me, summary),
-        group.paused && !group.blocked && render_pause_note(strip_command_verb(group.paused_why)),
+        group.paused && !group.stopped && !group.blocked && render_pause_note(strip_command_verb(group.paused_why)),
         render_current_wait(group), render_resources(group), render_planned_drill(group, me),
         ...group.nodes.filter(node => node.maintenance).map(node => render_maintenance_note(group, node, me, lost)),
         render_command_bar(group, me, lost),

@@ -22,9 +22,9 @@ export function get_headline({ headline: { level, busy, state, text, advice }, s
     return {
         level: busy ? "move" : { ok: "ok", warning: "warn", critical: "act", unknown: "warn" }[level],
         line: capitalize(state.replace(/^is /, "")),
-        need: text + (level === "ok" || busy ? " Nothing to do." : ""),
+        need: text + (level === "ok" || (busy && level === "warning") ? " Nothing to do." : ""),
         outage: level === "critical" || (level !== "ok" && !busy && serves !== "yes"),
-        advice: advice.replace(/: baton why \S+$/, ", open “Why does it not move?” below."),
+        advice: advice.replace(/: baton status \S+ --why$/, ", open “Why does it not move?” below."),
     };
 }
 
@@ -33,9 +33,10 @@ export function summarize_group(group) {
     const owner = group.nodes.find(node => node.name === group.active_node);
     const serves = owner?.status === "running" && group.serves === "yes";
     const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.peer_view ? "Runs TWICE"
-        : group.serves === "no" ? "DOWN" : group.serves === "yes" && owner ? `Runs on ${owner.name}` : "May be DOWN";
+        : group.serves === "no" ? "DOWN" : group.serves === "yes" && owner ? `Runs on ${owner.name}` : group.partial ? "Works only in part" : "May be DOWN";
     const make_summary = (level, line, need) => ({ level, line, need, serves });
 
+    if (group.stopped && !owner) return make_summary("warn", "Stopped", "An operator has stopped it.");
     if (group.moving) {
         const { kind, target } = group.moving;
         if (kind === "evict" && runs === "Runs TWICE") return make_summary("move", runs, `Baton is stopping it on ${target}. Wait.`);
@@ -53,7 +54,7 @@ export function summarize_group(group) {
         : group.nodes.some(node => node.healthy === "yes") ? `${owner.name} is the active node, but the service is stopped.`
         : "No server is healthy. Repair one of them.");
     if (group.serves === "no") return make_summary("act", "DOWN", `Clients get no answer from ${owner.name}.`);
-    if (!serves) return make_summary("warn", runs, "Baton can't see whether it serves.");
+    if (!serves) return make_summary("warn", runs, group.partial ? "See the probes that fail." : "Baton can't see whether it serves.");
     if (group.paused) return make_summary("warn", runs, "Paused: it would not fail over.");
     if (owner.state !== "Active") return make_summary("warn", runs, "The service is impaired. See the probes that fail.");
     if (!group.nodes.some(node => node !== owner && node.healthy === "yes"))

@@ -1,5 +1,6 @@
 /* Converts groups, moves, policies and records to JSON. http/openapi.json describes the keys. */
 #include "api/client.h"
+#include "api/status/probe_text.h"
 #include "api/status/verdict.h"
 #include "base/date.h"
 
@@ -236,6 +237,7 @@ static json_t *node_to_json(
     set_member(object, "listener", control_json_text(node->status.listener));
     set_boolean(object, "answers", group_is_node_reachable(group, index));
     set_boolean(object, "clear", group_node_is_clear(node));
+    set_boolean(object, "replaced", node->identity.stranger);
     if (group->peers != NULL) {
         set_boolean(object, "alive", node_view_is_alive(controller, index));
         if (group->peers->blocked[index] != GROUP_BLOCKED_NONE) {
@@ -249,6 +251,9 @@ static json_t *node_to_json(
             probes, probe_to_json(
                         moment, &group->rules.probe[i], &node->health.probe[i],
                         group->peers == NULL || group->peers->self == index));
+        set_member(
+            json_array_get(probes, (size_t)i), "tests",
+            probe_text_to_json(controller_policy(controller), i));
     }
     set_member(object, "probes", probes);
     return object;
@@ -358,6 +363,20 @@ static json_t *failovers_to_json(const struct moment *moment, const struct group
     set_integer(moves, "count", group_count_recent_failovers(group));
     set_integer(moves, "damped_ms", damped_ms > moment->now_ms ? damped_ms - moment->now_ms : 0);
     return moves;
+}
+
+static json_t *failback_to_json(const struct moment *moment, const struct controller *controller)
+{
+    int64_t at_ms;
+    int node = controller_find_failback(controller, &at_ms);
+
+    if (node == GROUP_NOBODY || at_ms <= moment->now_ms) {
+        return json_null();
+    }
+    return json_pack(
+        "{s:o,s:o,s:I}", "node", control_json_node(controller_group(controller), node), "at",
+        control_json_time(moment->wall_ms + at_ms - moment->now_ms), "in_ms",
+        (json_int_t)(at_ms - moment->now_ms));
 }
 
 static json_t *policy_to_json(const struct controller *controller)
@@ -481,6 +500,7 @@ json_t *control_json_status(const struct controller *controller, struct world *w
     set_string(object, "serves", group_answer_name(node_view_is_serving(controller)));
     set_node(object, "served_by", group, service.level == SERVICE_UP ? service.node : GROUP_NOBODY);
     set_string(object, "serves_why", service.why);
+    set_boolean(object, "partial", service.is_partial);
     if (service.level >= SERVICE_UNREACHABLE) {
         set_integer(
             object, "down_for_ms", compute_age_ms(&moment, controller_last_served_ms(controller)));
@@ -490,6 +510,9 @@ json_t *control_json_status(const struct controller *controller, struct world *w
         set_member(object, "would", shadow_move_to_json(&moment, group));
     }
     set_boolean(object, "paused", group->paused);
+    set_boolean(object, "stopped", group->stopped);
+    set_boolean(object, "has_fence", group->rules.n_fences > 0 || group->peers != NULL);
+    set_member(object, "failback", failback_to_json(&moment, controller));
     if (group->paused) {
         set_string(object, "paused_why", group->paused_why);
     }

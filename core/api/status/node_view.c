@@ -32,6 +32,46 @@ static const struct group_node *add_report_time(
     return copy;
 }
 
+/* Returns a probe that is in use and has not passed, preferably a failed one; or -1. */
+static int find_unpassed_probe(const struct group *group, const struct group_node *node)
+{
+    int found = -1;
+
+    for (int i = 0; i < group->rules.n_probes; i++) {
+        if (!node->health.probe[i].resting && node->health.probe[i].status != GROUP_OK &&
+            (found < 0 || node->health.probe[i].status == GROUP_FAIL)) {
+            found = i;
+        }
+    }
+    return found;
+}
+
+/* The policy judges only the probes that matter to it. A reader also sees the node's state, its
+ * status and the other probes, and the health must not contradict those. */
+static const struct group_node *qualify_health(
+    const struct group *group, const struct group_node *node, struct group_node *copy)
+{
+    int probe = find_unpassed_probe(group, node);
+    const char *doubt = node->status.running == GROUP_UNSURE ? "Baton can't see what runs there"
+                        : node->fsm.state == FSM_DEGRADED    ? "a start or stop is not complete"
+                                                             : NULL;
+
+    if (node->health.ok != GROUP_YES || (doubt == NULL && probe < 0)) {
+        return node;
+    }
+    *copy = *node;
+    if (doubt != NULL) {
+        copy->health.ok = GROUP_UNSURE;
+        snprintf(copy->health.why, sizeof copy->health.why, "%s", doubt);
+    } else {
+        snprintf(
+            copy->health.why, sizeof copy->health.why, "%s %s", group->rules.probe[probe].name,
+            node->health.probe[probe].status == GROUP_FAIL ? "fails, which the policy tolerates"
+                                                           : "has no result yet; no probe fails");
+    }
+    return copy;
+}
+
 const struct group_node *node_view_get(
     const struct controller *controller, int node, struct group_node *copy)
 {
@@ -41,7 +81,9 @@ const struct group_node *node_view_get(
     struct controller_peer_visibility peer_view;
 
     if (!is_stale(controller, node, &peer_view)) {
-        return add_report_time(controller_group(controller), node, copy);
+        return qualify_health(
+            controller_group(controller), add_report_time(controller_group(controller), node, copy),
+            copy);
     }
     *copy = (struct group_node){
         .priority = last->priority, .health.probe = unknown, .status.resource = unknown_resources};
@@ -84,13 +126,13 @@ void node_view_service(const struct controller *controller, struct controller_se
     if (peer_view.failsafe_owner != GROUP_NOBODY ||
         (peer_view.stale_ms > 0 && group->owner != peers->self)) {
         *out = (struct controller_service){SERVICE_IN_DOUBT, GROUP_NOBODY,
-                                           "The state in etcd is out of date"};
+                                           "The state in etcd is out of date", false};
     } else if (
         out->level > SERVICE_IN_DOUBT && peers != NULL &&
         (peers->owner == GROUP_UNKNOWN_OWNER || (peers->owner == peers->self && !peers->mine))) {
         *out = (struct controller_service){
             SERVICE_IN_DOUBT, GROUP_NOBODY,
-            "The lease in etcd belongs to an earlier batond, or to an unknown server"};
+            "The lease in etcd belongs to an earlier batond, or to an unknown server", false};
     }
 }
 

@@ -91,6 +91,8 @@ static void describe_service(const json_t *group, struct verdict *verdict)
         APPEND(verdict->state, "runs TWICE, on %s", names);
     } else if (member_equals(group, "serves", "yes")) {
         APPEND(verdict->state, "runs on %s", get_string(group, "served_by"));
+    } else if (member_is_true(group, "partial")) {
+        APPEND(verdict->state, "works only in part");
     } else {
         APPEND(verdict->state, "%s DOWN", member_equals(group, "serves", "no") ? "is" : "may be");
         if (down_ms >= 1000) {
@@ -101,7 +103,7 @@ static void describe_service(const json_t *group, struct verdict *verdict)
     }
 }
 
-static void set_state(struct verdict *verdict, const char *state)
+void verdict_set_state(struct verdict *verdict, const char *state)
 {
     snprintf(verdict->state, sizeof verdict->state, "%s", state);
 }
@@ -154,12 +156,28 @@ static void describe_awaited_step(const json_t *group, struct verdict *verdict)
         get_string(wait, "what"), get_string(wait, "node"));
 }
 
+static const json_t *find_unknown_probe(const json_t *node)
+{
+    const json_t *probe;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "probes"), i, probe)
+    {
+        if (member_equals(probe, "last", "unknown") && get_integer(probe, "run") > 0 &&
+            !member_is_true(probe, "resting")) {
+            return probe;
+        }
+    }
+    return NULL;
+}
+
 static void describe_node_problem(const json_t *group, const json_t *node, struct verdict *verdict)
 {
     const char *name = get_string(node, "name");
     char failed[256];
     int count = join_names(json_object_get(node, "probes"), "status", "fail", failed);
     const json_t *probe = find_item(node, "probes", "name", failed);
+    const json_t *unknown = find_unknown_probe(node);
 
     if (json_is_false(json_object_get(node, "alive"))) {
         APPEND(verdict->text, "batond on %s is not reporting.", name);
@@ -168,6 +186,12 @@ static void describe_node_problem(const json_t *group, const json_t *node, struc
     } else if (
         member_equals(node, "status", "unknown") && count > 0 && !member_is_true(node, "answers")) {
         APPEND(verdict->text, "%s does not answer.", name);
+    } else if (
+        verdict_has_status_error(node) ||
+        (member_equals(node, "status", "unknown") && member_equals(node, "state", "Degraded") &&
+         get_string(node, "status_why")[0] != '\0')) {
+        APPEND(
+            verdict->text, "Baton has no status of %s: %s.", name, get_string(node, "status_why"));
     } else if (count == 0 && verdict_add_start_failure(node, verdict)) {
         return;
     } else if (member_equals(probe, "last", "ok")) {
@@ -184,13 +208,17 @@ static void describe_node_problem(const json_t *group, const json_t *node, struc
         APPEND(verdict->text, "%s is unhealthy: %s.", name, get_string(node, "health_why"));
     } else if (member_equals(node, "state", "Active")) { /* healthy, so an alert is the cause */
         APPEND(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
+    } else if (get_string(unknown, "detail")[0] != '\0') {
+        APPEND(
+            verdict->text, "On %s, the probe %s has no result: %s.", name,
+            get_string(unknown, "name"), get_string(unknown, "detail"));
     } else {
         APPEND(verdict->text, "Baton is still checking %s.", name);
     }
 }
 
 /* Joins the names of the standbys that are ready, or of those that may be, and returns their count.
- * A healthy standby whose status check fails only may be ready. */
+ * A healthy standby whose status check or a readiness check fails only may be ready. */
 static int join_ready_standbys(const json_t *group, bool certainly, char names[256])
 {
     json_t *standbys = json_array(), *node;
@@ -199,8 +227,9 @@ static int join_ready_standbys(const json_t *group, bool certainly, char names[2
 
     EACH_NODE(group, i, node)
     {
-        bool ready =
-            member_equals(node, "healthy", "yes") && !member_equals(node, "status", "unknown");
+        bool ready = member_equals(node, "healthy", "yes") &&
+                     !member_equals(node, "status", "unknown") &&
+                     verdict_find_failed_check(group, get_string(node, "name")) == NULL;
 
         if (ready == certainly && !member_equals(node, "healthy", "no")) {
             json_array_append(standbys, node);
@@ -230,7 +259,13 @@ static void describe_standbys(const json_t *group, struct verdict *verdict)
     }
 }
 
-/* Returns the first node that is not the owner, a standby or in maintenance; or NULL. */
+/* Returns true for a node that should be a standby, and can't take over. */
+static bool is_impaired(const json_t *node)
+{
+    return !member_is_true(node, "owns_group") && get_string(node, "maintenance")[0] == '\0' &&
+           (!member_equals(node, "state", "Standby") || verdict_has_status_error(node));
+}
+
 static const json_t *find_impaired_node(const json_t *group)
 {
     const json_t *node;
@@ -238,8 +273,7 @@ static const json_t *find_impaired_node(const json_t *group)
 
     EACH_NODE(group, i, node)
     {
-        if (!member_is_true(node, "owns_group") && !member_equals(node, "state", "Standby") &&
-            get_string(node, "maintenance")[0] == '\0') {
+        if (is_impaired(node)) {
             return node;
         }
     }
@@ -270,7 +304,9 @@ static void describe_unconfirmed_stop(
     } else if (member_equals(node, "status", "running") || runs_unseen) {
         APPEND(verdict->text, "Baton can't stop it on %s.", name);
     } else if (member_is_true(node, "answers")) {
-        APPEND(verdict->text, "Baton can't see whether the service runs on %s.", name);
+        APPEND(
+            verdict->text, "Baton can't see whether the service runs on %s%s%s.", name,
+            get_string(node, "status_why")[0] != '\0' ? ": " : "", get_string(node, "status_why"));
     } else {
         APPEND(verdict->text, "%s does not answer.", name);
     }
@@ -319,7 +355,7 @@ static bool report_unreachable(const json_t *group, struct verdict *verdict)
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    set_state(verdict, "may be DOWN");
+    verdict_set_state(verdict, "may be DOWN");
     APPEND(verdict->text, "No server answers.");
     APPEND(
         verdict->advice,
@@ -408,7 +444,7 @@ static bool report_etcd_outage(const json_t *group, struct verdict *verdict)
         return false;
     } else if (member_is_true(peers, "service_unknown") && is_renewed) {
         verdict->level = VERDICT_UNKNOWN;
-        set_state(verdict, "is in an UNKNOWN state");
+        verdict_set_state(verdict, "is in an UNKNOWN state");
         APPEND(
             verdict->text, "etcd is back, but %s has had no updates from the other nodes for %s.",
             self, stale);
@@ -417,7 +453,7 @@ static bool report_etcd_outage(const json_t *group, struct verdict *verdict)
         member_is_true(peers, "service_unknown") || !member_equals(group, "active_node", self)) {
         verdict->level =
             member_is_true(peers, "service_unknown") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
-        set_state(
+        verdict_set_state(
             verdict,
             member_is_true(peers, "service_unknown") ? "is in an UNKNOWN state" : "may be DOWN");
         APPEND(verdict->text, "%s has not reached etcd for %s.", self, stale);
@@ -447,7 +483,7 @@ static bool report_starting(const json_t *group, struct verdict *verdict)
         return false;
     }
     verdict->level = VERDICT_UNKNOWN;
-    set_state(verdict, "is being checked");
+    verdict_set_state(verdict, "is being checked");
     APPEND(verdict->text, "batond does not know yet which node serves.");
     return true;
 }
@@ -490,6 +526,14 @@ static bool report_move(const json_t *group, struct verdict *verdict)
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
         APPEND(verdict->text, "This is a planned move.");
     } else if (
+        member_is_true(move, "by_operator") &&
+        (member_equals(move, "kind", "start") || member_equals(move, "kind", "restore"))) {
+        verdict->level = VERDICT_WARNING;
+        snprintf(
+            verdict->state, sizeof verdict->state, "is %s on %s",
+            member_equals(move, "kind", "start") ? "starting" : "restarting", target);
+        APPEND(verdict->text, "This is planned (%s).", get_string(move, "why"));
+    } else if (
         planned || member_equals(move, "kind", "failover") ||
         member_equals(move, "kind", "start")) {
         verdict->level = VERDICT_CRITICAL;
@@ -524,55 +568,6 @@ static bool report_move(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-static bool report_paused(const json_t *group, struct verdict *verdict)
-{
-    if (!member_is_true(group, "paused")) {
-        return false;
-    }
-    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
-    verdict->topic = VERDICT_PAUSE;
-    APPEND(
-        verdict->text, "Baton is paused and moves nothing (%s).", get_string(group, "paused_why"));
-    APPEND(verdict->advice, "Is the work done? Then: baton resume %s", get_string(group, "name"));
-    return true;
-}
-
-/* Reports a node in maintenance, preferring one whose maintenance may have been forgotten. */
-static bool report_maintenance(const json_t *group, struct verdict *verdict)
-{
-    const json_t *node, *out = NULL;
-    char when[96] = "", span[64];
-    size_t i;
-
-    EACH_NODE(group, i, node)
-    {
-        if (get_string(node, "maintenance")[0] != '\0' &&
-            (out == NULL || member_is_true(node, "maintenance_forgotten"))) {
-            out = node;
-        }
-    }
-    if (out == NULL) {
-        return false;
-    }
-    if (get_string(out, "maintenance_until")[0] != '\0') {
-        snprintf(
-            when, sizeof when, " for another %s",
-            date_format_duration(
-                get_integer(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
-    } else if (member_is_true(out, "maintenance_forgotten")) {
-        snprintf(
-            when, sizeof when, " for %lld h: somebody may have forgotten to end the maintenance",
-            (long long)(get_integer(out, "maintenance_for_ms") / 3600000));
-    }
-    verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
-    verdict->topic = VERDICT_MAINTENANCE;
-    APPEND(verdict->text, "%s is in maintenance%s.", get_string(out, "name"), when);
-    APPEND(
-        verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
-        get_string(group, "name"), get_string(out, "name"));
-    return true;
-}
-
 static bool report_service_down(const json_t *group, struct verdict *verdict)
 {
     const json_t *owner = find_active_node(group);
@@ -590,8 +585,9 @@ static bool report_service_down(const json_t *group, struct verdict *verdict)
     } else if (owner == NULL) {
         add_last_failure(group, verdict);
     }
-    if (report_paused(group, verdict) || (find_item(group, "nodes", "state", "Standby") == NULL &&
-                                          report_maintenance(group, verdict))) {
+    if (verdict_report_paused(group, verdict) ||
+        (find_item(group, "nodes", "state", "Standby") == NULL &&
+         verdict_report_maintenance(group, verdict))) {
         return true;
     }
     describe_standbys(group, verdict);
@@ -604,7 +600,7 @@ static bool report_service_down(const json_t *group, struct verdict *verdict)
             get_string(group, "name"));
     } else {
         APPEND(
-            verdict->advice, "To see what Baton waits for: baton why %s",
+            verdict->advice, "To see what Baton waits for: baton status %s --why",
             get_string(group, "name"));
     }
     return true;
@@ -618,7 +614,9 @@ static bool report_unproven(const json_t *group, struct verdict *verdict)
     }
     verdict->level = VERDICT_WARNING;
     APPEND(verdict->text, "%s.", get_string(group, "serves_why"));
-    APPEND(verdict->advice, "To see what Baton waits for: baton why %s", get_string(group, "name"));
+    APPEND(
+        verdict->advice, "To see what Baton waits for: baton status %s --why",
+        get_string(group, "name"));
     return true;
 }
 
@@ -652,33 +650,85 @@ static bool report_peer_errors(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-static bool report_impaired_standby(const json_t *group, struct verdict *verdict)
+static void describe_impaired(const json_t *group, const json_t *node, struct verdict *verdict)
 {
-    const json_t *node = find_impaired_node(group);
-
-    if (node == NULL) {
-        return false;
-    }
     verdict->level = VERDICT_WARNING;
     describe_node_problem(group, node, verdict);
     if (json_is_false(json_object_get(node, "alive"))) {
         APPEND(
             verdict->advice, "Is %s on? There: systemctl status batond", get_string(node, "name"));
-    } else if (member_equals(node, "healthy", "no")) {
+    } else if (member_is_true(node, "replaced")) {
+        APPEND(
+            verdict->advice,
+            "It can't take over. Was it reinstalled? Then: baton confirm-stopped %s %s --reason "
+            "reinstalled",
+            get_string(group, "name"), get_string(node, "name"));
+    } else if (member_equals(node, "healthy", "no") || verdict_has_status_error(node)) {
         APPEND(
             verdict->advice, "Repair %s: until then it can't take over.", get_string(node, "name"));
     }
-    return true;
+}
+
+static bool report_impaired_standby(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node = find_impaired_node(group);
+
+    if (node != NULL) {
+        describe_impaired(group, node, verdict);
+    }
+    return node != NULL;
+}
+
+/* Adds the verdict to `risks`, unless it is empty or its server has one already. Clears it. */
+static void add_risk(json_t *risks, const char *server, struct verdict *verdict)
+{
+    if (verdict->text[0] != '\0' && json_object_get(risks, server) == NULL) {
+        json_object_set_new(
+            risks, server,
+            json_sprintf(
+                "%s%s%s", verdict->text, verdict->advice[0] != '\0' ? " " : "", verdict->advice));
+    }
+    memset(verdict, 0, sizeof *verdict);
+}
+
+json_t *verdict_list_risks(const json_t *group)
+{
+    json_t *risks = json_object();
+    struct verdict verdict = {0};
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (is_impaired(node)) {
+            describe_impaired(group, node, &verdict);
+            add_risk(risks, get_string(node, "name"), &verdict);
+        }
+    }
+    if (!report_etcd_outage(group, &verdict) && !report_peer_errors(group, &verdict) &&
+        !report_policy_error(group, &verdict)) {
+        verdict_warn_probe(group, &verdict);
+        verdict_warn_expiry(group, &verdict);
+    }
+    add_risk(risks, "", &verdict);
+    if (verdict_warn_risk(group, &verdict) &&
+        get_string(find_item(group, "nodes", "name", verdict.server), "maintenance")[0] == '\0') {
+        add_risk(
+            risks, verdict.server[0] != '\0' ? verdict.server : get_string(group, "name"),
+            &verdict);
+    }
+    return risks;
 }
 
 void verdict_compute(const json_t *group, struct verdict *verdict)
 {
     /* The checks that produce the status headline, most severe first; the first match is used. */
     static bool (*const checks[])(const json_t *, struct verdict *) = {
-        report_unreachable, report_blocked,          report_etcd_outage, report_starting,
-        report_move,        report_service_down,     report_peer_errors, report_paused,
-        report_unproven,    report_impaired_standby, report_maintenance, report_policy_error,
-        verdict_warn_risk,
+        verdict_report_stopped, report_unreachable,      report_blocked,
+        report_etcd_outage,     report_starting,         report_move,
+        report_service_down,    report_peer_errors,      verdict_report_paused,
+        report_unproven,        report_impaired_standby, verdict_report_maintenance,
+        report_policy_error,    verdict_warn_risk,
     };
     size_t i = 0;
 
@@ -692,6 +742,7 @@ void verdict_compute(const json_t *group, struct verdict *verdict)
     } else if (verdict->level == VERDICT_OK) {
         describe_standbys(group, verdict);
     }
+    verdict_add_failback(group, verdict);
     verdict_warn_colocation(group, verdict);
     verdict_warn_probe(group, verdict);
     verdict_warn_expiry(group, verdict);

@@ -1,5 +1,5 @@
 /* Derives a group's headline from its status JSON: the effect on the service, the cause, and what
- * to do. `baton status`, `why`, `check`, the web page and hooks all begin with the headline. Its
+ * to do. `baton status`, `check`, the web page and hooks all begin with the headline. Its
  * level is for monitoring systems:
  *
  *   critical  no node is Active, clients get no answer, or the group is blocked
@@ -32,10 +32,11 @@ enum verdict_topic {
 struct verdict {
     enum verdict_level level;
     enum verdict_topic topic;
-    bool busy;        /* Baton is moving or repairing the service */
-    char state[160];  /* service state, after the group's name: "is DOWN for 10 s" */
-    char text[1024];  /* the cause of the service's state, in complete sentences */
-    char advice[384]; /* advice for the operator, ending with a command; "" if none */
+    bool busy;          /* Baton is moving or repairing the service */
+    const char *server; /* set by verdict_warn_risk: the server concerned, or "" */
+    char state[160];    /* service state, after the group's name: "is DOWN for 10 s" */
+    char text[1024];    /* the cause of the service's state, in complete sentences */
+    char advice[384];   /* advice for the operator, ending with a command; "" if none */
 };
 
 enum verdict_format {
@@ -53,6 +54,10 @@ void verdict_compute(const json_t *group, struct verdict *verdict);
 char *verdict_format_headline(const json_t *group, const struct verdict *verdict, bool with_advice);
 /* Returns the group's status headline as JSON: {"level","busy","state","text","advice"}. */
 json_t *verdict_to_json(const json_t *group);
+
+/* Returns a new object with all that endangers the group's next failover, in sentences. Each key is
+ * the server concerned, or else the group's name or "". */
+json_t *verdict_list_risks(const json_t *group);
 
 /* Parses a format name: "nagios", "prtg" or "json". Returns false for any other name. */
 bool verdict_parse_format(const char *name, enum verdict_format *format);

@@ -14,6 +14,19 @@ void verdict_append(char *text, size_t size, const char *format, ...)
 /* Adds the error of the last failed start on `node` to the headline. Returns false if none. */
 bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
 
+void verdict_set_state(struct verdict *verdict, const char *state);
+
+/* verdict_planned.c. Each of the first three returns false if it does not apply. */
+bool verdict_report_stopped(const json_t *group, struct verdict *verdict);
+bool verdict_report_paused(const json_t *group, struct verdict *verdict);
+bool verdict_report_maintenance(const json_t *group, struct verdict *verdict);
+void verdict_add_failback(const json_t *group, struct verdict *verdict);
+
+/* Returns true if the node's status check has failed, with the error in "status_why". */
+bool verdict_has_status_error(const json_t *node);
+/* Returns a failed readiness check of that server, or with NULL of any; or NULL. */
+const json_t *verdict_find_failed_check(const json_t *group, const char *server);
+
 /* Describes the first risk to the next failover and returns true. Returns false if there is
  * none. */
 bool verdict_warn_risk(const json_t *group, struct verdict *verdict);

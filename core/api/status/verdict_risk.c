@@ -3,8 +3,37 @@
 
 #include "base/date.h"
 
-#define STATUS_UNKNOWN_MS 60000  /* how long status checks may fail before a warning */
+#define STATUS_UNKNOWN_MS 3000   /* how long status checks may fail before a warning */
 #define RECENT_MS         900000 /* how long a failed start is reported; as in Prometheus' rule */
+
+bool verdict_has_status_error(const json_t *node)
+{
+    return member_equals(node, "status", "unknown") &&
+           get_integer(node, "status_for_ms") > STATUS_UNKNOWN_MS &&
+           get_string(node, "status_why")[0] != '\0';
+}
+
+const json_t *verdict_find_failed_check(const json_t *group, const char *server)
+{
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (member_equals(check, "outcome", "fail") &&
+            !member_equals(check, "name", "certificates") &&
+            (server == NULL || member_equals(check, "node", server))) {
+            return check;
+        }
+    }
+    return NULL;
+}
+
+static void warn_about(const char *server, struct verdict *verdict)
+{
+    verdict->level = VERDICT_WARNING;
+    verdict->server = server;
+}
 
 /* Reports a node whose probes pass but whose status check fails: a move could not confirm that the
  * service is stopped on that node. */
@@ -15,12 +44,12 @@ static bool warn_unknown_status(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        if (member_equals(node, "status", "unknown") &&
-            get_integer(node, "status_for_ms") > STATUS_UNKNOWN_MS) {
-            verdict->level = VERDICT_WARNING;
+        if (verdict_has_status_error(node)) {
+            warn_about(get_string(node, "name"), verdict);
             APPEND(
-                verdict->text, "A failover would wait for you: Baton can't see what runs on %s.",
-                get_string(node, "name"));
+                verdict->text,
+                "Baton can't restart or stop the service, because it has no status of %s: %s.",
+                get_string(node, "name"), get_string(node, "status_why"));
             APPEND(verdict->advice, "To see why: baton preflight %s", get_string(group, "name"));
             return true;
         }
@@ -49,7 +78,7 @@ static bool warn_self_fencing(const json_t *group, struct verdict *verdict)
         } else {
             continue;
         }
-        verdict->level = VERDICT_WARNING;
+        warn_about(get_string(node, "name"), verdict);
         APPEND(verdict->advice, "To see what to do: baton preflight %s", get_string(group, "name"));
         return true;
     }
@@ -58,29 +87,21 @@ static bool warn_self_fencing(const json_t *group, struct verdict *verdict)
 
 static bool warn_readiness(const json_t *group, struct verdict *verdict)
 {
-    const json_t *check;
+    const json_t *check = verdict_find_failed_check(group, NULL);
     char age[64];
-    size_t i;
 
-    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
-    {
-        if (member_equals(check, "outcome", "fail") &&
-            !member_equals(check, "name", "certificates")) {
-            verdict->level = VERDICT_WARNING;
-            verdict->topic = VERDICT_READINESS;
-            APPEND(
-                verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
-                get_string(check, "title"), get_string(check, "node")[0] != '\0' ? " on " : "",
-                get_string(check, "node"),
-                date_format_duration(get_integer(check, "age_ms") / 1000 * 1000, age, sizeof age),
-                get_string(check, "detail"));
-            APPEND(
-                verdict->advice, "To see what to do: baton preflight %s",
-                get_string(group, "name"));
-            return true;
-        }
+    if (check == NULL) {
+        return false;
     }
-    return false;
+    warn_about(get_string(check, "node"), verdict);
+    verdict->topic = VERDICT_READINESS;
+    APPEND(
+        verdict->text, "A failover may fail. The check \"%s\" failed%s%s %s ago: %s.",
+        get_string(check, "title"), verdict->server[0] != '\0' ? " on " : "", verdict->server,
+        date_format_duration(get_integer(check, "age_ms") / 1000 * 1000, age, sizeof age),
+        get_string(check, "detail"));
+    APPEND(verdict->advice, "To see what to do: baton preflight %s", get_string(group, "name"));
+    return true;
 }
 
 /* Reports a standby whose health is unknown, because a failover would skip it. */
@@ -92,7 +113,7 @@ static bool warn_unknown_health(const json_t *group, struct verdict *verdict)
     EACH_NODE(group, i, node)
     {
         if (member_equals(node, "state", "Standby") && member_equals(node, "healthy", "unsure")) {
-            verdict->level = VERDICT_WARNING;
+            warn_about(get_string(node, "name"), verdict);
             APPEND(
                 verdict->text, "Baton can't tell whether %s could take over: %s.",
                 get_string(node, "name"), get_string(node, "health_why"));
@@ -115,7 +136,7 @@ static bool warn_failed_start(const json_t *group, struct verdict *verdict)
         const json_t *failure = json_object_get(node, "start_failure");
 
         if (json_is_object(failure) && get_integer(failure, "age_ms") < RECENT_MS) {
-            verdict->level = VERDICT_WARNING;
+            warn_about(get_string(node, "name"), verdict);
             APPEND(verdict->text, "A failover may fail.");
             verdict_add_start_failure(node, verdict);
             APPEND(

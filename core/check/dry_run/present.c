@@ -242,7 +242,7 @@ static void describe_group(const struct scene *scene)
             g->node[i].maintenance.why[0] != '\0' ? ", in maintenance" : "");
     }
     if (g->paused) {
-        add_note(scene->start, "paused");
+        add_note(scene->start, g->stopped ? "stopped" : "paused");
     }
     if (group_is_busy(g)) {
         add_note(
@@ -273,7 +273,7 @@ static void write_live_group(struct scene *scene)
         write_maintenance(scene, i);
     }
     if (g->paused) {
-        write_fault(scene, "pause", GROUP_NOBODY);
+        write_fault(scene, g->stopped ? "stop" : "pause", GROUP_NOBODY);
     }
     for (int off = 0; off < 2; off++) { /* A node that is off must have been seen stopped. */
         scene->at_ms = off ? commands_ms + 2000 : commands_ms;
@@ -373,7 +373,7 @@ json_t *present_find_difference(const struct dry_run *dry_run, const struct run 
     if (real != NULL && real->blocked != g->blocked && real->blocked != GROUP_BLOCKED_NONE &&
         real->blocked != GROUP_BLOCKED_ASK && real->blocked_node != real->owner) {
         return json_string(
-            "the real group is blocked, but the simulated one is not; see baton why");
+            "the real group is blocked, but the simulated one is not; see baton status --why");
     }
     return NULL;
 }

@@ -20,7 +20,8 @@ static const char *const actions[] = {
     "fail_probe",   "pass_probe", "command_prints",  "url_answers", "kill_daemon",
     "start_daemon", "failover",   "failback",        "maintenance", "end_maintenance",
     "pause",        "resume",     "confirm_stopped", "drill",       "fence_drill",
-    "reload",       "alert.down", "alert.clear",
+    "reload",       "alert.down", "alert.clear",     "stop",        "start",
+    "restart",
 };
 
 struct typed_event {

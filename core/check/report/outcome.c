@@ -101,7 +101,11 @@ static void explain_outage(const struct controller *controller, struct text_buff
     char guard[2 * GROUP_TEXT_MAX];
 
     if (g == NULL || g->paused) {
-        text_append(out, "%s", g == NULL ? "batond is not running" : "the group is paused");
+        text_append(
+            out, "%s",
+            g == NULL    ? "batond is not running"
+            : g->stopped ? "the group is stopped"
+                         : "the group is paused");
         return;
     }
     controller_assess_service(controller, &service);
@@ -204,7 +208,7 @@ static void describe_prospect(struct outcome *outcome)
         text_append(&brief, "; the group is blocked");
         text_append(&outcome->text, " The group is blocked, and needs a person.");
     } else if (g->paused) {
-        text_append(&outcome->text, " The group is paused.");
+        text_append(&outcome->text, " The group is %s.", g->stopped ? "stopped" : "paused");
     } else if (g->owner >= 0 && g->node[g->owner].status.running == GROUP_UNSURE) {
         text_append(&outcome->text, " Baton gets no status from it.");
     } else if (g->owner >= 0 && g->node[g->owner].health.ok == GROUP_NO) {

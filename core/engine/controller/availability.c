@@ -59,13 +59,18 @@ static bool may_be_planned_outage(const struct controller *c)
            (!controller_probes_all(c) && !controller_probes_node(c, c->group->owner));
 }
 
+static struct group_record make_event(
+    const struct controller *c, enum group_notice notice, int node)
+{
+    return (struct group_record){.kind = GROUP_REC_NOTICE,
+                                 .notice = notice,
+                                 .node = node,
+                                 .move_kind = (int)c->group->move.kind};
+}
+
 static void send_event(struct controller *c, enum group_notice notice, int node, const char *text)
 {
-    struct group_record record = {
-        .kind = GROUP_REC_NOTICE,
-        .notice = notice,
-        .node = node,
-        .move_kind = (int)c->group->move.kind};
+    struct group_record record = make_event(c, notice, node);
 
     text_copy(record.text, sizeof record.text, text);
     controller_emit(c, &record);
@@ -108,32 +113,120 @@ static void report_refusal(struct controller *c)
     }
 }
 
+bool controller_is_down(const struct controller *controller)
+{
+    return controller->availability.down;
+}
+
+const char *controller_format_outage(int64_t outage_ms, char *text, size_t size)
+{
+    char span[DATE_SIZE];
+
+    snprintf(
+        text, size, "%s %s", outage_ms < 1000 ? "less than" : "about",
+        date_format_duration(
+            outage_ms < 1000 ? 1000 : (outage_ms + 500) / 1000 * 1000, span, sizeof span));
+    return text;
+}
+
+/* Dates the beginning of an outage by the first failed probe, long before the failure counts. A
+ * server that has fallen silent did so, on average, half an interval before that probe was sent. */
+static void track_beginning(struct controller *c, const struct controller_service *service)
+{
+    struct availability *a = &c->availability;
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[a->server];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct policy_probe *probe = &policy_definition(c->policy)->probe[i];
+        const struct group_health *health = &n->health.probe[i];
+        int64_t took_ms = health->latency_us / 1000;
+
+        if ((g->rules.probe[i].own || g->rules.probe[i].needed) && health->last == GROUP_FAIL &&
+            !health->resting) {
+            if (!a->is_failing) {
+                a->served_ms = health->seen_ms - took_ms -
+                               (took_ms >= probe->timeout_ms / 2 ? probe->every_ms / 2 : 0);
+                a->is_measured = a->is_measured && probe->confirmable;
+            }
+            a->is_failing = true;
+            return;
+        }
+    }
+    if (service->level == SERVICE_UP) {
+        a->is_failing = a->is_proven = false;
+        a->is_measured = group_manages(g, a->server) && service_answers(g, n);
+    }
+    a->served_ms = a->is_failing ? a->served_ms : g->now_ms;
+}
+
+static void track_outage(struct controller *c, const struct controller_service *service)
+{
+    struct availability *a = &c->availability;
+    const struct group *g = c->group;
+
+    if (g->stopped || (service->is_partial && !a->down)) {
+        a->served_ms = g->now_ms;
+        a->is_measured = a->is_measured && !g->stopped;
+    } else if (a->level == SERVICE_UP) {
+        track_beginning(c, service);
+    } else if (
+        !a->down && service->level == SERVICE_IN_DOUBT &&
+        service_answers(g, &g->node[service->node])) {
+        a->served_ms = a->is_failing ? a->served_ms : g->now_ms;
+    }
+    a->is_proven = a->is_proven || service->level == SERVICE_DOWN;
+    if (service->level >= SERVICE_UNREACHABLE) {
+        a->answered_ms = 0;
+    } else if (
+        a->answered_ms == 0 &&
+        (service->level == SERVICE_UP || service_answers(g, &g->node[service->node]))) {
+        a->answered_ms = g->now_ms;
+    }
+}
+
+static void report_up(struct controller *c, int node)
+{
+    const struct availability *a = &c->availability;
+    struct group_record record = make_event(c, GROUP_NOTICE_UP, node);
+    char span[64] = "";
+
+    if (a->is_measured && a->is_proven) {
+        record.value[0] = a->answered_ms - a->served_ms + 1;
+        controller_format_outage(record.value[0], span, sizeof span);
+    }
+    snprintf(
+        record.text, sizeof record.text, "clients are served by %s%s%s",
+        group_node_name(c->group, node), span[0] != '\0' ? ", after an outage of " : "", span);
+    controller_emit(c, &record);
+}
+
+/* Returns true if an operator has stopped the service, or is starting or restarting it. */
+static bool is_down_on_purpose(const struct group *g)
+{
+    return g->stopped || (g->move.by_operator &&
+                          (g->move.kind == GROUP_MOVE_START || g->move.kind == GROUP_MOVE_RESTORE));
+}
+
 void availability_update(struct controller *c)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
     struct controller_service service;
-    char text[GROUP_TEXT_MAX], span[64];
 
     notify_standby_stopped(c);
     controller_assess_service(c, &service);
-    if (a->level == SERVICE_UP) {
-        a->served_ms = g->now_ms;
-    }
-    if (service.level < SERVICE_UNREACHABLE || a->level < SERVICE_UNREACHABLE) {
+    track_outage(c, &service);
+    if (service.level < SERVICE_UNREACHABLE || a->level < SERVICE_UNREACHABLE || g->stopped) {
         a->failed_ms = g->now_ms;
     }
     a->level = service.level;
     if (service.level == SERVICE_UP && a->down) {
         a->down = false;
-        snprintf(
-            text, sizeof text, "clients are served by %s, after an outage of %s",
-            group_node_name(g, service.node),
-            date_format_duration(g->now_ms - a->served_ms, span, sizeof span));
-        send_event(c, GROUP_NOTICE_UP, service.node, text);
+        report_up(c, service.node);
     } else if (
         service.level >= SERVICE_UNREACHABLE && !a->down && g->phase == GROUP_RUNNING &&
-        !g->shadow &&
+        !g->shadow && !is_down_on_purpose(g) &&
         (!may_be_planned_outage(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
         a->down = true;
         send_event(c, GROUP_NOTICE_DOWN, a->server, service.why);

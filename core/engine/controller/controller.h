@@ -245,12 +245,22 @@ struct controller_service {
     enum controller_service_level level;
     int node;                     /* the node that is closest to serving, or GROUP_NOBODY */
     char why[2 * GROUP_TEXT_MAX]; /* reason for the service's health level; "" for SERVICE_UP */
+    bool is_partial; /* SERVICE_IN_DOUBT: one port of the service fails, while another one works */
 };
 
 /* Determines whether clients are being served; see service.c for the rule. */
 void controller_assess_service(const struct controller *controller, struct controller_service *out);
 /* Returns the time at which clients were last served, or else the controller's start time. */
 int64_t controller_last_served_ms(const struct controller *controller);
+/* Returns true between the events "down" and "up". The latter has the measured outage in ms as
+ * `value[0]`, or 0 if it could not be measured. */
+bool controller_is_down(const struct controller *controller);
+/* Writes "about 8 s" or "less than 1 s", which is as exact as probes can measure. Returns `text`.
+ */
+const char *controller_format_outage(int64_t outage_ms, char *text, size_t size);
+/* Returns the node and time of a failback whose guard only waits for time to pass, or GROUP_NOBODY.
+ */
+int controller_find_failback(const struct controller *controller, int64_t *at_ms);
 /* Returns the first resource on `node` that has failed, else is starting, else stopping; or -1. */
 int controller_unsettled_resource(const struct group *group, int node);
 /* Returns a resource's message from the last status check. A peer publishes the message of only one
@@ -266,6 +276,8 @@ const struct lease_client *controller_lease_client(
 
 /* Returns the readiness checks, which run in rotation except during a move; NULL if disabled. */
 const struct readiness *controller_readiness(const struct controller *controller);
+/* Runs all readiness checks now, and accepts their results without a second run. */
+void controller_check_readiness(struct controller *controller);
 /* Sets the period of one round of readiness checks, and restarts the checks if it has changed. */
 void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms);
 

@@ -1,5 +1,5 @@
 /* Evaluates the policy after every event: the health of each node, remediations and moves. The
- * group may refuse what the policy proposes. The reasons are kept for `baton why`.
+ * group may refuse what the policy proposes. The reasons are kept for `baton status --why`.
  *
  * The policy host reports an error in a function, and supplies the answer that counts instead.
  * In peer mode only this node's health is evaluated; the other peers publish their own. */
@@ -193,4 +193,25 @@ bool controller_explain_refusal(const struct controller *controller, char *text,
     }
     text_repair_utf8(text);
     return true;
+}
+
+int controller_find_failback(const struct controller *controller, int64_t *at_ms)
+{
+    const struct group *g = controller->group;
+    int64_t allowed_ms = group_earliest_move_ms(g);
+
+    allowed_ms = g->failback_after_ms > allowed_ms ? g->failback_after_ms : allowed_ms;
+    for (int i = 0; i < controller->n_why && g->owner >= 0 && !g->paused && !g->shadow; i++) {
+        const struct controller_verdict *why = &controller->why[i];
+        const struct group_node *n = &g->node[why->node];
+
+        *at_ms =
+            why->answer == GROUP_YES || why->again_ms < allowed_ms ? allowed_ms : why->again_ms;
+        if (why->to == FSM_FAILING_BACK && n->fsm.state == FSM_STANDBY &&
+            n->health.ok == GROUP_YES && n->priority < g->node[g->owner].priority &&
+            *at_ms > g->now_ms && *at_ms != GROUP_NEVER_MS) {
+            return why->node;
+        }
+    }
+    return GROUP_NOBODY;
 }

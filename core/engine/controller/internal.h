@@ -117,12 +117,19 @@ struct availability {
     bool unexpected[GROUP_NODES_MAX];    /* a stray service instance is reported on the node */
     enum controller_service_level level; /* the service's health after the last event */
     bool down;                           /* the event "down" was sent, but "up" not yet */
-    int64_t served_ms; /* when clients were last served, or else the controller's start */
-    int64_t failed_ms; /* since when the service has been unreachable or down */
-    int server;        /* the node that served last, or GROUP_NOBODY */
-    int moved_from;    /* the old node of the last move, or GROUP_NOBODY */
+    int64_t served_ms;   /* when clients were last served, or else the controller's start */
+    int64_t answered_ms; /* when the service answered again in this outage; 0: it does not */
+    bool is_failing;     /* a probe of the service has failed since `served_ms` */
+    bool is_measured;    /* a port's probe has seen this outage begin */
+    bool is_proven;      /* the service was down, and not only unreachable */
+    int64_t failed_ms;   /* since when the service has been unreachable or down */
+    int server;          /* the node that served last, or GROUP_NOBODY */
+    int moved_from;      /* the old node of the last move, or GROUP_NOBODY */
     struct group_start_failure *start_failure; /* [n_nodes], owned */
 };
+
+/* Returns true if some probes connect to the service as a client does, and all have just passed. */
+bool service_answers(const struct group *g, const struct group_node *n);
 
 struct hook_queue {
     struct hook_call *call; /* the queue; the hooks of the first entry are running */
@@ -155,7 +162,7 @@ struct store_watch {
     uint64_t request, timer;
     int64_t began_ms, revision; /* start of the etcd watch; last etcd revision that was read */
     int owner;
-    bool received, mine, paused,
+    bool received, mine, paused, stopped,
         waits; /* waits: an owner change is held back until baton-guardian replies */
     bool silent;
     int64_t current_ms;        /* when our copy of etcd's keys was last known to be current */
@@ -293,6 +300,7 @@ struct fencing_tokens {
 #define READY_AGAIN_MS 15000 /* maximum delay before a changed readiness result is rechecked */
 
 struct ready {
+    int64_t requested_ms;     /* when `baton preflight` last had all checks run */
     struct readiness *checks; /* NULL: readiness checks are disabled */
     int64_t every_ms, drilled_ms;
     readiness_fact_fn *fact;

@@ -27,8 +27,8 @@ struct entry {
 
 struct readiness {
     struct readiness_setup setup;
-    int at_once; /* maximum number of concurrent checks per node */
-    int64_t born_ms;
+    int at_once;             /* maximum number of concurrent checks per node */
+    int64_t shared_since_ms; /* results of other groups count only from this time on */
     int count;
     struct entry *entry;
 };
@@ -174,7 +174,9 @@ static const struct entry *find_shared_pass(const struct entry *entry)
 {
     const struct server_member *m = entry->key != 0 ? entry->turn.member : NULL;
     const struct entry *newest = NULL;
-    int64_t since_ms = entry->item.asked ? entry->item.at_ms : entry->readiness->born_ms;
+    int64_t since_ms = entry->item.at_ms > entry->readiness->shared_since_ms
+                           ? entry->item.at_ms
+                           : entry->readiness->shared_since_ms;
 
     for (m = m != NULL ? m->server->members : NULL; m != NULL; m = m->next) {
         for (int i = 0; m->readiness != NULL && i < m->readiness->count; i++) {
@@ -291,6 +293,7 @@ void readiness_run_all(struct readiness *readiness, int at_once)
 
     assert(at_once > 0);
     readiness->at_once = at_once;
+    readiness->shared_since_ms = world_now_ms(readiness->setup.world);
     for (i = 0; i < readiness->count; i++) {
         readiness->entry[i].due = true;
     }
@@ -391,7 +394,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     readiness->entry = memory_calloc(room, sizeof readiness->entry[0]);
     readiness->setup = *setup;
     readiness->at_once = 1;
-    readiness->born_ms = world_now_ms(setup->world);
+    readiness->shared_since_ms = world_now_ms(setup->world);
     publish_results(setup, readiness);
     for (i = 0; setup->etcd && i < READINESS_ETCD_FACTS; i++) {
         add_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);

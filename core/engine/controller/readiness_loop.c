@@ -5,8 +5,8 @@
  * checks run during a move, so that they don't load the nodes.
  *
  * A built-in check of the whole group needs no confirmation, and is repeated every 15 s until it
- * passes. So is any other failed check, once its node has recovered. The etcd checks are always
- * repeated at that rate, since all groups share one query. */
+ * passes. So is any other failed check, once its node has recovered, and otherwise every 30 s. The
+ * etcd checks are always repeated at that rate, since all groups share one query. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -69,7 +69,7 @@ static void report_result(
             "check \"%s\" passes again: %s; %d of %d passed", item->title, item->detail, ok, count);
     } else {
         snprintf(
-            why, sizeof why, "check \"%s\" %s: %.120s; %d of %d passed", item->title,
+            why, sizeof why, "check \"%s\" %s: %s; %d of %d passed", item->title,
             item->outcome == GROUP_FAIL ? "failed" : "has no result", item->detail, ok, count);
         send_event(c, false, item->node, why);
     }
@@ -106,7 +106,8 @@ static void on_check_result(
     struct controller *c = arg;
     struct ready *ready = &c->ready;
     int count = readiness_count(ready->checks), index = find_check(ready->checks, item);
-    bool sure = ready->unconfirmed == index || readiness_is_builtin(item);
+    bool sure = ready->unconfirmed == index || readiness_is_builtin(item) ||
+                before->at_ms <= ready->requested_ms;
 
     ready->unconfirmed = ready->unconfirmed == index ? -1 : ready->unconfirmed;
     if (!before->asked) {
@@ -208,8 +209,10 @@ static void on_retry_timer(void *arg, uint64_t request, const struct world_resul
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
         if (item->asked &&
-            (of_etcd || (item->outcome != GROUP_OK &&
-                         (readiness_is_builtin(item) || has_node_recovered(c, item))))) {
+            (of_etcd ||
+             (item->outcome != GROUP_OK &&
+              (readiness_is_builtin(item) || has_node_recovered(c, item) ||
+               (item->outcome == GROUP_FAIL && c->group->now_ms - item->at_ms > READY_FACT_MS))))) {
             readiness_run_check(c->ready.checks, i);
         }
     }
@@ -272,6 +275,14 @@ void readiness_loop_stop(struct controller *c)
     memory_free(c->ready.confirmed);
     c->ready.checks = NULL;
     c->ready.confirmed = NULL;
+}
+
+void controller_check_readiness(struct controller *controller)
+{
+    if (controller->ready.checks != NULL && !group_is_busy(controller->group)) {
+        controller->ready.requested_ms = world_now_ms(controller->world);
+        readiness_run_all(controller->ready.checks, 2);
+    }
 }
 
 void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms)

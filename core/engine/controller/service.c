@@ -31,14 +31,18 @@ __attribute__((format(printf, 3, 4))) static void add_finding(
     }
 }
 
-/* Returns true if some probes connect to the service as a client does, and all just passed. */
-static bool client_probes_pass(const struct group *g, const struct group_node *n)
+static bool is_client_probe(const struct group *g, const struct group_node *n, int probe)
+{
+    return g->rules.probe[probe].own && g->rules.probe[probe].response_timeout_ms > 0 &&
+           !n->health.probe[probe].resting;
+}
+
+bool service_answers(const struct group *g, const struct group_node *n)
 {
     bool passed = false;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0 &&
-            !n->health.probe[i].resting) {
+        if (is_client_probe(g, n, i)) {
             if (n->health.probe[i].last != GROUP_OK) {
                 return false;
             }
@@ -91,7 +95,7 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
         if (overdue &&
-            !(client_probes_pass(g, n) && (rules->own || n->status.running == GROUP_UNSURE))) {
+            !(service_answers(g, n) && (rules->own || n->status.running == GROUP_UNSURE))) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
                 rules->name, health->detail);
@@ -140,7 +144,7 @@ static bool may_serve_without(const struct group *g, const struct group_node *n,
 {
     if (!g->rules.resource[resource].address) {
         return n->status.listener[0] != '\0' ||
-               (n->status.running == GROUP_YES && client_probes_pass(g, n));
+               (n->status.running == GROUP_YES && service_answers(g, n));
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->rules.resource[i].address &&
@@ -187,10 +191,65 @@ static void explain_resource(const struct controller *c, int i, struct controlle
     }
 }
 
+static bool has_other_working_port(const struct controller *c, int node, int probe)
+{
+    const struct policy_probe *list = policy_definition(c->policy)->probe;
+    const struct group_node *n = &c->group->node[node];
+
+    for (int i = 0; i < c->group->rules.n_probes; i++) {
+        if (is_client_probe(c->group, n, i) && n->health.probe[i].last == GROUP_OK &&
+            probe_pending_ms(c, node, i) < list[i].timeout_ms &&
+            policy_probe_port(&list[i]) != policy_probe_port(&list[probe])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the probe of a failed port while clients can use another port of the service, or -1. */
+static int find_failed_part(const struct controller *c, int node)
+{
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[node];
+    int part = -1;
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->rules.resource[i].address && !may_serve_without(g, n, i)) {
+            return -1;
+        }
+    }
+    for (int i = 0; i < g->rules.n_probes && n->status.running == GROUP_YES; i++) {
+        const struct group_health *health = &n->health.probe[i];
+
+        if (is_client_probe(g, n, i) && (health->status != GROUP_OK || health->last != GROUP_OK) &&
+            has_other_working_port(c, node, i)) {
+            part = part < 0 || health->last == GROUP_FAIL ? i : part;
+        }
+    }
+    return part;
+}
+
+static void assess_parts(const struct controller *c, struct controller_service *service)
+{
+    const struct group_node *n = &c->group->node[service->node];
+    int part = find_failed_part(c, service->node);
+
+    if (part >= 0 && service->level != SERVICE_UP) {
+        const struct group_health *health = &n->health.probe[part];
+
+        *service = (struct controller_service){.node = service->node, .is_partial = true};
+        add_finding(
+            service, SERVICE_IN_DOUBT, "On %s, %s %s%s", n->name, c->group->rules.probe[part].name,
+            health->last == GROUP_FAIL ? "does not work: " : "is not proven to work yet",
+            health->last == GROUP_FAIL ? health->detail : "");
+    }
+}
+
 static void assess_node(const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[node];
+    bool has_requirements;
 
     *service = (struct controller_service){.level = SERVICE_UP, .node = node};
     if (!group_manages(g, node) && g->blocked == GROUP_BLOCKED_EPOCH) {
@@ -201,7 +260,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
     }
     if (n->status.running == GROUP_UNSURE && group_manages(g, node) && group_node_is_clear(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
-    } else if (n->status.running == GROUP_UNSURE && !client_probes_pass(g, n)) {
+    } else if (n->status.running == GROUP_UNSURE && !service_answers(g, n)) {
         if (n->fsm.state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
@@ -211,6 +270,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
         }
     }
     assess_probes(c, true, service);
+    has_requirements = service->level == SERVICE_UP;
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (n->status.resource[i].shown != GROUP_RESOURCE_RUNNING &&
             n->status.resource[i].shown != GROUP_RESOURCE_PENDING) {
@@ -218,6 +278,9 @@ static void assess_node(const struct controller *c, int node, struct controller_
         }
     }
     assess_probes(c, false, service);
+    if (has_requirements) {
+        assess_parts(c, service);
+    }
     assess_infrastructure(g, service);
 }
 
@@ -231,8 +294,9 @@ void controller_assess_service(const struct controller *controller, struct contr
     } else {
         /* Without an owner, a paused group may still run on a node removed from the
          * configuration. */
-        *out = (struct controller_service){g->paused ? SERVICE_UNREACHABLE : SERVICE_DOWN,
-                                           GROUP_NOBODY, "There is no active node"};
+        *out = (struct controller_service){g->paused && !g->stopped ? SERVICE_UNREACHABLE
+                                                                    : SERVICE_DOWN,
+                                           GROUP_NOBODY, "There is no active node", false};
     }
     for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
         enum group_answer runs = g->node[i].status.running;

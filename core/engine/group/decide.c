@@ -249,6 +249,7 @@ static enum group_move_kind choose_move_kind(
     case DECISION_STOP:
     case DECISION_FENCE:
         return on_owner && (facts->set & DECISION_AWAY) != 0 && row->needs != DECISION_UNPROVEN &&
+                       !g->stopped &&
                        (row->operation == DECISION_FENCE || g->node[g->owner].failures.stops == 0)
                    ? GROUP_MOVE_FAILOVER
                    : GROUP_MOVE_EVICT;
@@ -271,6 +272,8 @@ static void begin_move(
     if (kind == GROUP_MOVE_REMEDIATION) {
         SET_TEXT(why, g->repair.why);
         failures_count_repair(g, g->repair.node, g->repair.remediation);
+    } else if ((row->needs & DECISION_ORDERED) != 0) {
+        SET_TEXT(why, g->stopped ? g->paused_why : g->restart_why);
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
         const struct group_node *owner = &g->node[g->owner];
 
@@ -350,6 +353,7 @@ static bool execute_next_decision(struct group *g, struct group_effects *fx)
         begin_move(g, fx, row, &facts);
     }
     operation_begin(g, row, &facts);
+    g->restart_why[0] = '\0';
     return true;
 }
 
@@ -364,4 +368,5 @@ void decide_run(struct group *g, struct group_effects *fx)
         }
     }
     g->repair.why = NULL;
+    g->restart_why[0] = '\0';
 }

@@ -40,13 +40,16 @@ enum group_command {
     GROUP_CMD_FAILOVER = 0, /* move to `node`; GROUP_NOBODY: to the best healthy node */
     GROUP_CMD_FAILBACK,     /* move to the preferred healthy node */
     GROUP_CMD_PAUSE,
-    GROUP_CMD_RESUME,          /* end a pause, and unblock the group */
+    GROUP_CMD_RESUME,          /* end a pause or a stop, and unblock the group */
     GROUP_CMD_CONFIRM_STOPPED, /* the operator confirms that `node` is switched off */
     GROUP_CMD_MAINTENANCE,     /* move the service off `node`, and keep it away */
     GROUP_CMD_MAINTAINED,      /* end the maintenance of `node` */
     GROUP_CMD_DRILL,           /* test move to a standby and back; run by the controller */
     GROUP_CMD_FENCE_DRILL,     /* fail over to `node`, fencing the active node instead of a stop */
+    GROUP_CMD_STOP,            /* pause the group, and keep its service stopped */
+    GROUP_CMD_RESTART,         /* restart the service on the owner */
     GROUP_CMD_RELOAD,          /* record that the policy was reloaded */
+    GROUP_CMD_REMOVE, /* record that the group is removed, so that its name can be used again */
 };
 
 /* How the group has handled an alarm from a monitoring system. */
@@ -265,7 +268,7 @@ struct group_record {
     /* Depends on the kind. DRILL: the wall time of a planned drill, or the downtime in ms of both
      * moves of a finished one (-1: unknown). NOTE "token-stored": the node's endpoint hash and
      * token directory hash. NOTE "maintenance", "maintenance-until": the wall time of the start or
-     * end. MOVE_BEGIN: 1 if an operator requested the move. */
+     * end. MOVE_BEGIN: 1 if an operator requested the move. PAUSE: 1 for a stop. */
     int64_t value[2];
     char name[GROUP_NAME_MAX]; /* name of the step, the block or the note */
     char text[GROUP_TEXT_MAX]; /* human-readable reason; never parsed */

@@ -247,6 +247,7 @@ static void gather_server(
     s->forbidden = !s->serves && !group_is_move_allowed(g, node) &&
                    (intent->kind == GROUP_MOVE_NONE || intent->target != node);
     s->rank = 1 + transition_find(g, node);
+    s->ordered = (g->stopped && facts_is_paused(g)) || (owns && g->restart_why[0] != '\0');
     s->drilled = intent->fences && owns && node != intent->target;
     s->upkeep = g->repair.why != NULL && g->repair.node == node &&
                 g->rules.remediation[g->repair.remediation].on_any;

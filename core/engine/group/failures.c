@@ -17,7 +17,7 @@ void failures_count_stop(struct group *g, int node, const char *why)
     struct group_failures *f = &g->node[node].failures;
 
     f->stops++;
-    f->stop_was_planned = intent_is_planned(g);
+    f->stop_was_planned = intent_is_planned(g) || operation_is_ordered(g);
     f->stop_failed_ms = g->now_ms;
     SET_TEXT(f->stop_error, why);
 }

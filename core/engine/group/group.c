@@ -30,6 +30,7 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
 
     g->checked_epoch = memory->epoch;
     g->paused = memory->paused;
+    g->stopped = memory->paused && memory->stopped;
     g->moved_to = memory->seq_max > 0 ? memory->owner : GROUP_NOBODY;
     g->home = memory->released ? memory->released_node : g->moved_to;
     g->moved_ms = memory->granted_wall_ms > 0
@@ -249,6 +250,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
         node_update_state(g, fx, i);
     }
     decide_run(g, fx);
+    pause_release_stopped(g, fx);
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_resolve_request(g, fx, i);
         node_update_state(g, fx, i);

@@ -263,6 +263,8 @@ void operation_apply_fence(struct group *g, struct group_effects *fx, int node);
 bool operation_needs_status(const struct group *g, int node);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
 bool operation_is_on_node(const struct group *g, int node);
+/* Returns true during the stop or restart that an operator has ordered. */
+bool operation_is_ordered(const struct group *g);
 /* Returns true if no operation runs, or only a background remediation that may be interrupted. */
 bool operation_is_preemptible(const struct group *g);
 
@@ -369,5 +371,17 @@ void fencing_token_invalidate(struct group *g, int node);
 
 /* Freezes the group if its state, or an effect from index `first` on, breaks an invariant. */
 void group_check_invariants(struct group *g, struct group_effects *fx, int first);
+
+/* ---- intent/pause.c ---- */
+
+/* Execute `baton pause` or `stop`, `baton resume` or `start`, and `baton restart`. */
+enum baton_err pause_begin(
+    struct group *g, struct group_effects *fx, bool stops, const char *why,
+    struct baton_error *error);
+enum baton_err pause_end(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error);
+enum baton_err pause_restart(struct group *g, const char *why, struct baton_error *error);
+/* Takes a stopped group from its owner, once that node is confirmed stopped. */
+void pause_release_stopped(struct group *g, struct group_effects *fx);
 
 #endif

@@ -58,6 +58,11 @@ static void replay_note(
 
     if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
         memory->n_moves = 0;
+    } else if (strcmp(record->name, GROUP_NOTE_REMOVED) == 0) {
+        *memory = (struct group_memory){.start_record = memory->start_record,
+                                        .seq_max = memory->seq_max,
+                                        .move_id_max = memory->move_id_max,
+                                        .owner = GROUP_NOBODY};
     } else if (strcmp(record->name, GROUP_NOTE_FORCED) == 0) {
         memory->forced = true;
         memory->forced_node = record->node;
@@ -158,6 +163,7 @@ void group_memory_replay(
     case GROUP_REC_PAUSE:
     case GROUP_REC_RESUME:
         memory->paused = record->kind == GROUP_REC_PAUSE;
+        memory->stopped = memory->paused && record->value[0] == 1;
         SET_TEXT(memory->paused_why, memory->paused ? record->text : "");
         break;
     case GROUP_REC_DRILL:
@@ -171,6 +177,17 @@ void group_memory_replay(
         break;
     default:
         break;
+    }
+}
+
+void group_memory_admit_nodes(struct group_memory *memory, int n_nodes)
+{
+    int last = memory->released ? memory->released_node : memory->owner;
+
+    for (int i = 0; last >= 0 && memory->belief[last] != GROUP_NO_RECORD && i < n_nodes; i++) {
+        if (memory->belief[i] == GROUP_NO_RECORD) {
+            memory->belief[i] = GROUP_CLEAR;
+        }
     }
 }
 

@@ -15,6 +15,7 @@
 #define GROUP_NOTE_HAS_TOKEN   "token-stored"          /* the node now stores a fencing token */
 #define GROUP_NOTE_CONFIRMED   "confirm-stopped" /* an operator confirmed that the node is off */
 
+#define GROUP_NOTE_REMOVED     "group-removed"        /* earlier records are of another group */
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* the maintenance has an end time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* a maintenance reminder was sent */
 
@@ -27,6 +28,11 @@ void group_memory_init(struct group_memory *memory);
  * in order of their sequence numbers; a record that was already applied is ignored. */
 void group_memory_replay(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms);
+
+/* Counts the nodes that were added since the last grant as stopped, until they answer: Baton has
+ * never started anything there. Must not be called if a node that is no longer configured may run
+ * the service, because a new node may be that one under another name. */
+void group_memory_admit_nodes(struct group_memory *memory, int n_nodes);
 
 void group_memory_track_start(
     struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms);

@@ -21,7 +21,8 @@ void move_init(struct group *g, enum group_move_kind kind, int target, const cha
                                   .target = target,
                                   .remediation = g->repair.remediation,
                                   .granted = handover && g->owner == target,
-                                  .by_operator = g->intent.by_operator,
+                                  .by_operator = g->intent.by_operator || g->stopped ||
+                                                 g->restart_why[0] != '\0',
                                   .began_ms = g->now_ms,
                                   .steps = g->move.steps};
     SET_TEXT(g->move.why, why);
@@ -44,6 +45,8 @@ static const char *move_title(const struct group *g)
 {
     return g->move.kind == GROUP_MOVE_REMEDIATION
                ? g->rules.remediation[g->move.remediation].action.name
+           : g->move.kind == GROUP_MOVE_RESTORE && g->move.by_operator
+               ? "restart"
                : group_move_kind_name(g->move.kind);
 }
 

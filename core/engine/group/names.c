@@ -205,6 +205,9 @@ const char *group_command_name(enum group_command command)
         [GROUP_CMD_DRILL] = "drill",
         [GROUP_CMD_FENCE_DRILL] = "fence drill",
         [GROUP_CMD_RELOAD] = "reload",
+        [GROUP_CMD_STOP] = "stop",
+        [GROUP_CMD_RESTART] = "restart",
+        [GROUP_CMD_REMOVE] = "removal",
     };
 
     return NAME(names, command);

@@ -332,19 +332,22 @@ void group_record_response(struct group *group, int node, int64_t at_ms)
     }
 }
 
-/* Returns true if the active node has not responded to anything for a while. */
+/* Returns true if the active node has not responded to anything for a while, or since its heartbeat
+ * failed. */
 static bool is_silent(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
+    if (node == g->owner && facts_is_unresponsive(g, node)) {
+        return true;
+    }
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].answers && n->health.probe[i].last == GROUP_OK) {
             return false;
         }
     }
     return node == g->owner && n->health.heard_ms != 0 &&
-           g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS &&
-           (n->status.running == GROUP_UNSURE || facts_is_unresponsive(g, node));
+           g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS && n->status.running == GROUP_UNSURE;
 }
 
 /* What has failed during a silence says nothing about the node once it responds again. */
@@ -480,7 +483,7 @@ static bool is_service_down(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (g->phase != GROUP_RUNNING || intent_involves_node(g, node)) {
+    if (g->phase != GROUP_RUNNING || intent_involves_node(g, node) || operation_is_ordered(g)) {
         return false;
     }
     if (group_node_is_clear(n) || n->status.shutting_down) {
@@ -560,7 +563,9 @@ void node_update_state(struct group *g, struct group_effects *fx, int node)
     }
     if (g->owner != node) {
         update_standby_state(g, fx, node);
-    } else if (!intent_involves_node(g, node)) {
+    } else if (
+        !intent_involves_node(g, node) && !operation_is_ordered(g) &&
+        !(g->stopped && group_node_is_clear(&g->node[node]))) {
         update_owner_state(g, fx, node);
     }
 }

@@ -26,6 +26,11 @@ bool operation_is_on_node(const struct group *g, int node)
     return g->operation.row != NULL && g->operation.node == node;
 }
 
+bool operation_is_ordered(const struct group *g)
+{
+    return g->operation.row != NULL && (g->operation.row->needs & DECISION_ORDERED) != 0;
+}
+
 bool operation_is_preemptible(const struct group *g)
 {
     return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP;
@@ -90,6 +95,17 @@ static int find_broken_resource(const struct group *g)
     return none;
 }
 
+/* Returns the first resource that a restart of the whole service stops. */
+static int find_first_service(const struct group *g)
+{
+    int first = 0;
+
+    while (first < g->rules.n_resources && g->rules.resource[first].address) {
+        first++;
+    }
+    return first;
+}
+
 /* Returns the first resource that a repair restarts. If no resource is at fault, the policy wants
  * the whole service restarted, unless the cause has passed since the repair began. */
 static int find_restart_resource(const struct group *g)
@@ -104,8 +120,7 @@ static int find_restart_resource(const struct group *g)
     }
     if (first == g->rules.n_resources && op->was_whole && g->node[op->node].status.whole &&
         !has_recovered) {
-        for (first = 0; first < g->rules.n_resources && g->rules.resource[first].address; first++) {
-        }
+        return find_first_service(g);
     }
     return first;
 }
@@ -256,7 +271,9 @@ void operation_begin(
             add_step(op, GROUP_STEP_GRANT, node, 0);
         }
         if (group_manages(g, node)) {
-            add_start_steps(g, find_broken_resource(g));
+            add_start_steps(
+                g, operation_is_ordered(g) ? find_first_service(g) % g->rules.n_resources
+                                           : find_broken_resource(g));
         }
         break;
     case DECISION_REPAIR:

@@ -188,7 +188,7 @@ struct group_memory {
     int64_t granted_wall_ms;
     bool forced; /* an operator forced a move to the unhealthy `forced_node` (override.c) */
     int forced_node;
-    bool paused;
+    bool paused, stopped;
     char paused_why[GROUP_TEXT_MAX]; /* reason for the pause; "" if unknown */
     enum group_belief belief[GROUP_NODES_MAX];
     uint32_t belief_scope[GROUP_NODES_MAX]; /* resources proven stopped, or else a boot hash */

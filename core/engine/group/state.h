@@ -103,7 +103,7 @@ struct group_node_status {
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
     int run;                           /* consecutive status checks with the same result */
     int64_t seen_ms, since_ms;         /* last and first check with this status */
-    char why[GROUP_TEXT_MAX / 2];
+    char why[GROUP_TEXT_MAX];
     int64_t evidence_ms; /* status checks that were sent before this time are stale */
     /* The same for the proof of a shutdown, which the node repeats only for a second. The end of a
      * step that may start a resource advances this time; that of a successful stop does not. */
@@ -388,6 +388,8 @@ struct group {
     int64_t kill_after_ms; /* time limit to stop resources that run without the lease; else 0 */
     bool was_owned;        /* the group has had an owner, so the next start is a failover */
     bool paused;
+    bool stopped;                     /* the pause is a stop: the service must run nowhere */
+    char restart_why[GROUP_TEXT_MAX]; /* an operator's restart, for one event; "": none */
     int64_t pause_at_ms; /* the pause takes effect at this time, so that a running move can end */
     char paused_why[GROUP_TEXT_MAX];
     enum group_blocked blocked;

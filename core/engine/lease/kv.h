@@ -34,7 +34,7 @@ struct kv_owner {
 };
 
 struct kv_pause {
-    bool paused;
+    bool paused, stopped;
     char why[GROUP_TEXT_MAX];
 };
 

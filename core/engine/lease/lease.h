@@ -82,7 +82,7 @@ struct store_snapshot {
     enum group_move_kind how;
     bool passed; /* the previous owner transferred ownership in one transaction */
     char why[GROUP_TEXT_MAX];
-    bool paused;
+    bool paused, stopped;
     char paused_why[GROUP_TEXT_MAX];
     struct forwarded_command forwarded;
     struct lease_answer answer;

@@ -43,6 +43,7 @@ enum fact {
     F_GROUP_FENCES,
     F_EPOCH,
     F_PAUSED,
+    F_STOPPED,
     F_MOVES,
     F_HOME,
     F_DOWN_FOR,
@@ -109,6 +110,7 @@ static const struct field group_fields[] = {
     {"fences", F_GROUP_FENCES, READ_CONSTANT},
     {"epoch", F_EPOCH, READ_EPOCH},
     {"paused", F_PAUSED, READ_PAUSED},
+    {"stopped", F_STOPPED, READ_PAUSED},
     {"moves", F_MOVES, READ_MOVES},
     {"last_active", F_HOME, READ_HOME},
     {"down_for", F_DOWN_FOR, READ_DOWN_AGE},
@@ -522,6 +524,9 @@ int facts_push_group_field(lua_State *L, int id)
         return 1;
     case F_EPOCH:
         lua_pushinteger(L, group->epoch);
+        return 1;
+    case F_STOPPED:
+        lua_pushboolean(L, group->stopped);
         return 1;
     case F_PAUSED:
         lua_pushboolean(L, group->paused);

@@ -606,7 +606,8 @@ void evidence_register_functions(lua_State *L);
 /* Implements core.memo(step, node or nil): returns the undo data that a setup step saved for that
  * node. The data of a step without a node is stored under the first node. */
 int setup_memo(lua_State *L);
-/* Reads the readiness checks, `baton cluster` columns and setup steps. [-0, +0] MAY_THROW */
+/* Reads the readiness checks, `baton status --servers` columns and setup steps. [-0, +0] MAY_THROW
+ */
 void setup_read(lua_State *L, int index);
 /* Returns the Lua registry reference of the readiness check, column or setup step that a task of
  * kind `entry` runs. */

@@ -63,7 +63,7 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
     case READ_EPOCH:
         return (uint64_t)group->epoch;
     case READ_PAUSED:
-        return group->paused;
+        return group->paused + group->stopped;
     case READ_MOVES:
         return hash_move_times(group);
     case READ_HOME:

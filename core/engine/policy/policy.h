@@ -96,6 +96,9 @@ struct policy_probe {
     struct world_request request;
 };
 
+/* Returns the TCP port of the service to which the probe connects, or 0. */
+int policy_probe_port(const struct policy_probe *probe);
+
 struct policy_transition {
     const char *file;
     int line;
@@ -204,8 +207,8 @@ enum policy_on {
     POLICY_ON_STANDBYS, /* runs on all nodes but the primary */
 };
 
-/* A readiness check (`checks`), or a column of `baton cluster` (`cluster`). Checks are read-only
- * and do not affect failover decisions. */
+/* A readiness check (`checks`), or a column of `baton status --servers` (`cluster`). Checks are
+ * read-only and do not affect failover decisions. */
 struct policy_check {
     char name[GROUP_NAME_MAX];
     const char *title;   /* description, such as "the clocks are in step"; never NULL */
@@ -237,7 +240,8 @@ struct policy_step {
                              begun */
 };
 
-/* Return readiness checks, `baton cluster` columns and setup steps. The policy owns the arrays. */
+/* Return readiness checks, `baton status --servers` columns and setup steps. The policy owns the
+ * arrays. */
 const struct policy_check *policy_readiness_checks(const struct policy *policy, int *count);
 const struct policy_check *policy_cluster_columns(const struct policy *policy, int *count);
 const struct policy_step *policy_setup_steps(
@@ -263,10 +267,10 @@ enum policy_entry {
     POLICY_SYNC,           /* flushes a node's writes to shared storage; index is 0 */
     POLICY_ARM,            /* starts the watcher with which a node fences itself, if needed */
     POLICY_CHECK,          /* runs readiness check `index`. OK: the check passed */
-    POLICY_COLUMN,         /* computes a cell of column `index` of `baton cluster`, as `detail` */
-    POLICY_STEP_STATUS,    /* checks a setup step. OK: the step is already done */
-    POLICY_STEP_PLAN,      /* lists a setup step's planned changes in the result's `more` */
-    POLICY_STEP_RUN,       /* runs a setup step; the result's `more` is its undo data */
+    POLICY_COLUMN, /* computes a cell of column `index` of `baton status --servers`, as `detail` */
+    POLICY_STEP_STATUS, /* checks a setup step. OK: the step is already done */
+    POLICY_STEP_PLAN,   /* lists a setup step's planned changes in the result's `more` */
+    POLICY_STEP_RUN,    /* runs a setup step; the result's `more` is its undo data */
     POLICY_STEP_UNDO,
     POLICY_ENTRIES,
 };

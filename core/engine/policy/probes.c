@@ -261,3 +261,23 @@ void probes_read(lua_State *L, int index)
     lua_pop(L, 2);
     check_script_rate(L, index);
 }
+
+int policy_probe_port(const struct policy_probe *probe)
+{
+    const struct world_request *request = &probe->request;
+    const char *host, *colon;
+
+    if (probe->scripted || request->kind != WORLD_HTTP) {
+        return probe->scripted               ? 0
+               : request->kind == WORLD_TCP  ? request->u.tcp.port
+               : request->kind == WORLD_MAIL ? request->u.mail.port
+                                             : 0;
+    }
+    host = strstr(request->u.http.url, "//");
+    host = host != NULL ? host + 2 : request->u.http.url;
+    colon = host + (host[0] == '[' ? strcspn(host, "]") : 0);
+    colon += strcspn(colon, ":/");
+    return *colon == ':'                                   ? (int)strtol(colon + 1, NULL, 10)
+           : strncmp(request->u.http.url, "https", 5) == 0 ? 443
+                                                           : 80;
+}

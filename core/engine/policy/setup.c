@@ -1,4 +1,5 @@
-/* Reads a policy's checks, its columns for `baton cluster`, and the steps of init and migrate. */
+/* Reads a policy's checks, its columns for `baton status --servers`, and the steps of init and
+ * migrate. */
 #include "engine/policy/host.h"
 
 #include "base/memory.h"

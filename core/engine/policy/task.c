@@ -530,7 +530,7 @@ static int entry_ref(const struct policy *policy, enum policy_entry entry, int i
     case POLICY_FENCE_STATUS:
         assert(index >= 0 && index < policy->table.rules.n_fences);
         return policy->fence_ref[index];
-    default: /* readiness checks, `baton cluster` columns and setup steps */
+    default: /* readiness checks, `baton status --servers` columns and setup steps */
         return setup_entry_ref(policy, entry, index);
     }
 }

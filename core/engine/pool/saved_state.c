@@ -118,6 +118,9 @@ char *saved_state_format(const struct group_memory *memory, const struct site *g
     size_t len;
     char *text;
 
+    if (memory->stopped) {
+        json_object_set_new(object, "stopped", json_true());
+    }
     if (memory->start_record != NULL) {
         json_object_set_new(object, "start_record", text_to_json(memory->start_record));
     }
@@ -184,6 +187,7 @@ static void servers_from_json(json_t *object, const struct site *group, struct g
 {
     const char *name;
     json_t *value;
+    bool may_be_renamed = false;
 
     json_object_foreach(object, name, value)
     {
@@ -191,6 +195,7 @@ static void servers_from_json(json_t *object, const struct site *group, struct g
         const json_t *times = json_object_get(value, "maintenance_times");
         const json_t *failure = json_object_get(value, "start_failure");
 
+        may_be_renamed |= node == GROUP_NOBODY && belief_from_json(value) != GROUP_CLEAR;
         if (node != GROUP_NOBODY) {
             copy_string_field(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->maintenance_wall[node] = (struct group_maintenance_wall){
@@ -206,6 +211,9 @@ static void servers_from_json(json_t *object, const struct site *group, struct g
             memory->token_directory[node] = (uint32_t)get_integer_field(value, "token_directory");
             memory->has_token[node] = json_is_true(json_object_get(value, "has_token"));
         }
+    }
+    if (!may_be_renamed) {
+        group_memory_admit_nodes(memory, group->n_nodes);
     }
 }
 
@@ -255,6 +263,7 @@ void saved_state_parse(const char *text, const struct site *group, struct group_
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
     memory->owner = names_find(NODES_OF(group), owner);
     memory->paused = json_is_true(json_object_get(object, "paused"));
+    memory->stopped = json_is_true(json_object_get(object, "stopped"));
     copy_string_field(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
     memory->granted_wall_ms = get_integer_field(object, "granted");
     memory->forced_node =

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #define ADDRESS_FOUND_MAX 8 /* maximum entries for one address with different prefix lengths */
 
@@ -229,9 +230,28 @@ static void finish_announcement(struct address *address)
         address->text, what, address->interface, sent ? "" : ", but ", sent ? "" : why);
 }
 
+static bool is_link_down(const struct address *address)
+{
+    struct ifreq link = {0};
+
+    snprintf(link.ifr_name, sizeof link.ifr_name, "%s", address->interface);
+    return ioctl(nl_socket_get_fd(address->socket), SIOCGIFFLAGS, &link) == 0 &&
+           (link.ifr_flags & IFF_RUNNING) == 0;
+}
+
 static void finish_check(struct address *address)
 {
-    if (address->n_found == 0) {
+    static const char no_link[] = "no link"; /* as from node.sh */
+
+    if (address->n_found == 0 && is_link_down(address)) {
+        live_request_end(
+            &address->head, &(struct world_result){.outcome = WORLD_FAIL,
+                                                   .code = -1,
+                                                   .detail = "the interface has no link",
+                                                   .out = no_link,
+                                                   .out_len = strlen(no_link),
+                                                   .err = ""});
+    } else if (address->n_found == 0) {
         live_request_end_printf(
             &address->head, WORLD_FAIL, -1, "%s is not on %s", address->text, address->interface);
     } else {

@@ -386,10 +386,15 @@ static bool hooks_start(
     hook->ended = wanted->u.hook.ended;
     hook->ended_arg = wanted->u.hook.ended_arg;
     hook->limit = event_new(request->live->base, -1, 0, on_hook_timeout, hook);
-    hook->directory = text_format_alloc(
-        "%s/%s.d", config->hooks_directory != NULL ? config->hooks_directory : "", event);
-    if (config->hooks_directory != NULL) {
-        collect_programs(hook);
+    if (wanted->u.hook.program != NULL) {
+        hook->directory = config_shipped_path("hooks/lib");
+        hook->name[hook->n++] = strdup(wanted->u.hook.program);
+    } else {
+        hook->directory = text_format_alloc(
+            "%s/%s.d", config->hooks_directory != NULL ? config->hooks_directory : "", event);
+        if (config->hooks_directory != NULL) {
+            collect_programs(hook);
+        }
     }
     if (hook->n > 0 && hook->user.problem[0] != 0) {
         snprintf(why, why_size, "%s", hook->user.problem);

@@ -4,6 +4,7 @@
 #include "engine/group/memory.h"
 #include "live/journal/store.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -59,6 +60,23 @@ static bool row_to_record(sqlite3_stmt *stmt, const struct site *site, struct gr
            record->move_id <= GROUP_NUMBER_MAX;
 }
 
+static bool is_removal(const struct group_record *record)
+{
+    return record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_REMOVED) == 0;
+}
+
+/* Updates the set of nodes that are no longer configured, and were not proven stopped. */
+static void track_unproven(json_t *unproven, const struct group_record *record, const char *node)
+{
+    if (is_removal(record)) {
+        json_object_clear(unproven);
+    } else if (record->kind == GROUP_REC_BELIEF && record->value[0] == GROUP_CLEAR) {
+        json_object_del(unproven, node);
+    } else if (record->kind == GROUP_REC_BELIEF && record->node == REMOVED_NODE) {
+        json_object_set_new_nocheck(unproven, node, json_true());
+    }
+}
+
 /* Replays a journal record into the group's state, ignoring data of nodes that are no longer
  * configured. If such a node owns the group, its name is stored in `removed_owner`. */
 static void apply_record(
@@ -67,7 +85,8 @@ static void apply_record(
 {
     bool gone = record->node == REMOVED_NODE;
 
-    if (record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RELEASE) {
+    if (record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RELEASE ||
+        is_removal(record)) {
         snprintf(
             removed_owner, GROUP_NAME_MAX, "%s",
             gone && record->kind == GROUP_REC_GRANT ? node : "");
@@ -82,18 +101,25 @@ static enum baton_err replay_records(
     struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
     char removed_owner[GROUP_NAME_MAX], struct baton_error *error)
 {
+    json_t *unproven = json_object();
     struct group_record record;
     int rc;
 
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
         if (!row_to_record(stmt, site, &record)) {
+            json_decref(unproven);
             return store_report_damage(
                 store->file, "a record has an invalid sequence number, epoch or move id", error);
         }
+        track_unproven(unproven, &record, get_column_text(stmt, 5));
         apply_record(
             memory, &record, get_column_text(stmt, 5), sqlite3_column_int64(stmt, 9),
             removed_owner);
     }
+    if (json_object_size(unproven) == 0) {
+        group_memory_admit_nodes(memory, site->n_nodes);
+    }
+    json_decref(unproven);
     return rc == SQLITE_DONE ? BATON_OK : store_report_error(store, "read", error);
 }
 

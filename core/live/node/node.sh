@@ -415,13 +415,14 @@ check_address_unique() {
     done
 }
 
-# Checks whether the node has $address. If the interface is missing too, sets $output to "no interface".
+# Checks whether the node has $address. If it could not serve it either, sets $output to "no interface" or "no link".
 check_address_present() {
     find_address
-    set -- $?
-    [ "$1" != 3 ] || [ -d "/proc/sys/net/ipv4/conf/${interface%%:*}" ] ||
-        ip link show dev "${interface%%:*}" >/dev/null 2>&1 || output='no interface'
-    return "$1"
+    set -- $? "${interface%%:*}"
+    [ "$1" = 3 ] || return "$1"
+    [ -d "/proc/sys/net/ipv4/conf/$2" ] || ip link show dev "$2" >/dev/null 2>&1 || output='no interface'
+    { read -r operstate <"/sys/class/net/$2/operstate"; } 2>/dev/null && case $operstate in *down) output='no link' ;; esac
+    return 3
 }
 
 # manage_address OPERATION CIDR INTERFACE [LABEL]
@@ -576,7 +577,7 @@ read_address_lines() {
 #   unit=NAME, up=NAME    the state of that unit; whether it is started
 #   pid=N                 the process has exited
 #   port=N                the listeners
-#   ip=ADDRESS@INTERFACE  "yes" and where it is, "no", or "no interface"
+#   ip=ADDRESS@INTERFACE  "yes" and where it is, "no", "no interface" or "no link"
 #
 # For one group on an idle node this function starts no process.
 read_fingerprint() {

@@ -126,7 +126,7 @@ static enum world_outcome interpret_address(
             call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, get_separator(error),
             error);
     } else if (op == WORLD_ADDRESS_PRESENT) {
-        format_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
+        format_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", yes ? name : "", node);
     } else {
         format_detail(
             call, "%s is %s on %s on %s%s%s", ip, yes ? "announced" : "not",

@@ -7,8 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SSH_PORT 22
-
 /* Returns true if ssh's user can't read the file, as after another user ran `ssh-keygen -R`. */
 static bool is_unreadable(const struct ssh *ssh, const char *file)
 {
@@ -27,21 +25,13 @@ void ssh_explain_error(
 {
     const char *known =
         endpoint->known_hosts != NULL ? endpoint->known_hosts : endpoint->ssh->known_hosts;
-    char line[200], host[300];
+    char line[200];
 
     child_last_line(err, err_len, line, sizeof line);
-    /* Format the host as it appears in known_hosts. */
-    if (endpoint->port > 0 && endpoint->port != SSH_PORT) {
-        snprintf(host, sizeof host, "[%s]:%d", endpoint->host, endpoint->port);
-    } else {
-        snprintf(host, sizeof host, "%s", endpoint->host);
-    }
     if (strstr(err, "REMOTE HOST IDENTIFICATION HAS CHANGED") != NULL) {
         snprintf(
-            text, size,
-            "host key of %s has changed: the node was reinstalled, or the connection is being "
-            "intercepted. Verify the key, then update known_hosts %s (ssh-keygen -R %s -f %s)",
-            name, known, host, known);
+            text, size, "host key of %s has changed. If it was reinstalled: baton replace %s", name,
+            name);
     } else if (
         strstr(err, "Host key verification failed") != NULL && endpoint->known_hosts != NULL &&
         is_unreadable(endpoint->ssh, known)) {
@@ -64,9 +54,9 @@ void ssh_explain_error(
     } else if (strstr(err, "Permission denied (") != NULL) {
         snprintf(
             text, size,
-            "%s refused the login: %s; check user, authorized_keys, and identity %s, "
-            "which must have no passphrase",
-            name, line, endpoint->identity != NULL ? endpoint->identity : "(ssh's default)");
+            "%s refused the login (Permission denied): check user, authorized_keys, and that "
+            "identity has no passphrase",
+            name);
     } else if (strstr(err, "Too many authentication failures") != NULL) {
         snprintf(
             text, size,
@@ -91,7 +81,6 @@ void ssh_explain_login(
     len = strlen(text);
     if (earlier) {
         snprintf(
-            text + len, size - len, " (next login within %d s, or after `baton reload`)",
-            (int)(login->pause_us / 1000000));
+            text + len, size - len, " (next login within %d s)", (int)(login->pause_us / 1000000));
     }
 }

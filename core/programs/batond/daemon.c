@@ -213,6 +213,13 @@ static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
     return err;
 }
 
+static void retry_logins(void *arg)
+{
+    struct daemon *daemon = arg;
+
+    live_set_config(daemon->live, daemon->config->config);
+}
+
 static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
@@ -227,6 +234,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
         .reload = daemon_reload,
         .reload_was_skipped = reload_was_skipped,
         .dry_run = daemon_dry_run,
+        .retry_logins = retry_logins,
         .reload_arg = daemon,
         .api = &config->api,
         .state_directory = config->state_directory,
@@ -267,6 +275,7 @@ static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *er
     if (err == BATON_OK) {
         release_save_config(daemon);
         daemon->trial = reload_trial_new(daemon);
+        daemon->notifier = notifier_new(daemon);
         err = add_events(daemon, error);
     }
     return err == BATON_OK ? open_api(daemon, error) : err;
@@ -310,6 +319,8 @@ static void free_daemon(struct daemon *daemon)
 {
     control_free(daemon->control);
     daemon->control = NULL;
+    notifier_free(daemon->notifier);
+    daemon->notifier = NULL;
     reload_trial_free(daemon->trial);
     while (daemon->n_groups > 0) {
         daemon_remove_group(daemon, daemon->n_groups - 1);

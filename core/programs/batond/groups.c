@@ -22,6 +22,7 @@ static void on_group_event(
     if (daemon->control != NULL) {
         control_dispatch(daemon->control, controller, record);
     }
+    notifier_add_record(daemon->notifier, controller, record);
 }
 
 /* Runs a readiness check that involves no node. */
@@ -189,6 +190,7 @@ void daemon_remove_group(struct daemon *daemon, int index)
         n_after * sizeof(struct controller *));
     if (daemon->control != NULL) {
         control_remove_controller(daemon->control, slot->controller);
+        notifier_remove_group(daemon->notifier, slot->site->group);
     }
     controller_free(slot->controller);
     daemon_config_unref(slot->config);

@@ -55,6 +55,7 @@ struct daemon {
     struct pool_mode *shared;       /* controller pool; NULL without <controllers> */
     struct pool *pool;              /* the pool that `shared` manages, or NULL */
     struct control *control;
+    struct notifier *notifier;
     struct expiry *expiry;           /* certificate expiry check for `config` */
     struct etcd_health *etcd_health; /* NULL if etcd is not configured */
     struct event *signal[DAEMON_SIGNALS];
@@ -124,6 +125,14 @@ void pool_mode_reload(struct pool_mode *shared, const struct config *config);
 /* Releases all groups to the other controllers, and then ends the event loop. */
 void pool_mode_shut_down(struct pool_mode *shared);
 
+/* ---- notifier.c: the messages of <notify> ---- */
+
+struct notifier *notifier_new(struct daemon *daemon);
+void notifier_free(struct notifier *n); /* accepts NULL, as does the next function */
+void notifier_add_record(
+    struct notifier *n, const struct controller *controller, const struct group_record *record);
+void notifier_remove_group(struct notifier *n, const char *group);
+
 /* ---- drop_root.c ---- */
 
 /* Switches to the configured user, if any, and rereads the configuration as that user; then drops
@@ -179,6 +188,9 @@ bool reload_was_skipped(void *daemon, int index);
 
 /* Returns the named group, or NULL if the configuration has no such group for this daemon. */
 const struct config_group *reload_find_group(const struct config *config, const char *name);
+const struct config_node *reload_find_node(const struct config_group *group, const char *name);
+/* Returns true if the group has the same nodes, in the same order. */
+bool reload_keeps_nodes(const struct config_group *was, const struct config_group *wanted);
 /* Returns BATON_REFUSED if `config` must not replace the configuration in use. */
 enum baton_err reload_check_changes(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);

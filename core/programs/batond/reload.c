@@ -1,4 +1,5 @@
-/* Applies a new configuration. Existing groups keep their state, and new groups are added.
+/* Applies a new configuration. Existing groups keep their state, and new groups are added. A group
+ * with other nodes begins again from its journal, as after a restart of batond.
  *
  * If some groups are new or changed, the others are skipped: their probes, timers and remediation
  * counts continue. If none has changed, all are reloaded, because the administrator has probably
@@ -19,6 +20,7 @@ struct group_update {
     struct daemon_group *slot;   /* NULL if this daemon does not monitor the group yet */
     struct group_memory *memory; /* initial state of a new group; otherwise NULL */
     bool changed;                /* the group is new or has changed */
+    bool has_other_nodes;
 };
 
 /* Verifies that the loaded policy is the one that was checked; the files may have been edited. */
@@ -122,8 +124,13 @@ static enum baton_err prepare_group(
     if (err != BATON_OK) {
         return err;
     }
-    if (update->slot != NULL) {
+    if (update->slot != NULL && reload_keeps_nodes(was, wanted)) {
         update->changed = update->changed || has_policy_changed(update);
+        return BATON_OK;
+    }
+    if (update->slot != NULL) {
+        update->slot = NULL;
+        update->has_other_nodes = true;
         return BATON_OK;
     }
     if (daemon->shared == NULL) {
@@ -133,24 +140,30 @@ static enum baton_err prepare_group(
     return was != NULL ? reload_check_machines(wanted, was, error) : BATON_OK;
 }
 
-/* Applies the new addresses of a group's nodes. A node that now names another machine is confirmed
- * stopped: reload_check_changes has verified that the old machine ran no service. */
-static void apply_addresses(
+/* Forgets the machines that the group loses: reload_check_changes has verified that they run no
+ * service. The next machine under such a name is not expected to have their fencing token. */
+static void forget_machines(
     struct controller *controller, const struct config_group *was,
-    const struct config_group *wanted, const struct site *site)
+    const struct config_group *wanted)
 {
-    int i;
+    const struct group *group = controller_group(controller);
 
-    for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_set_endpoint(controller, i, site);
-        if (controller_group(controller)->peers == NULL &&
-            !controller_group(controller)->node[i].identity.stranger &&
-            config_node_endpoint_hash(&was->node[i]) !=
-                config_node_endpoint_hash(&wanted->node[i])) {
+    for (int i = 0; i < group->n_nodes && group->peers == NULL; i++) {
+        const struct config_node *now = reload_find_node(wanted, was->node[i].name);
+
+        if (now == NULL ||
+            (!group->node[i].identity.stranger &&
+             config_node_endpoint_hash(&was->node[i]) != config_node_endpoint_hash(now))) {
             controller_run_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
-                "the node's address now names another machine, and the old one was confirmed "
-                "stopped",
+                now == NULL ? "the node is removed"
+                            : "the node's address now names another machine, and the old one was "
+                              "confirmed stopped",
+                NULL);
+        }
+        if (now == NULL) {
+            controller_run_command(
+                controller, GROUP_CMD_MAINTAINED, i, false, "the reload", "the node is removed",
                 NULL);
         }
     }
@@ -166,9 +179,11 @@ static enum baton_err switch_policy(
     if (err != BATON_OK || update->loaded.policy == NULL) {
         return err;
     }
-    apply_addresses(
-        group->controller, reload_find_group(group->config->config, wanted->name), wanted,
-        update->loaded.site);
+    for (int i = 0; i < wanted->n_nodes; i++) {
+        controller_set_endpoint(group->controller, i, update->loaded.site);
+    }
+    forget_machines(
+        group->controller, reload_find_group(group->config->config, wanted->name), wanted);
     free(group->site);
     group->site = update->loaded.site;
     update->loaded = (struct daemon_policy){NULL, NULL};
@@ -180,11 +195,11 @@ static enum baton_err switch_policy(
 
 /* Applies the new policies group by group. All reasons for a refusal were checked before. */
 static enum baton_err switch_policies(
-    struct daemon_config *config, struct group_update *update, struct baton_error *error)
+    struct daemon_config *config, struct group_update *update, bool some_changed,
+    struct baton_error *error)
 {
     int n_groups = config->config->n_groups, i;
     enum baton_err err = BATON_OK;
-    bool some_changed = false;
 
     for (i = 0; i < n_groups; i++) {
         some_changed = some_changed || update[i].changed;
@@ -199,6 +214,27 @@ static enum baton_err switch_policies(
         }
     }
     return err;
+}
+
+/* Ends the groups that are removed, or that begin again with other nodes. */
+static void detach_groups(struct daemon *daemon, const struct config *config)
+{
+    for (int i = daemon->n_groups - 1; i >= 0; i--) {
+        const char *name = daemon->group[i]->site->group;
+        const struct config_group *was = reload_find_group(daemon->group[i]->config->config, name);
+        const struct config_group *wanted = reload_find_group(config, name);
+
+        if (wanted == NULL) {
+            daemon_log(daemon, WORLD_INFO, name, "Baton no longer guards the group");
+            controller_run_command(
+                daemon->controller[i], GROUP_CMD_REMOVE, GROUP_NOBODY, false, "the reload", NULL,
+                NULL);
+            daemon_remove_group(daemon, i);
+        } else if (!reload_keeps_nodes(was, wanted)) {
+            forget_machines(daemon->controller[i], was, wanted);
+            daemon_remove_group(daemon, i);
+        }
+    }
 }
 
 static void switch_config(struct daemon *daemon, struct daemon_config *config)
@@ -218,19 +254,34 @@ static void switch_config(struct daemon *daemon, struct daemon_config *config)
 
 /* Adds the new groups. This runs last, because the I/O layer and the guardian must already have
  * their nodes and stop commands. */
-static void add_new_groups(struct daemon *daemon, struct group_update *update)
+static enum baton_err add_new_groups(
+    struct daemon *daemon, struct group_update *update, struct baton_error *error)
 {
+    enum baton_err err = BATON_OK;
     const struct config *config = daemon->config->config;
 
     for (int i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
 
+        if (update[i].has_other_nodes) {
+            update[i].memory = calloc(1, sizeof *update[i].memory);
+            if (daemon_load_state(daemon, group, update[i].memory, error) != BATON_OK) {
+                daemon_log(
+                    daemon, WORLD_ALERT, group->name, "not guarded until the next reload: %s",
+                    error->text);
+                err = error->code;
+                continue;
+            }
+        }
         if (update[i].memory == NULL) {
             continue;
         }
         daemon_attach_group(daemon, group, update[i].memory, &update[i].loaded);
-        daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
+        daemon_log(
+            daemon, WORLD_INFO, group->name, "new %s, from %s",
+            update[i].has_other_nodes ? "list of nodes" : "group", group->file);
     }
+    return err;
 }
 
 enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error)
@@ -253,11 +304,13 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
         }
     }
     if (err == BATON_OK) {
-        err = switch_policies(new_config, update, error);
+        err = switch_policies(
+            new_config, update, config->n_groups < daemon->config->config->n_groups, error);
     }
     if (err == BATON_OK) {
+        detach_groups(daemon, config);
         switch_config(daemon, new_config);
-        add_new_groups(daemon, update);
+        err = add_new_groups(daemon, update, error);
     }
     for (i = 0; i < config->n_groups; i++) {
         daemon_policy_fini(&update[i].loaded);

@@ -74,9 +74,27 @@ static bool is_same_machine(const struct config_node *a, const struct config_nod
     return config_node_endpoint_hash(a) == config_node_endpoint_hash(b);
 }
 
-/* Refuses to point a node at another machine unless the service is confirmed stopped on the old
- * one, where it would keep running unmonitored. Not needed in peer mode, where each daemon manages
- * its own machine. */
+const struct config_node *reload_find_node(const struct config_group *group, const char *name)
+{
+    int index = names_find(NODES_OF(group), name);
+
+    return index >= 0 ? &group->node[index] : NULL;
+}
+
+bool reload_keeps_nodes(const struct config_group *was, const struct config_group *wanted)
+{
+    bool is_same = was->n_nodes == wanted->n_nodes;
+
+    for (int i = 0; is_same && i < was->n_nodes; i++) {
+        is_same = strcmp(was->node[i].name, wanted->node[i].name) == 0 &&
+                  was->node[i].priority == wanted->node[i].priority;
+    }
+    return is_same;
+}
+
+/* Refuses to remove a node, or to point it at another machine, unless the service is confirmed
+ * stopped on the old one, where it would keep running unmonitored. Not needed in peer mode, where
+ * each daemon manages its own machine. */
 static enum baton_err check_replaced_nodes(
     const struct config_group *wanted, const struct config_group *was, const struct group *group,
     struct baton_error *error)
@@ -85,35 +103,38 @@ static enum baton_err check_replaced_nodes(
 
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
+        const struct config_node *now = reload_find_node(wanted, node->name);
+        const char *change = now != NULL ? "now names another machine or transport" : "was removed";
+        int line = now != NULL ? now->line : wanted->line;
 
-        if (group_node_is_clear(node) || node->identity.stranger ||
-            is_same_machine(&was->node[i], &wanted->node[i])) {
+        if (group_node_is_clear(node) ||
+            (now != NULL && (node->identity.stranger || is_same_machine(&was->node[i], now)))) {
             continue; /* an unrecognized machine at the old address does not block the change */
         }
         if (node->status.running == GROUP_YES) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: %s now names another machine or transport, but the service is running on "
+                "%s:%d: %s %s, but the service is running on "
                 "the old machine and would keep running. Move the service away first (baton "
                 "failover %s), then reload",
-                wanted->file, wanted->node[i].line, node->name, group->name);
+                wanted->file, line, node->name, change, group->name);
         }
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: %s now names another machine or transport, and the service may still run on "
+            "%s:%d: %s %s, and the service may still run on "
             "the old machine. Switch that off, run baton confirm-stopped %s %s --reason \"how I "
             "know\", then reload",
-            wanted->file, wanted->node[i].line, node->name, group->name, node->name);
+            wanted->file, line, node->name, change, group->name, node->name);
     }
     return BATON_OK;
 }
 
 static bool has_token_moved(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
-    int node)
+    int node, const struct config_node *old)
 {
     char *now = config_token_directory(config, wanted, &wanted->node[node]);
-    char *before = config_token_directory(config, was, &was->node[node]);
+    char *before = config_token_directory(config, was, old);
     bool moves = config->peers == NULL && strcmp(now, before) != 0;
 
     free(now);
@@ -129,8 +150,10 @@ static enum baton_err check_token_directories(
     struct baton_error *error)
 {
     for (int i = 0; i < wanted->n_nodes; i++) {
-        if (has_token_moved(config, wanted, was, i) &&
-            (is_same_machine(&was->node[i], &wanted->node[i]) ||
+        const struct config_node *old = reload_find_node(was, wanted->node[i].name);
+
+        if (old != NULL && has_token_moved(config, wanted, was, i, old) &&
+            (is_same_machine(old, &wanted->node[i]) ||
              !strings_equal(wanted->token_directory, was->token_directory))) {
             return baton_fail(
                 error, BATON_REFUSED,
@@ -163,28 +186,40 @@ enum baton_err reload_check_machines(
         wanted->file, wanted->line, wanted->name, changed, wanted->name);
 }
 
-/* Checks that the group keeps its nodes and their order, and has no operation in progress. */
+/* A pause has disarmed self-fencing and lifted the start bars, and shows that this is no accident.
+ */
+static enum baton_err check_removal(
+    const struct config_group *was, const struct group *group, struct baton_error *error)
+{
+    if (!group->paused) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s: group %s was removed while Baton guards it. Put it back, and run: baton remove %s",
+            was->file, was->name, was->name);
+    }
+    return group_check_reload(group, error);
+}
+
+/* Checks that no service would run unmonitored, and that the group has no operation in progress. */
 static enum baton_err check_group(
     const struct daemon *daemon, const struct config *config, const struct config_group *was,
     struct baton_error *error)
 {
     const struct config_group *wanted = reload_find_group(config, was->name);
-    int index = daemon_find_group(daemon, was->name), i;
+    int index = daemon_find_group(daemon, was->name);
+    bool is_shared = config_etcd(config) != NULL || index < 0;
     const struct controller *controller;
     enum baton_err err;
 
+    if (wanted == NULL && !is_shared) {
+        return check_removal(was, controller_group(daemon->controller[index]), error);
+    }
     if (wanted == NULL) {
         return baton_fail(
             error, BATON_REFUSED, "%s: group %s was removed; this requires a restart of batond",
             was->file, was->name);
     }
-    for (i = 0; i < was->n_nodes && i < wanted->n_nodes; i++) {
-        if (strcmp(was->node[i].name, wanted->node[i].name) != 0 ||
-            was->node[i].priority != wanted->node[i].priority) {
-            break;
-        }
-    }
-    if (i != was->n_nodes || i != wanted->n_nodes) {
+    if (is_shared && !reload_keeps_nodes(was, wanted)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s:%d: the nodes of group %s, or their order, have changed; this requires a restart "
@@ -196,6 +231,12 @@ static enum baton_err check_group(
         return err;
     }
     controller = daemon->controller[index];
+    if (!reload_keeps_nodes(was, wanted) &&
+        controller_group(controller)->blocked == GROUP_BLOCKED_JOURNAL) {
+        return baton_fail(
+            error, BATON_REFUSED, "the nodes of %s can't change: %s", was->name,
+            controller_group(controller)->blocked_why);
+    }
     err = check_replaced_nodes(wanted, was, controller_group(controller), error);
     return err != BATON_OK ? err : group_check_reload(controller_group(controller), error);
 }

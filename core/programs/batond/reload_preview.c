@@ -59,6 +59,9 @@ static json_t *preview_group(
         after = dry_run_failures(dry_run.edited, error);
     }
     if (error->code == BATON_OK && index >= 0 &&
+        reload_keeps_nodes(
+            reload_find_group(daemon->config->config, name),
+            reload_find_group(config->config, name)) &&
         has_same_addresses(&dry_run.simulation->site, &dry_run.edited->site)) {
         dry_run.live = daemon->controller[index];
         report = dry_run_play(&dry_run, error);

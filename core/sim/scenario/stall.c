@@ -1,4 +1,5 @@
-/* Adds to the timeline why no failover happens during an outage, as `baton why` would explain. */
+/* Adds to the timeline why no failover happens during an outage, as `baton status --why` would
+ * explain. */
 #include "base/text.h"
 #include "internal.h"
 

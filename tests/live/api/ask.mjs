@@ -66,11 +66,11 @@ function callApi(path, { token = operator, body, method = body === undefined ? "
     });
 }
 const act = (what, body, more) => callApi(`/v1/groups/files/${what}`, { body: { reason: "a try", ...body }, ...more });
-// Waits until one node is Active and one is Standby. After a resume, both nodes are checked again first.
-async function waitUntilSteady() {
+// Waits until the nodes are in these states. After a resume, both nodes are checked again first.
+async function waitUntilSteady(states = "Active,Standby") {
     for (let tries = 0; tries < 400; tries++) {
         const { nodes, move } = await group();
-        if (!move && ["Active", "Standby"].every(state => nodes.some(node => node.state === state))) return;
+        if (!move && nodes.map(node => node.state).sort().join() === states) return;
         await new Promise(resolve => setTimeout(resolve, 50));
     }
     throw new Error("no node becomes Standby");
@@ -108,6 +108,10 @@ const calls = {
     simulate: ["/v1/simulate", { body: { events: ["crash", "server01"] } }],
     pause: ["/v1/groups/files/pause", { body: { reason: "storage", by: "anna" } }],
     resume: ["/v1/groups/files/resume", { body: { reason: "storage is back" } }],
+    stop: ["/v1/groups/files/stop", { body: { reason: "a backup" } }],
+    start: ["/v1/groups/files/start", { body: { reason: "the backup is done" } }],
+    restart: ["/v1/groups/files/restart", { body: { reason: "new settings" } }],
+    preflight: ["/v1/groups/files/preflight", { body: { reason: "it is repaired" } }],
     failover: ["/v1/groups/files/failover", { body: { reason: "kernel update", wait: true, to: "server02" } }],
     failback: ["/v1/groups/files/failback", { body: { reason: "it is done", wait: true } }],
     drill: ["/v1/groups/files/drill", { body: { reason: "it is the first Monday", at: "+2h" } }],
@@ -128,7 +132,7 @@ for (const operation of operations) {
     await runTest(`${operation.method} ${operation.path} answers as described`, async () => {
         const [path, more, wanted = 200] = calls[operation.operationId] ?? [];
         if (!path) throw new Error("no test calls it");
-        await waitUntilSteady();
+        await waitUntilSteady(operation.operationId === "start" ? "Standby,Standby" : undefined);
         const answer = await callApi(path, more);
         const described = operation.responses[answer.status];
         if (answer.status !== wanted || !described) throw new Error(`${answer.status} ${answer.text.slice(0, 300)}`);

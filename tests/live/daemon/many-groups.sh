@@ -49,11 +49,11 @@ chmod go-w "$work/baton.xml" "$work/quiet.lua"
 names=$(seq -f 'group%g' $count)
 
 start_daemon batond.log
-wait_for 60 [ -S "$work/control.sock" ] || fail "batond does not run"
+wait_for 60 grep -q 'text="ready: ' "$work/batond.log" || fail "batond does not run"
 check_equal "baton status --json" "$names" "$(run_baton status --json | jq -r '.groups[].name, .after // empty')"
 check_equal "baton status" $count "$(run_baton status | grep -c '^group')"
 check_equal "baton status GROUP, for the last group" "group$count" "$(run_baton status group$count --json | jq -r '.groups[].name')"
-check_equal "baton metrics" "$names" "$(run_baton metrics | sed -n 's/^baton_lua_memory_max_bytes{group="\(.*\)"}.*/\1/p')"
+check_equal "baton check --format prometheus" "$names" "$(run_baton check --format prometheus | sed -n 's/^baton_lua_memory_max_bytes{group="\(.*\)"}.*/\1/p')"
 check_equal "baton check" $count "$(run_baton check --json | jq '.groups | length')"
 
 echo "$passed passed, $failed failed"

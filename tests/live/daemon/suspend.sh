@@ -49,7 +49,7 @@ owner_is server01 || fail "server01 no longer owns the group"
 ok "a suspension of 3 s was detected, all nodes were checked again, and nothing moved"
 
 probes() { # prints the total number of probe runs
-    run_baton metrics | awk '/^baton_probe_observations_total/ { n += $2 } END { print n + 0 }'
+    run_baton check --format prometheus | awk '/^baton_probe_observations_total/ { n += $2 } END { print n + 0 }'
 }
 
 # shellcheck disable=SC2317

@@ -49,13 +49,13 @@ expect_output "MAINTENANCE  server02 for .*, ends in 1 h .*disks" status
 expect_output "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
 expect_output '"maintenance":\["server02"\]' check --format json
 expect_output '"Servers in maintenance","value":1' check files --format prtg
-expect_output '^baton_node_maintenance\{.*server02"\} 1' metrics
-expect_output "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(date -d "$until" +%s)" metrics
+expect_output '^baton_node_maintenance\{.*server02"\} 1' check --format prometheus
+expect_output "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(date -d "$until" +%s)" check --format prometheus
 expect_output "server02 +.*until $until" history
 
 expect_output "server02 is in maintenance until" maintenance files server02 --until 3s
 wait_for 20 hook_ran "^maintenance-end server02" || fail "the maintenance does not expire"
 wait_for 20 is_standby || fail "server02 does not become a standby again"
-expect_output '^baton_node_maintenance\{.*server02"\} 0' metrics
+expect_output '^baton_node_maintenance\{.*server02"\} 0' check --format prometheus
 expect_output "OK - .*'maintenance'=0" check
 echo "$passed passed"

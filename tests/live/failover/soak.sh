@@ -14,7 +14,7 @@ ensure_on() { lab_is_on "$1" || lab_boot "$1"; }
 has_recovered() { lab_each ensure_on && { lab_all_well server01 || lab_all_well server02; }; }
 
 probes() { # prints "PROBE@NODE COUNT" lines
-    lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
+    lab_baton check --format prometheus | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
         match($0, /node="[^"]*"/); node = substr($0, RSTART + 6, RLENGTH - 7)
         match($0, /probe="[^"]*"/); probe = substr($0, RSTART + 7, RLENGTH - 8)
         n[probe "@" node] += $NF } END { for (p in n) print p, n[p] }' | sort

@@ -52,7 +52,8 @@ expect eof {} timeout { exit 98 }
 exit [lindex [wait] 3]
 END
 }
-require "an address in front of a proxy" talk "Which shape" proxy "ARP fence on" y "[records]" "" "take it over" y "Go ahead" y
+require "an address in front of a proxy" talk "Which shape" proxy "ARP fence on" y "[records]" "" "Send messages" "" \
+    "take it over" y "Go ahead" y
 check "... which is started on both servers" runs server02
 check "... and at boot" lab_on server02 systemctl is-enabled records
 lab_power_off server01

@@ -45,6 +45,7 @@ answer "Which account" {NAS01\\mail}
 answer "Password of" {$(cat "$work/share.secret")}
 answer "self-fencing on" y
 answer "Name of the group" ""
+answer "Send messages" ""
 answer "take it over" y
 answer "Go ahead" y
 expect eof

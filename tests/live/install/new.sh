@@ -132,7 +132,7 @@ check "rejecting a host key aborts" talk 1 "${as_root[@]:0:5}" ""
 check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
 check "... both leave nothing" wait_for 60 is_as_before
 check "as root" talk 0 "${as_root[@]}" "floating address" "$two" "own address" "$LAB_FLOATING" "[none]" "" \
-    "[redis-server]" cache "Go ahead" y
+    "[redis-server]" cache "Send messages" "" "Go ahead" y
 check "... server01 serves alone" serves server01 server02
 
 start_afresh
@@ -140,7 +140,7 @@ on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key1" y "password:" "$password"
     "sudo on $one: " wrong "sudo on $one: " "$password" "$key2" y "password:" "$password"
     "sudo on $two: " "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
-    "[redis-server]" "" "take it over")
+    "[redis-server]" "" "Send messages" "" "take it over")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
 check "... leaves nothing" wait_for 60 is_as_before

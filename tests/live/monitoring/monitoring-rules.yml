@@ -24,7 +24,7 @@ tests:
               summary: "mail: no server is active"
               description: >-
                 The service is down or impaired for 30 s, and a failover has not ended it.
-                See baton status mail. To see what Baton waits for: baton why mail.
+                See baton status mail. To see what Baton waits for: baton status mail --why.
       - eval_time: 60s
         alertname: BatonFailedOver
         exp_alerts:

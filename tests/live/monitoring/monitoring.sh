@@ -122,7 +122,7 @@ verdict "PRTG's channels and their lookups" "$(
 
 # ---- The metrics ----------------------------------------------------------------------------
 
-run_baton metrics >"$work/metrics.txt"
+run_baton check --format prometheus >"$work/metrics.txt"
 verdict "promtool check metrics" "$(promtool check metrics <"$work/metrics.txt" 2>&1)"
 
 # node_exporter must accept the text file that the manual's commands write, next to its own metrics.

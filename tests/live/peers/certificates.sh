@@ -153,7 +153,7 @@ wait_for 40 owner_is server01 || fail "server01 does not become the owner"
 
 ok "check warns" baton_exits 1 "WARNING.*this peer expires in (9|10) days.*node.pem" check
 ok "the metric has the date" baton_exits 0 \
-    "^baton_certificate_expiry_timestamp_seconds\{group=\"files\"\} $(end_of node.pem)$" metrics
+    "^baton_certificate_expiry_timestamp_seconds\{group=\"files\"\} $(end_of node.pem)$" check --format prometheus
 ok "the status has the advice" baton_exits 0 "renew it with baton certificates" status --json
 ok "preflight warns" preflight fail node.pem
 ok "batond --check warns" grep "warning: the certificate of this peer expires" \

@@ -174,7 +174,7 @@ ok "each group is served once" all_served_once
 # Without etcd a controller has no groups, so check, status and the lease metric must report the problem.
 reports_lost_lease() {
     of "$1" check | grep -q "^BATON UNKNOWN - control0$1 manages none of 12 groups, and can't renew its etcd lease: " &&
-        of "$1" metrics | grep -qx "baton_controller_lease 0" &&
+        of "$1" check --format prometheus | grep -qx "baton_controller_lease 0" &&
         of "$1" status files1 | grep -q "files1 is not managed by the controller control0$1, which manages no group now: "
 }
 kill -STOP $store

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Tests baton preflight, baton cluster and batond's readiness checks with policies/smartermail-linux.lua. Each check is
+# Tests baton preflight, baton status --servers and batond's readiness checks with policies/smartermail-linux.lua. Each check is
 # made to pass once and to fail once.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
@@ -137,8 +137,8 @@ check "the difference has caused no move" wait_for 5 lab_is_active server01
 smartermail_use_share server02
 check "all checks pass again after the repair" wait_for 60 ready '.ok'
 
-# ---- baton cluster ------------------------------------------------------------------------------
+# ---- baton status --servers ------------------------------------------------------------------------------
 
-with_config cluster >"$LAB_DIR/cluster"
-check "baton cluster shows server01" grep -qE "^server01 +$(lab_address server01) +1 +Active, owns the group +yes +runs" "$LAB_DIR/cluster"
-check "baton cluster shows server02" grep -qE "^server02 +$(lab_address server02) +2 +Standby +no +stopped" "$LAB_DIR/cluster"
+with_config status --servers >"$LAB_DIR/cluster"
+check "baton status --servers shows server01" grep -qE "^server01 +$(lab_address server01) +1 +Active, owns the group +yes +runs" "$LAB_DIR/cluster"
+check "baton status --servers shows server02" grep -qE "^server02 +$(lab_address server02) +2 +Standby +no +stopped" "$LAB_DIR/cluster"

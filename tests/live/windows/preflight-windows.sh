@@ -72,7 +72,7 @@ lua 'lab.server02.language, lab.server02.nlb.own_numbers, lab.server02.nlb.state
     lab.server02.nlb.name = "SERVER02.Example.org"' >/dev/null
 
 # ---- The anonymised support report -------------------------------------------------------------
-ok "a report is written" "$build/tools/baton/baton" support "$work/report.txt" --config "$work/baton.xml"
+ok "a report is written" "$build/tools/baton/baton" preflight --report "$work/report.txt" --config "$work/baton.xml"
 for words in 'baton 1.' 'PowerShell 7.' "Get-NlbClusterNode @cluster" 'computer node2.zone1.example' 'mode MULTICAST' 'rule 0-65535 Single'; do
     ok "the report has $words" grep -qF "$words" "$work/report.txt"
 done

@@ -699,7 +699,7 @@ TEST(pause_is_refused_if_etcd_is_unreachable)
     json_decref(answer);
 }
 
-TEST(awaited_move_fails_when_another_controller_takes_the_group)
+TEST(awaited_move_fails_when_the_group_is_removed)
 {
     int fd;
     json_t *answer;
@@ -712,7 +712,7 @@ TEST(awaited_move_fails_when_another_controller_takes_the_group)
     send_move(fd, "\"to\":\"server02\",\"wait\":true"); /* pipelined: handled after the loss */
     event_base_loop(base, EVLOOP_ONCE);
     sim_daemon_remove_mail(batond);
-    assert_end(fd, false, "another controller watches this group now");
+    assert_end(fd, false, "a reload has removed the group");
     answer = read_json(fd);
     ck_assert_str_eq(get_string(json_object_get(answer, "error"), "code"), "not-found");
     json_decref(answer);

@@ -310,7 +310,7 @@ static const struct {
     {TOP("<statr/>\n"), 2,
      "unknown element <statr> in <baton>; allowed there: <daemon>, <state>, <control>, <api>, "
      "<log>, <lua>, "
-     "<hooks>, <secret>, <peers>, "
+     "<hooks>, <notify>, <secret>, <peers>, "
      "<controllers>, <group>"},
     {TOP("<log colour='red'/>\n"), 2,
      "unknown attribute \"colour\" of <log>; it may have: to, level"},
@@ -319,7 +319,6 @@ static const struct {
     {TOP("<log/>\n<log/>\n"), 3, "<log> appears twice in <baton>"},
     {TOP("<control/>\n"), 2, "<control> needs the attribute \"socket\""},
     {TOP("hello\n"), 2, "there is text in <baton>, \"hello\""},
-    {"<baton/>\n", 1, "<baton> needs a <group>"},
     {"<group/>\n", 1, "the outermost element is <group>, not <baton>"},
     {"<baton xmlns='urn:x'/>\n", 1, "of a namespace"},
     {GROUP(NODES), 2, "has nothing to run: add <resources>"},

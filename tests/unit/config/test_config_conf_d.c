@@ -53,9 +53,9 @@ TEST(conf_d_groups_and_secrets_follow_those_of_the_main_file)
     ck_assert_str_eq(config->secret_name[0], "s");
 }
 
-TEST(at_least_one_group_is_required_in_any_file)
+TEST(the_main_file_needs_no_group)
 {
-    expect_refused("<baton/>", 1, "needs a <group>: add it here, or as a file in conf.d");
+    expect_loads("<baton/>");
     write_conf_file(0, GROUP_XML("web", ""));
     expect_loads("<baton/>");
     expect_refused(GROUP_XML("db", ""), 1, "put this file into conf.d");

@@ -34,14 +34,14 @@ struct args {
     const char *socket; /* --socket, else $BATON_SOCKET, else SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end, test_fence;
-    bool verbose, help;
+    bool verbose, help, why, list_servers;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_s;
     const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
-    const char *shape, *device, *directory;
+    const char *shape, *device, *directory, *notify, *mail_server;
     const char *share_user, *share_password_file;
     int64_t ssh_port, winrm_port;
     bool take_over;
@@ -57,7 +57,12 @@ struct args {
 /* ---- Commands ---- */
 
 int command_status(const struct args *args);
-int command_why(const struct args *args);
+int command_stop(const struct args *args);
+int command_start(const struct args *args);
+int command_restart(const struct args *args);
+int command_add(const struct args *args);
+int command_replace(const struct args *args);
+int command_remove(const struct args *args);
 int command_failover(const struct args *args);
 int command_failback(const struct args *args);
 int command_drill(const struct args *args);
@@ -91,6 +96,10 @@ int command_hooks_test(const struct args *args);
 int command_check(const struct args *args); /* returns the exit code of a Nagios plugin */
 int command_metrics(const struct args *args);
 int command_alert(const struct args *args);
+
+/* Sends a test message to each receiver of <notify>. `file` may be NULL (notify_test.c). */
+enum baton_err notify_test_send(const char *file, FILE *out, struct baton_error *error);
+int command_notify_test(const struct args *args);
 
 void status_print_alert(FILE *out, const json_t *group); /* monitoring.c */
 

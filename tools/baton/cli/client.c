@@ -349,9 +349,10 @@ int client_report_error(const struct args *args, const json_t *answer)
     } else {
         fprintf(
             stderr, "baton: %s: %s\n", json_text_at(error, "code"), json_text_at(error, "text"));
-        if (strcmp(json_text_at(error, "code"), "refused") == 0 && args->has_group &&
-            args->n_args > 0) {
-            fprintf(stderr, "For the group's state and advice: baton why %s\n", args->arg[0]);
+        if (is_name_listed(
+                json_text_at(error, "code"), (const char *[]){"refused", "failed", NULL}) &&
+            args->has_group && args->n_args > 0) {
+            fprintf(stderr, "For the group's state and advice: baton status %s\n", args->arg[0]);
         }
     }
     return strcmp(json_text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;

@@ -170,20 +170,32 @@ void context_infer_user(struct config *config)
     }
 }
 
+static enum baton_err open_io(struct context *context, struct baton_error *error)
+{
+    context_infer_user(context->config);
+    return use_temporary_state(context, error) == BATON_OK ? open_world(context, error)
+                                                           : error->code;
+}
+
 enum baton_err context_init(struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err;
 
     memset(context, 0, sizeof *context);
     err = read_config(context, file != NULL ? file : CONFIG_DEFAULT, error);
-    if (err == BATON_OK) {
-        context_infer_user(context->config);
-        err = use_temporary_state(context, error);
-    }
-    if (err == BATON_OK) {
-        err = open_world(context, error);
-    }
-    return err;
+    return err == BATON_OK ? open_io(context, error) : err;
+}
+
+enum baton_err context_load_copy(
+    struct context *context, struct config_source *source, int count, const char *name,
+    struct baton_error *error)
+{
+    enum baton_err err;
+
+    memset(context, 0, sizeof *context);
+    err = config_load_copy(source, count, &context->config, error);
+    err = err == BATON_OK ? open_io(context, error) : err;
+    return err == BATON_OK && name != NULL ? load_policies(context, name, error) : err;
 }
 
 enum baton_err context_load(
@@ -229,9 +241,34 @@ void context_fini(struct context *context)
     free(context->group);
 }
 
+const char *context_find_socket(const struct args *args, const struct config *config)
+{
+    return strcmp(args->socket, SOCKET_DEFAULT) != 0 ? args->socket : config->control_socket;
+}
+
 json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid)
 {
-    bool chosen = strcmp(args->socket, SOCKET_DEFAULT) != 0; /* the user chose another socket */
+    return client_fetch_status(context_find_socket(args, config), STATUS_MS, uid);
+}
 
-    return client_fetch_status(chosen ? args->socket : config->control_socket, STATUS_MS, uid);
+void context_store_result(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct context_result *to = arg;
+
+    (void)request;
+    to->has_ended = true;
+    to->is_ok = result->outcome == WORLD_OK;
+    snprintf(to->detail, sizeof to->detail, "%s", result->detail);
+}
+
+bool context_await(struct context *context, uint64_t request, struct context_result *result)
+{
+    while (!result->has_ended && !context->stopped) {
+        context_poll(context);
+    }
+    if (!result->has_ended) {
+        world_cancel(context->world, request);
+        snprintf(result->detail, sizeof result->detail, "interrupted");
+    }
+    return result->is_ok;
 }

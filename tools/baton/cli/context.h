@@ -42,6 +42,10 @@ enum baton_err context_load(
     struct context *context, const char *file, const char *name, struct baton_error *error);
 /* Like context_load, but loads no group. This is enough to send requests to the nodes. */
 enum baton_err context_init(struct context *context, const char *file, struct baton_error *error);
+/* Like context_load, from the texts of a configuration. With NULL it loads no group. */
+enum baton_err context_load_copy(
+    struct context *context, struct config_source *source, int count, const char *name,
+    struct baton_error *error);
 void context_fini(struct context *context);
 struct group *context_set_empty_state(struct policy *policy, struct world *world);
 
@@ -53,6 +57,18 @@ char *context_user_name(uid_t uid); /* malloc'd; NULL if the user is unknown */
 
 /* Runs the event loop once. Returns within 200 ms, so that the caller can draw its progress. */
 void context_poll(struct context *context);
+
+struct context_result {
+    bool has_ended, is_ok;
+    char detail[1024];
+};
+/* The callback of a request whose argument is a zeroed context_result. */
+world_done_fn context_store_result;
+/* Waits for that request or a signal. Returns true if the request has succeeded. */
+bool context_await(struct context *context, uint64_t request, struct context_result *result);
+
+/* Returns the socket that the user has chosen, or else the configured one. */
+const char *context_find_socket(const struct args *args, const struct config *config);
 
 /* Returns batond's status response, or NULL without a message if batond is not running. Stores
  * batond's user ID in `*uid` unless that is NULL. */

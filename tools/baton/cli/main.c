@@ -1,5 +1,6 @@
 /* Parses the command line, prints help, and runs the selected command. */
 #include "api/status/verdict.h"
+#include "base/names.h"
 #include "commands.h"
 #include "engine/group/rules.h"
 
@@ -27,16 +28,47 @@ static bool has_first_word(const struct command *command, const char *word)
            (command->name[len] == ' ' || command->name[len] == '\0');
 }
 
-/* Lists the commands whose name begins with `word`, or all commands if `word` is NULL. */
+/* The heading above a command in the list of all commands. */
+static const struct {
+    const char *name, *heading;
+} tasks[] = {
+    {"new", "Set up"},
+    {"status", "Watch"},
+    {"failover", "Operate"},
+    {"confirm-stopped", "In an outage"},
+    {"drill", "Try it out"},
+    {"token add", "Secure"},
+    {"init", "Move data to a share"},
+};
+
+/* The list names these in the line of `hooks`, and as --version. */
+static const char *const unlisted[] = {"hooks test", "version", NULL};
+
+/* Commands of version 1.0 that are now a part of another. */
+static const struct {
+    const char *name, *replacement;
+} merged[] = {
+    {"why", "status --why"},
+    {"cluster", "status --servers"},
+    {"metrics", "check --format prometheus"},
+    {"support", "preflight --report FILE"},
+};
+
+/* Lists the commands whose name begins with `word`, or all commands by task if `word` is NULL. */
 static void print_usage(FILE *out, const char *word)
 {
-    size_t i;
-
     fprintf(
-        out, "usage: %s %s%s [ARGUMENTS]\n\n", commands_program, word != NULL ? word : "COMMAND",
-        word != NULL ? " COMMAND" : "");
-    for (i = 0; i < n_commands; i++) {
-        if (word == NULL || has_first_word(&commands[i], word)) {
+        out, "usage: %s %s%s [ARGUMENTS]%s\n", commands_program, word != NULL ? word : "COMMAND",
+        word != NULL ? " COMMAND" : "", word != NULL ? "\n" : " | --version");
+    for (size_t i = 0; i < n_commands; i++) {
+        int task =
+            names_find(NAMES_OF(tasks, (int)(sizeof tasks / sizeof tasks[0])), commands[i].name);
+
+        if (word == NULL && task >= 0) {
+            fprintf(out, "\n%s:\n", tasks[task].heading);
+        }
+        if (word == NULL ? !is_name_listed(commands[i].name, unlisted)
+                         : has_first_word(&commands[i], word)) {
             fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
         }
     }
@@ -97,7 +129,7 @@ static const struct command *find_command(int argc, char **argv, int *used)
     if (argc > 2) {
         snprintf(two, sizeof two, "%.30s %.30s", argv[1], argv[2]);
     }
-    for (i = 0; i < n_commands; i++) {
+    for (i = n_commands; i-- > 0;) { /* backwards, so that "hooks test" comes before "hooks" */
         if (strcmp(argv[1], commands[i].name) == 0 || strcmp(two, commands[i].name) == 0) {
             *used = strcmp(argv[1], commands[i].name) == 0 ? 1 : 2;
             return &commands[i];
@@ -126,7 +158,9 @@ static bool parse_arguments(
         return false;
     }
     args->has_group = command_takes_group(command);
-    if (args->n_args + args->has_group < command->min_args || args->n_args > command->max_args) {
+    if (args->n_args + (args->has_group && command->min_args == command->max_args) <
+            command->min_args ||
+        args->n_args > command->max_args) {
         snprintf(
             what, sizeof what, "baton %s: too %s arguments", command->name,
             args->n_args < command->min_args ? "few" : "many");
@@ -263,8 +297,14 @@ static int report_unknown_command(const struct args *args, int argc, char **argv
     const char *second = argc > 2 && argv[2][0] != '-' ? argv[2] : "", *meant;
     bool known = false;
     char typed[64];
+    int old = names_find(NAMES_OF(merged, (int)(sizeof merged / sizeof merged[0])), argv[1]);
     size_t i;
 
+    if (old >= 0) {
+        return print_error(
+            args, BATON_USAGE, "usage", "baton %s is now: baton %s", argv[1],
+            merged[old].replacement);
+    }
     for (i = 0; i < n_commands; i++) {
         known = known || has_first_word(&commands[i], argv[1]);
     }

@@ -12,28 +12,8 @@
 #include <unistd.h>
 
 #define CONNECT_S  5
-#define RELOAD_MS  120000
 #define SERVING_MS 120000 /* Time to wait for the service: 3 starts may take 30 s each. */
 #define POLL_MS    250
-
-volatile sig_atomic_t new_interrupted;
-
-static void on_stop_signal(int signal)
-{
-    (void)signal;
-    new_interrupted = 1;
-}
-
-/* Installs handlers without SA_RESTART, so that a signal interrupts a prompt or a child process. */
-static void install_signal_handlers(void)
-{
-    struct sigaction action = {.sa_handler = on_stop_signal};
-
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
-    sigaction(SIGPIPE, &action, NULL);
-}
 
 /* ---- The current state of the service ---- */
 
@@ -146,11 +126,13 @@ static void print_plan(const struct wizard *wizard)
 
     if (wizard->on_windows) {
         fprintf(out, "\nBaton will:\n  - keep the password in a file that only batond can read\n");
+    } else if (!new_needs_key(wizard)) {
+        fprintf(out, "\nBaton will:\n  - use the ssh key that the servers already know\n");
     } else {
         fprintf(out, "\nBaton will:\n  - create the ssh key %s\n", wizard->key);
     }
     for (server = wizard->server; server < end; server++) {
-        if (!wizard->on_windows) {
+        if (!wizard->on_windows && server->login == NULL) {
             fprintf(out, "  - let that key log in as root on %s\n", server->name);
         }
         if (must_change_autostart(wizard, server)) {
@@ -174,7 +156,7 @@ static void print_plan(const struct wizard *wizard)
     if (new_uses_nlb_policy(wizard)) {
         fprintf(out, "  - stop here if SmarterMail's data is not on the share yet; otherwise:\n");
     }
-    fprintf(out, "  - start batond, or reload or restart it if it is running\n");
+    fprintf(out, "  - start batond, or reload it if it is running\n");
     server = wizard->owner != NULL ? wizard->owner : wizard->server;
     if (wizard->shape == NEW_PROXY) {
         fprintf(out, "  - keep the address %s on %s\n", wizard->floating, server->name);
@@ -188,6 +170,9 @@ static void print_plan(const struct wizard *wizard)
         fprintf(
             out, "  - let the active server %s if it can reach neither batond nor the share\n",
             wizard->on_windows ? "KILL the service" : "RESET itself");
+    }
+    if (wizard->notify[0] != '\0') {
+        fprintf(out, "  - send a test message\n");
     }
     if (server != wizard->server) {
         fprintf(
@@ -233,13 +218,13 @@ static bool needs_share_setup(const json_t *checks)
     return false;
 }
 
-/* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
-static int report_failed_checks(struct wizard *wizard, const json_t *checks)
+int new_report_checks(struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
-    static const char *const warnings[] = {"announced", "source-address", "clock", NULL};
+    static const char *const warnings[] = {
+        "announced", "source-address", "clock", "same-software", NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -285,7 +270,7 @@ static bool run_preflight(struct wizard *wizard)
     }
     context_fini(&context);
     if (ok &&
-        report_failed_checks(
+        new_report_checks(
             wizard,
             json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks")) > 0) {
         ok = new_fail(wizard, BATON_REFUSED, "a check failed. Fix it, and run baton new again");
@@ -298,7 +283,7 @@ static bool run_preflight(struct wizard *wizard)
 
 static bool prepare_server(struct wizard *wizard, struct new_server *server)
 {
-    if (!wizard->on_windows) {
+    if (!wizard->on_windows && server->login == NULL) {
         if (!new_authorize_key(wizard, server) || !new_ssh_test_key(wizard, server)) {
             return false;
         }
@@ -355,34 +340,15 @@ static bool undo_changes(struct wizard *wizard)
 
 /* ---- Starting batond ---- */
 
-/* Reloads batond. If batond refuses, it is not restarted, as that could harm other groups. */
-static bool reload_batond(struct wizard *wizard, const struct args *args)
-{
-    struct client *client = client_open(args);
-    bool gone, ok;
-    json_t *answer =
-        client != NULL
-            ? client_request_pages(client, move_build_request(args, "reload"), RELOAD_MS, &gone)
-            : NULL;
-
-    ok = json_bool_at(answer, "ok") ||
-         new_fail(
-             wizard, BATON_REFUSED,
-             "batond did not accept the new group: %s\nCorrect that, then run: baton reload",
-             answer != NULL ? json_text_at(json_object_get(answer, "error"), "text")
-                            : "it does not answer");
-    json_decref(answer);
-    client_close(client);
-    return ok;
-}
-
-/* Reloads batond, or starts it if it is not running. */
+/* Reloads batond, or starts it if it is not running. A restart could harm other groups. */
 static bool activate_config(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;
 
     if (client_can_connect(args->socket)) {
-        return reload_batond(wizard, args);
+        return new_request(
+            wizard, args, move_build_request(args, "reload"),
+            "batond did not accept the new group. Correct this, then run baton reload");
     }
     if (!is_same_file(wizard->file, CONFIG_DEFAULT)) {
         return new_fail(
@@ -462,6 +428,20 @@ static bool wait_until_ready(struct wizard *wizard, const struct args *args)
                         wizard->group);
 }
 
+/* Comes last, because the mail may go through the service that has just been started. */
+static void test_notification(const struct wizard *wizard)
+{
+    struct baton_error error;
+
+    if (wizard->notify[0] != '\0' &&
+        notify_test_send(wizard->file, wizard->out, &error) != BATON_OK) {
+        fprintf(
+            wizard->out,
+            "warning: %s\n  do this: correct <notify>; baton reload; baton hooks test notify\n",
+            error.text);
+    }
+}
+
 static bool start_group(struct wizard *wizard)
 {
     struct args args = *wizard->args;
@@ -480,101 +460,47 @@ static bool start_group(struct wizard *wizard)
             wizard->group, wizard->group);
         new_summarize_fencing(wizard);
     }
+    test_notification(wizard);
     return ok;
 }
 
 /* ---- The main sequence ---- */
 
-/* Prints the wizard's error, then `left`, which describes the changes that were not undone. */
-static int report_failure(const struct wizard *wizard, const char *left)
-{
-    if (new_interrupted) {
-        return print_error(wizard->args, BATON_INTERRUPTED, "stopped", "interrupted. %s", left);
-    }
-    return print_error(
-        wizard->args, wizard->error.code == BATON_INVALID ? BATON_USAGE : BATON_NO,
-        baton_err_name(wizard->error.code), "%s\n%s", wizard->error.text, left);
-}
-
 static int run_wizard(struct wizard *wizard)
 {
-    static const char untouched[] = "Nothing was changed.";
-
     if (!new_load_config(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
         !detect_active_server(wizard) || !check_service_port(wizard)) {
-        return report_failure(wizard, untouched);
+        return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     new_build_paths(wizard);
     print_plan(wizard);
     if (wizard->args->dry_run) {
-        fprintf(wizard->out, "%s\n", untouched);
-        if (wizard->args->json) {
-            printf("{\"ok\":true,\"dry_run\":true}\n");
-        }
-        return BATON_DONE;
+        return new_end_dry_run(wizard);
     }
     if (!confirm_plan(wizard)) {
-        return report_failure(wizard, untouched);
+        return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     if (!apply_plan(wizard)) {
-        return report_failure(
+        return new_report_failure(
             wizard,
             undo_changes(wizard) ? "All changes were undone." : "Some changes remain; see above.");
     }
     if (wizard->needs_setup) {
+        test_notification(wizard);
         new_suggest_setup(wizard);
         return BATON_DONE;
     }
     return start_group(wizard)
                ? BATON_DONE
-               : report_failure(wizard, "The configuration and its files were kept.");
-}
-
-static void wizard_fini(struct wizard *wizard)
-{
-    int i;
-
-    for (i = 0; i < wizard->n_servers; i++) {
-        new_ssh_log_out(wizard, &wizard->server[i]);
-        json_decref(wizard->server[i].facts);
-        free(wizard->server[i].password);
-    }
-    unlink(wizard->temp_hosts);
-    rmdir(wizard->temp_dir);
-    if (wizard->askpass >= 0) {
-        close(wizard->askpass);
-    }
-    config_free(wizard->existing);
-    free(wizard->folder);
-    free(wizard->password);
-    free(wizard->share_password);
-    free(wizard->password_file[0]);
-    free(wizard->password_file[1]);
-    free(wizard->key);
-    free(wizard->public_key);
-    free(wizard->known_hosts);
-    free(wizard->draft);
+               : new_report_failure(wizard, "The configuration and its files were kept.");
 }
 
 int command_new(const struct args *args)
 {
-    struct wizard wizard = {
-        .args = args,
-        .out = args->json ? stderr : stdout,
-        .file = args->config != NULL ? args->config : CONFIG_DEFAULT,
-        .temp_dir = "/tmp/baton-new-XXXXXX",
-        .askpass = -1,
-    };
-    int code;
+    struct wizard wizard;
+    int code = new_wizard_init(&wizard, args) ? run_wizard(&wizard)
+                                              : new_report_failure(&wizard, NEW_UNTOUCHED);
 
-    if (mkdtemp(wizard.temp_dir) == NULL) {
-        return print_error(
-            args, BATON_NO, "io", "can't create a directory in /tmp: %s", strerror(errno));
-    }
-    snprintf(wizard.temp_hosts, sizeof wizard.temp_hosts, "%s/known_hosts", wizard.temp_dir);
-    setvbuf(stdout, NULL, _IOLBF, 0);
-    install_signal_handlers();
-    code = run_wizard(&wizard);
-    wizard_fini(&wizard);
+    new_wizard_fini(&wizard);
     return code;
 }

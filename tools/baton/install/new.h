@@ -1,7 +1,10 @@
 /* `baton new`: a wizard that sets up failover for a service.
  *
  *   new.c            the main sequence: the plan, the changes, the start of batond
- *   new_questions.c  the questions, and the validation of the answers
+ *   new_wizard.c     setup, errors and requests to batond; also for change.h
+ *   new_prompt.c     gets an answer from an option or the terminal
+ *   new_login.c      the questions about the servers, and the first login
+ *   new_questions.c  the other questions, and the validation of the answers
  *   new_address.c    finds the network and interface of the floating address
  *   new_disk.c       checks the disk that moves with the service
  *   new_fence.c      checks whether self-fencing is possible, and prints advice on fences
@@ -23,6 +26,7 @@
 #include <signal.h>
 
 #define NEW_NONE        "none" /* The answer that means no port, address, share or fence. */
+#define NEW_UNTOUCHED   "Nothing was changed."
 #define NEW_WORD_SIZE   256
 #define NEW_OUTPUT_SIZE 65536
 
@@ -36,8 +40,9 @@ struct new_server {
     char host[NEW_WORD_SIZE]; /* Host name or address, as the administrator typed it. */
     char address[INET6_ADDRSTRLEN];
     char name[64];
-    char *password; /* The sudo password; NULL if none is needed. */
-    json_t *facts;  /* Properties found by inspecting the server: name -> list of strings. */
+    const struct config_node *login; /* A configured login that works; NULL: the administrator's. */
+    char *password;                  /* The sudo password; NULL if none is needed. */
+    json_t *facts; /* Properties found by inspecting the server: name -> list of strings. */
     char boot_units[4 * NEW_WORD_SIZE]; /* the units whose start at boot is changed */
     bool runs, enabled, has_address, has_disk, stopped;
     bool key_added, boot_changed; /* An ssh key was added; autostart was changed. */
@@ -55,6 +60,7 @@ struct wizard {
     char *password;          /* Login password, from --password-file or a prompt; or NULL. */
     int askpass;             /* memfd of the SSH_ASKPASS script, or -1. */
 
+    const struct config_node *model; /* A node whose kind of login the servers get, or NULL. */
     int n_servers;
     struct new_server server[SITE_NODES_MAX];
     struct new_server *owner; /* Server that stays active; NULL if the service runs nowhere. */
@@ -65,6 +71,9 @@ struct wizard {
     char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
     bool share_mounted;
     bool has_fence; /* The new group gets self-fencing or ARP fencing. */
+
+    char notify[4 * NEW_WORD_SIZE], mail_server[NEW_WORD_SIZE]; /* Empty: no new <notify>. */
+    char *webhook_file; /* The file with a webhook's URL, once it is written. */
 
     bool on_windows, has_nlb;
     bool needs_setup; /* Preflight found that SmarterMail does not use the share yet. */
@@ -85,9 +94,46 @@ extern volatile sig_atomic_t new_interrupted;
 /* Returns whether the TCP port accepts a connection; sets errno if not. */
 bool new_can_connect(const char *address, int port, int timeout_s);
 
-/* ---- new_questions.c ---- */
+/* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
+int new_report_checks(struct wizard *wizard, const json_t *checks);
 
+/* ---- new_wizard.c ---- */
+
+/* new_wizard_fini must follow, also after a failure. */
+bool new_wizard_init(struct wizard *wizard, const struct args *args);
+void new_wizard_fini(struct wizard *wizard);
+/* Prints the wizard's error, then `left`, which describes the changes that were not undone. Returns
+ * the exit code, as does the next function. */
+int new_report_failure(const struct wizard *wizard, const char *left);
+int new_end_dry_run(const struct wizard *wizard);
+/* Sends a request to batond, frees it, and waits for the result. `what` begins the error. */
+bool new_request(struct wizard *wizard, const struct args *args, json_t *request, const char *what);
+
+/* ---- new_login.c, new_questions.c ---- */
+
+bool new_add_server(struct wizard *wizard, const char *host);
+bool new_connect_server(struct wizard *wizard, struct new_server *server);
+bool new_check_user_name(struct wizard *wizard, const char *name);
+char *new_require_password(struct wizard *wizard, const char *user, const char *flag);
+bool new_prompt_servers(struct wizard *wizard);
 bool new_prompt_all(struct wizard *wizard);
+
+/* ---- new_prompt.c ---- */
+
+#define NEW_ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
+struct question {
+    const char *text, *flag;
+    const char *given;      /* The value of the option, or NULL. */
+    const char *suggestion; /* The default if only Enter is pressed, or NULL. */
+    const char *fallback;   /* The default with --yes or without a terminal; NULL: none. */
+    bool (*set)(struct wizard *wizard, const char *answer);
+};
+
+bool new_get_answer(struct wizard *wizard, const struct question *question);
+/* Fails with an error that says which option answers the question. */
+bool new_require_option(struct wizard *wizard, const char *question, const char *flag);
+bool new_is_valid_name(const char *text, const char *allowed, size_t size);
 bool new_can_prompt(const struct wizard *wizard);
 /* Asks a yes/no question. Without a terminal, fails with an error that suggests option `flag`. */
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
@@ -97,6 +143,8 @@ char *new_prompt_password(struct wizard *wizard, const char *question);
 /* ---- new_address.c ---- */
 
 bool new_server_has_ip(const struct new_server *server, const char *ip);
+/* Returns the name of the configured group that has this floating address, or NULL. */
+const char *new_find_address_group(const struct wizard *wizard, const char *address);
 bool new_set_address(struct wizard *wizard, const char *answer);
 
 /* ---- new_disk.c ---- */
@@ -132,6 +180,12 @@ const char *new_find_property(
     const struct new_server *server, const char *kind, const char *prefix, char separator);
 bool new_has_property(const struct new_server *server, const char *kind, const char *text);
 
+/* Sets the server's `runs`, `enabled` and `boot_units`. Fails if it lacks the unit or service. */
+bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const char *unit);
+bool new_control_units(
+    struct wizard *wizard, struct new_server *server, const char *verb, const char *units);
+/* Returns the malloc'd line of authorized_keys for a private key, or NULL. */
+char *new_read_public_key(struct wizard *wizard, const char *key);
 bool new_authorize_key(struct wizard *wizard, struct new_server *server);
 bool new_revoke_key(struct wizard *wizard, struct new_server *server);
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
@@ -150,6 +204,13 @@ char *new_read_password(struct wizard *wizard, const char *flag, const char *pat
 bool new_prepare_askpass(struct wizard *wizard);
 bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
 bool new_ssh_log_in(struct wizard *wizard, struct new_server *server);
+/* Logs in with the user and key of a configured node, and sets the server's `login` if that works.
+ * If the server `is_known`, its host key must be that of the node. */
+bool new_ssh_reuse_login(
+    struct wizard *wizard, struct new_server *server, const struct config_node *node,
+    bool is_known);
+/* Finds the node's lines in its known_hosts, which must be set. */
+void new_find_host_keys(const struct config_node *node, struct new_output *lines);
 void new_ssh_log_out(struct wizard *wizard, struct new_server *server);
 /* Runs a function of new_server.sh as root on the server, with two arguments. On failure, the error
  * reads "can't WHAT on HOST". */
@@ -191,6 +252,11 @@ void new_suggest_setup(const struct wizard *wizard);
 void new_print_escaped(FILE *out, const char *before, const char *text, const char *after);
 /* Writes a new file that only its owner can read. */
 bool new_write_private(struct wizard *wizard, const char *path, const char *text);
+/* Returns the file's contents, malloc'd. On failure, sets the error and returns NULL. */
+char *new_read_file(struct wizard *wizard, const char *path);
+/* Returns true if some Linux server does not have a key of Baton yet. */
+bool new_needs_key(const struct wizard *wizard);
+bool new_has_webhook(const struct wizard *wizard);
 bool new_load_config(struct wizard *wizard);
 void new_build_paths(struct wizard *wizard);
 void new_print_group(const struct wizard *wizard, FILE *out);

@@ -40,6 +40,25 @@ static bool parse_network(const char *text, struct network *network)
     return inet_pton(network->family, ip, network->bytes) == 1;
 }
 
+const char *new_find_address_group(const struct wizard *wizard, const char *address)
+{
+    struct network wanted, taken;
+
+    for (int i = 0; wizard->existing != NULL && parse_network(address, &wanted) &&
+                    i < wizard->existing->n_groups;
+         i++) {
+        const struct config_group *group = &wizard->existing->group[i];
+
+        for (int k = 0; k < group->n_addresses; k++) {
+            if (parse_network(group->address[k].ip, &taken) &&
+                memcmp(taken.bytes, wanted.bytes, sizeof taken.bytes) == 0) {
+                return group->name;
+            }
+        }
+    }
+    return NULL;
+}
+
 static bool is_in_network(const struct network *network, const struct network *address)
 {
     int bit;
@@ -116,6 +135,11 @@ bool new_set_address(struct wizard *wizard, const char *answer)
     }
     if (!parse_network(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
+    }
+    if (new_find_address_group(wizard, answer) != NULL) {
+        return new_fail(
+            wizard, BATON_REFUSED, "%s is the floating address of the group %s. Choose a free one",
+            answer, new_find_address_group(wizard, answer));
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
     if (!new_detect_nlb(wizard)) {

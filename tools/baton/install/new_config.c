@@ -16,7 +16,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define END_TAG "</baton"
+#define END_TAG      "</baton"
+#define WEBHOOK_FILE "webhook-url.secret"
 
 /* Requires that root controls the configuration's directory, because ssh-keygen writes there as
  * root and the key is then passed to chown. */
@@ -42,7 +43,7 @@ bool new_load_config(struct wizard *wizard)
         return new_fail(
             wizard, BATON_REFUSED, "%s can't be written: %s. %s", wizard->folder, strerror(errno),
             errno == ENOENT ? "Install the package batond, or create that directory"
-                            : "Run: sudo baton new");
+                            : "Run the command with sudo");
     }
     if (!check_directory(wizard)) {
         return false;
@@ -58,8 +59,9 @@ bool new_load_config(struct wizard *wizard)
     return config_etcd(wizard->existing) == NULL ||
            new_fail(
                wizard, BATON_REFUSED,
-               "%s is shared by several batond instances, and baton new changes only this machine. "
-               "Add the group by hand: see baton.xml(5)",
+               "%s is shared by several batond instances, and this command changes only this "
+               "machine. "
+               "Edit it by hand: see baton.xml(5)",
                wizard->file);
 }
 
@@ -161,6 +163,85 @@ static void print_share(const struct wizard *wizard, FILE *out)
     fprintf(out, "/>\n");
 }
 
+/* Prints the path relative to the configuration, if it is in that directory. */
+static void print_path(
+    const struct wizard *wizard, const char *attribute, const char *path, FILE *out)
+{
+    size_t len = strlen(wizard->folder);
+
+    if (path != NULL) {
+        new_print_escaped(
+            out, attribute,
+            strncmp(path, wizard->folder, len) == 0 && path[len] == '/' ? path + len + 1 : path,
+            "\"");
+    }
+}
+
+static void print_known_login(
+    const struct wizard *wizard, const struct config_node *node, FILE *out)
+{
+    new_print_escaped(out, "<ssh user=\"", node->ssh.user, "\"");
+    if (node->ssh.port != 0) {
+        fprintf(out, " port=\"%d\"", node->ssh.port);
+    }
+    print_path(wizard, " identity=\"", node->ssh.identity, out);
+    print_path(wizard, " known-hosts=\"", node->ssh.known_hosts, out);
+    print_path(wizard, " config=\"", node->ssh.config, out);
+    fputs("/>", out);
+}
+
+bool new_needs_key(const struct wizard *wizard)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (wizard->server[i].login == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool new_has_webhook(const struct wizard *wizard)
+{
+    return strncmp(wizard->notify, "https://", 8) == 0 ||
+           strncmp(wizard->notify, "http://", 7) == 0;
+}
+
+/* A webhook's URL is a password, and the configuration is not secret. */
+static void print_receiver(const struct wizard *wizard, FILE *out)
+{
+    if (new_has_webhook(wizard)) {
+        fprintf(
+            out,
+            "  <secret name=\"webhook\" file=\"" WEBHOOK_FILE
+            "\"/>\n  <notify webhook=\"webhook\"%s/>\n",
+            strstr(wizard->notify, "//hooks.slack.com/") != NULL ? " format=\"slack\""
+            : strstr(wizard->notify, "/workflows/") != NULL      ? " format=\"teams\""
+                                                                 : "");
+    } else if (wizard->notify[0] != '\0') {
+        new_print_escaped(out, "  <notify mail=\"", wizard->notify, "\"");
+        if (strcmp(wizard->mail_server, "localhost") != 0) {
+            new_print_escaped(out, " server=\"", wizard->mail_server, "\"");
+        }
+        fputs("/>\n", out);
+    }
+}
+
+static void print_settings(const struct wizard *wizard, FILE *out)
+{
+    bool is_unmounted = wizard->share[0] != '\0' && !wizard->share_mounted, needs_sudo = false;
+
+    for (int i = 0; i < wizard->n_servers; i++) {
+        needs_sudo |= wizard->server[i].login != NULL &&
+                      strcmp(wizard->server[i].login->ssh.user, "root") != 0;
+    }
+    if (is_unmounted || needs_sudo) {
+        fprintf(
+            out, "    <policy>%s%s</policy>\n",
+            is_unmounted ? "<set name=\"share_mounted\" value=\"false\"/>" : "",
+            needs_sudo ? "<set name=\"sudo\" value=\"true\"/>" : "");
+    }
+}
+
 static void print_transport(const struct wizard *wizard, const struct new_server *server, FILE *out)
 {
     char text[sizeof wizard->group + 16] = "";
@@ -168,6 +249,10 @@ static void print_transport(const struct wizard *wizard, const struct new_server
     if (wizard->on_windows) {
         snprintf(text, sizeof text, "%s-%s", wizard->group, secret_names[0]);
         new_print_winrm(wizard, server, text, out);
+        return;
+    }
+    if (server->login != NULL) {
+        print_known_login(wizard, server->login, out);
         return;
     }
     if (wizard->args->ssh_port != 0) {
@@ -187,6 +272,7 @@ void new_print_group(const struct wizard *wizard, FILE *out)
             out, "  <secret name=\"%s-%s\" file=\"%s-%s.secret\"/>\n", wizard->group,
             secret_names[i], wizard->group, secret_names[i]);
     }
+    print_receiver(wizard, out);
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
     print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
@@ -197,8 +283,8 @@ void new_print_group(const struct wizard *wizard, FILE *out)
     }
     if (new_uses_nlb_policy(wizard)) {
         new_print_smartermail(wizard, out);
-    } else if (wizard->share[0] != '\0' && !wizard->share_mounted) {
-        fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
+    } else {
+        print_settings(wizard, out);
     }
     for (i = 0; i < wizard->n_servers; i++) {
         fprintf(
@@ -210,14 +296,16 @@ void new_print_group(const struct wizard *wizard, FILE *out)
     fprintf(out, "  </group>\n");
 }
 
-/* Returns the file's contents, malloc'd. On failure, sets the error and returns NULL. */
-static char *read_text_file(struct wizard *wizard, const char *path)
+char *new_read_file(struct wizard *wizard, const char *path)
 {
     FILE *file = fopen(path, "re");
     char *text = NULL;
     size_t size = 0;
 
-    if (file == NULL || getdelim(&text, &size, '\0', file) < 0) {
+    if (file != NULL && getdelim(&text, &size, '\0', file) < 0 && !ferror(file)) {
+        free(text);
+        text = strdup("");
+    } else if (file == NULL || ferror(file)) {
         baton_fail(&wizard->error, BATON_IO, "%s can't be read: %s", path, strerror(errno));
         free(text);
         text = NULL;
@@ -256,7 +344,7 @@ bool new_write_private(struct wizard *wizard, const char *path, const char *text
 /* Writes the new configuration to a temporary file: the old text, plus the new <group>. */
 static bool write_draft(struct wizard *wizard)
 {
-    char *old = wizard->existing != NULL ? read_text_file(wizard, wizard->file)
+    char *old = wizard->existing != NULL ? new_read_file(wizard, wizard->file)
                                          : strdup("<baton>\n  <log to=\"journald\"/>\n</baton>\n");
     const char *end = NULL, *at;
     char *text = NULL;
@@ -350,15 +438,22 @@ static bool write_winrm_files(struct wizard *wizard)
     return ok;
 }
 
+/* A known_hosts of this name may be left from a removed group, and still serve another. */
 static bool write_ssh_files(struct wizard *wizard)
 {
-    char *hosts = read_text_file(wizard, wizard->temp_hosts);
+    char *hosts = new_read_file(wizard, wizard->temp_hosts), *old, *all;
     bool ok;
 
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
-    ok = hosts != NULL && generate_ssh_key(wizard) &&
-         write_text_file(wizard, wizard->known_hosts, hosts) && write_draft(wizard) &&
+    old = wizard->known_hosts_made || wizard->existing == NULL
+              ? strdup("")
+              : new_read_file(wizard, wizard->known_hosts);
+    all = hosts != NULL && old != NULL ? text_format_alloc("%s%s", hosts, old) : NULL;
+    ok = all != NULL && generate_ssh_key(wizard) &&
+         write_text_file(wizard, wizard->known_hosts, all) && write_draft(wizard) &&
          chown_to_batond(wizard, wizard->key);
+    free(all);
+    free(old);
     free(hosts);
     return ok;
 }
@@ -366,7 +461,19 @@ static bool write_ssh_files(struct wizard *wizard)
 bool new_write_files(struct wizard *wizard)
 {
     umask(022); /* batond must read these files, and refuses them if others can write them. */
-    return wizard->on_windows ? write_winrm_files(wizard) : write_ssh_files(wizard);
+    if (new_has_webhook(wizard)) {
+        char *path = text_format_alloc("%s/" WEBHOOK_FILE, wizard->folder);
+
+        if (!new_write_private(wizard, path, wizard->notify)) {
+            free(path);
+            return false;
+        }
+        wizard->webhook_file = path;
+    }
+    return (wizard->on_windows      ? write_winrm_files(wizard)
+            : new_needs_key(wizard) ? write_ssh_files(wizard)
+                                    : write_draft(wizard)) &&
+           (wizard->webhook_file == NULL || chown_to_batond(wizard, wizard->webhook_file));
 }
 
 /* Renames the draft to the configuration file. If that is a symlink, replaces its target. */
@@ -381,6 +488,9 @@ bool new_commit_config(struct wizard *wizard)
 void new_remove_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
+    if (wizard->webhook_file != NULL) {
+        unlink(wizard->webhook_file);
+    }
     for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {
         unlink(wizard->password_file[i]);
     }

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool run_function(
@@ -65,27 +66,56 @@ bool new_has_property(const struct new_server *server, const char *kind, const c
     return new_find_property(server, kind, text, '\0') != NULL;
 }
 
-/* Adds or removes Baton's line in root's authorized_keys. The "restrict" option disables terminals
- * and forwarding, which Baton does not need. */
+bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const char *unit)
+{
+    const char *id, *units;
+
+    if (!new_inspect_server(wizard, server, "inspect the unit", "print_unit_state", unit, "")) {
+        return false;
+    }
+    id = new_get_property(server, "Id", 0);
+    if (!new_has_property(server, "LoadState", "loaded") || id == NULL) {
+        return new_fail(
+            wizard, BATON_REFUSED,
+            wizard->on_windows ? "%s has no service %s. Install it on all servers"
+                               : "%s has no unit %s, or it is masked. Install it on all servers",
+            server->name, unit);
+    }
+    server->runs = !new_has_property(server, "ActiveState", "inactive") &&
+                   !new_has_property(server, "ActiveState", "failed");
+    /* A service also starts at boot if its socket or another of its units does. */
+    units = new_get_property(server, "boots", 0);
+    units = units != NULL && units[0] != '\0' ? units : NULL;
+    server->enabled = units != NULL || new_has_property(server, "UnitFileState", "enabled");
+    text_copy(server->boot_units, sizeof server->boot_units, units != NULL ? units : id);
+    return true;
+}
+
+/* The option "restrict" disables terminals and forwarding, which Baton does not need. */
+char *new_read_public_key(struct wizard *wizard, const char *key)
+{
+    struct new_output output;
+
+    if (!new_run_program(
+            (const char *[]){"ssh-keygen", "-y", "-P", "", "-f", key, NULL}, NULL, &output)) {
+        baton_fail(
+            &wizard->error, BATON_IO, "the ssh key %s can't be read: %s", key, output.last_error);
+        return NULL;
+    }
+    return text_format_alloc("restrict %.*s", (int)strcspn(output.out, "\n"), output.out);
+}
+
 static bool edit_authorized_keys(
     struct wizard *wizard, struct new_server *server, const char *function,
     struct new_output *output)
 {
-    char line[1024] = "restrict ";
-    size_t len = strlen(line);
-    FILE *file = fopen(wizard->public_key, "re");
-    bool ok = file != NULL && fgets(line + len, (int)(sizeof line - len), file) != NULL;
+    char *line = new_read_public_key(wizard, wizard->key);
+    bool ok = line != NULL &&
+              new_ssh_run(
+                  wizard, server, "change root's authorized_keys", function, line, "root", output);
 
-    if (file != NULL) {
-        fclose(file);
-    }
-    if (!ok) {
-        return new_fail(
-            wizard, BATON_IO, "%s can't be read. Remove %s, and baton new generates another key",
-            wizard->public_key, wizard->key);
-    }
-    line[strcspn(line, "\n")] = '\0';
-    return new_ssh_run(wizard, server, "change root's authorized_keys", function, line, "", output);
+    free(line);
+    return ok;
 }
 
 bool new_authorize_key(struct wizard *wizard, struct new_server *server)
@@ -107,13 +137,19 @@ bool new_revoke_key(struct wizard *wizard, struct new_server *server)
     return edit_authorized_keys(wizard, server, "remove_authorized_key", &output);
 }
 
-bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
+bool new_control_units(
+    struct wizard *wizard, struct new_server *server, const char *verb, const char *units)
 {
     struct new_output output;
-    bool at_boot = strcmp(verb, "enable") == 0 || strcmp(verb, "disable") == 0;
-    const char *units = at_boot ? server->boot_units : wizard->unit;
     char what[5 * NEW_WORD_SIZE];
 
     snprintf(what, sizeof what, "%s %s", verb, units);
     return run_function(wizard, server, what, "control_unit", verb, units, &output);
+}
+
+bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
+{
+    bool at_boot = strcmp(verb, "enable") == 0 || strcmp(verb, "disable") == 0;
+
+    return new_control_units(wizard, server, verb, at_boot ? server->boot_units : wizard->unit);
 }

@@ -110,32 +110,16 @@ test_self_fencing() {
     fi
 }
 
-# Appends a key to root's authorized_keys, after adding a final newline if the file lacks one.
-add_authorized_key() {
-    set -e
-    umask 077
-    cd ~root
-    mkdir -p .ssh
-    keys=.ssh/authorized_keys
-    ! grep -qsxF "$1" $keys || exit 0
-    [ ! -s $keys ] || [ -z "$(tail -c 1 $keys)" ] || echo >>$keys
-    printf '%s\n' "$1" >>$keys
-    restorecon -F .ssh $keys 2>/dev/null || true
-    echo added
-}
-
-# Removes a key from root's authorized_keys by way of a temporary file, so that a full disk can't destroy other keys.
-remove_authorized_key() {
-    keys=$(readlink -f ~root/.ssh/authorized_keys)
-    cp -a "$keys" "$keys.baton" || exit 1
-    grep -vxF "$1" "$keys" >"$keys.baton"
-    [ $? -le 1 ] && mv "$keys.baton" "$keys" || { rm -f "$keys.baton"; exit 1; }
-}
-
 # control_unit VERB "UNIT…"
 control_unit() {
     [ "$1" != stop ] || { read_state "$2" && set -- stop "$2 $present"; }
     systemctl "$1" -- $2
+}
+
+# Removes what a preflight has left on a server that has never had a fencing token.
+remove_check_files() {
+    find /var/lib/baton-fencing-tokens -name '*@try*' -delete 2>/dev/null
+    ! rmdir /var/lib/baton-fencing-tokens 2>/dev/null || rm -rf /run/baton-node-*
 }
 
 # Terminates a login banner that lacks a final newline.

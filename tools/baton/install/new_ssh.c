@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,6 +26,7 @@ EMBED_TEXT(new_cgroup_sh, BATON_CGROUP_SH);
 EMBED_TEXT(new_unit_state_sh, BATON_UNIT_STATE_SH);
 EMBED_TEXT(new_unit_boot_sh, BATON_UNIT_BOOT_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
+EMBED_TEXT(new_keys_sh, BATON_KEYS_SH);
 
 static void read_captured_output(int fd, char *text, size_t size)
 {
@@ -87,7 +89,9 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
 
 static int get_port(const struct wizard *wizard)
 {
-    return wizard->args->ssh_port != 0 ? (int)wizard->args->ssh_port : 22;
+    return wizard->args->ssh_port != 0                             ? (int)wizard->args->ssh_port
+           : wizard->model != NULL && wizard->model->ssh.port != 0 ? wizard->model->ssh.port
+                                                                   : 22;
 }
 
 static bool is_fingerprint_listed(const char *list, const char *fingerprint)
@@ -252,6 +256,10 @@ static bool run_ssh(
             .user = user, .port = get_port(wizard), .identity = key, .known_hosts = known_hosts}};
     bool ok;
 
+    if (server->login != NULL) {
+        node.ssh = server->login->ssh;
+        node.ssh.known_hosts = known_hosts;
+    }
     /* ssh uses the first ConnectTimeout given; keep it short, because the user is waiting. */
     ssh_args_add_option(words, "ConnectTimeout=10");
     ssh_args_add_login(words, &node);
@@ -288,6 +296,9 @@ static bool run_as_user(
     ssh_args_add_option(&words, "ControlMaster=auto");
     ssh_args_add_option(
         &words, "ControlPersist=10m"); /* ssh's master exits even if baton is killed. */
+    if (server->login != NULL) {
+        return run_ssh(wizard, server, &words, NULL, command, input, output);
+    }
     if (wizard->password != NULL || new_can_prompt(wizard)) {
         ssh_args_add_option(&words, "BatchMode=no");
     }
@@ -387,14 +398,15 @@ bool new_ssh_run(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
-    const char *command = strcmp(wizard->user, "root") == 0 ? "sh"
-                          : server->password != NULL        ? "sudo -k -S -p '' sh"
-                                                            : "sudo -n sh";
+    const char *command =
+        strcmp(server->login != NULL ? server->login->ssh.user : wizard->user, "root") == 0 ? "sh"
+        : server->password != NULL ? "sudo -k -S -p '' sh"
+                                   : "sudo -n sh";
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
-        new_cgroup_sh, new_unit_state_sh, new_unit_boot_sh, new_server_sh, call);
+        "%s\n%s\n%s%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
+        new_cgroup_sh, new_unit_state_sh, new_unit_boot_sh, new_keys_sh, new_server_sh, call);
     bool ok = run_as_user(wizard, server, command, input, output);
 
     frame_free_string(input);
@@ -402,6 +414,46 @@ bool new_ssh_run(
     free(functions);
     return ok ||
            new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->last_error);
+}
+
+void new_find_host_keys(const struct config_node *node, struct new_output *lines)
+{
+    char *host = node->ssh.port != 0 && node->ssh.port != 22
+                     ? text_format_alloc("[%s]:%d", node->address, node->ssh.port)
+                     : strdup(node->address);
+
+    new_run_program(
+        (const char *[]){"ssh-keygen", "-q", "-F", host, "-f", node->ssh.known_hosts, NULL}, NULL,
+        lines);
+    free(host);
+}
+
+bool new_ssh_reuse_login(
+    struct wizard *wizard, struct new_server *server, const struct config_node *node, bool is_known)
+{
+    struct new_output output;
+    struct stat before = {0};
+
+    if (node->ssh.identity == NULL || node->ssh.user == NULL ||
+        (is_known && node->ssh.known_hosts == NULL)) {
+        return false;
+    }
+    stat(wizard->temp_hosts, &before);
+    if (is_known) {
+        new_find_host_keys(node, &output);
+        output.out[strcspn(output.out, "\n")] = '\0';
+        add_known_host(wizard, output.out);
+    }
+    server->login = node;
+    if (!new_ssh_run(wizard, server, "log in", "echo", "logged", "in", &output) ||
+        strstr(output.out, "logged in\n") == NULL) {
+        new_ssh_log_out(wizard, server);
+        server->login = NULL;
+        if (truncate(wizard->temp_hosts, before.st_size) != 0) { /* The host key may be outdated. */
+            unlink(wizard->temp_hosts);
+        }
+    }
+    return server->login != NULL;
 }
 
 bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server)

@@ -33,6 +33,8 @@ void new_print_winrm(
     }
     if (wizard->args->winrm_port != 0) {
         fprintf(out, " port=\"%d\"", (int)wizard->args->winrm_port);
+    } else if (wizard->model != NULL && wizard->model->winrm.port != 0) {
+        fprintf(out, " port=\"%d\"", wizard->model->winrm.port);
     }
     fprintf(out, "/>");
 }

@@ -1,5 +1,6 @@
-/* baton cluster: prints a table of the servers, like SmarterMail's page "Failover Servers". The
- * policy's columns are queried from the nodes; the roles come from batond if it is running. */
+/* baton status --servers: prints a table of the servers, like SmarterMail's page "Failover
+ * Servers". The policy's columns are queried from the nodes; the roles come from batond if it is
+ * running. */
 #include "baton/cli/context.h"
 
 #include <libsmartcols.h>

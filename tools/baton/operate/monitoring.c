@@ -103,9 +103,12 @@ int command_check(const struct args *args)
     char why[512], *text;
     json_t *answer;
 
+    if (args->format != NULL && strcmp(args->format, "prometheus") == 0) {
+        return command_metrics(args);
+    }
     if (args->format != NULL && !verdict_parse_format(args->format, &format)) {
         print_error(
-            args, BATON_USAGE, "usage", "--format takes nagios, prtg or json, not %s",
+            args, BATON_USAGE, "usage", "--format takes nagios, prtg, json or prometheus, not %s",
             args->format);
         return VERDICT_UNKNOWN;
     }

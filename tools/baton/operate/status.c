@@ -1,4 +1,4 @@
-/* baton status and baton why: print the state of a group as text for the person on call. */
+/* baton status: prints the state of a group as text for the person on call. */
 #include "api/status/verdict.h"
 #include "baton/cli/baton.h"
 
@@ -51,7 +51,9 @@ static const char *summarize_probes(const json_t *node, char *text, size_t size)
                 json_text_at(probe, "name"), status);
         }
     }
-    if (used == 0) {
+    if (used == 0 && strcmp(json_text_at(node, "status"), "unknown") == 0) {
+        snprintf(text, size, "status unknown");
+    } else if (used == 0) {
         snprintf(text, size, ok > 0 ? "%d ok" : resting > 0 ? "resting" : "none", ok);
     }
     return text;
@@ -305,7 +307,9 @@ static void print_headline(FILE *out, const json_t *group, struct verdict *verdi
     fprintf(
         out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_status_colour(colours[verdict->level]),
         json_text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
-        verdict->level == VERDICT_OK || verdict->busy ? " Nothing to do." : "");
+        verdict->level == VERDICT_OK || (verdict->busy && verdict->level == VERDICT_WARNING)
+            ? " Nothing to do."
+            : "");
     if (verdict->advice[0] != '\0') {
         fprintf(out, "%s\n", verdict->advice);
     }
@@ -436,6 +440,7 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
 {
     const json_t *readiness = json_object_get(group, "readiness"), *check, *first = NULL;
     int count = 0, asked = 0, ok = 0;
+    bool is_untested = false;
     size_t i;
 
     json_array_foreach(json_object_get(readiness, "checks"), i, check)
@@ -443,6 +448,10 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
         const char *outcome = json_text_at(check, "outcome");
         bool is_asked = json_is_string(json_object_get(check, "since"));
 
+        if (strcmp(json_text_at(check, "name"), "drill") == 0 && strcmp(outcome, "unknown") == 0) {
+            is_untested = is_asked;
+            continue;
+        }
         count++;
         asked += is_asked;
         ok += strcmp(outcome, "ok") == 0;
@@ -452,7 +461,12 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
             first = check;
         }
     }
-    if (asked == 0) {
+    /* Checks that passed some minutes ago don't make an unhealthy standby ready. */
+    if (asked == 0 ||
+        (first == NULL &&
+         json_find_item(json_object_get(group, "nodes"), "state", "Standby") == NULL) ||
+        (first == NULL &&
+         json_find_item(json_object_get(group, "nodes"), "healthy", "unsure") != NULL)) {
         return;
     }
     fprintf(
@@ -471,6 +485,8 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
             json_text_at(first, "node")[0] != '\0' ? ": " : "", json_text_at(first, "title"),
             json_text_at(first, "detail"), json_duration_text(first, "for_ms").text,
             json_text_at(group, "name"));
+    } else if (is_untested) {
+        fputs("; no planned move has been tested yet", out);
     }
     fputc('\n', out);
 }
@@ -490,12 +506,15 @@ static void print_group(FILE *out, const json_t *group)
     status_print_alert(out, group);
     /* If failovers are blocked, the group's summary line has already given the reason. */
     if (!json_is_object(move) && json_array_size(json_object_get(group, "why")) > 0 &&
-        !json_is_object(json_object_get(group, "blocked"))) {
+        !json_is_object(json_object_get(group, "blocked")) && !json_bool_at(group, "stopped")) {
         fprintf(out, "  why the service does not move\n");
         print_reasons(out, group, "    ");
     }
     print_readiness(
         out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
+    if (json_is_false(json_object_get(group, "has_fence")) && !json_bool_at(group, "shadow")) {
+        fputs("  no fence: a dead server will need a person to confirm that it is off\n", out);
+    }
     status_print_drill(out, group);
     fprintf(out, "  epoch %lld", (long long)json_int_at(group, "epoch"));
     if (json_int_at(moves, "count") > 0) {
@@ -570,15 +589,6 @@ static void print_wrapped_status(const struct args *args, const json_t *answer)
     wrap_close(&fold);
 }
 
-int command_status(const struct args *args)
-{
-    if (args->watch) {
-        return watch_status(args);
-    }
-    return client_run_request(
-        args, client_new_status_request(args_group_name(args)), print_wrapped_status);
-}
-
 int status_show_summary(const struct args *args)
 {
     struct verdict verdict;
@@ -593,14 +603,12 @@ int status_show_summary(const struct args *args)
     return code;
 }
 
-static void print_failover_blockers(const struct args *args, const json_t *answer)
+static void print_failover_blockers(const json_t *group)
 {
-    const json_t *group = json_object_get(answer, "group");
     struct verdict verdict;
     struct wrap fold;
     FILE *out = wrap_open(&fold);
 
-    (void)args;
     print_headline(out, group, &verdict);
     print_move_restrictions(out, group, &verdict);
     print_current_move(out, json_object_get(group, "move"));
@@ -617,8 +625,30 @@ static void print_failover_blockers(const struct args *args, const json_t *answe
     wrap_close(&fold);
 }
 
-int command_why(const struct args *args)
+static void print_all_blockers(const struct args *args, const json_t *answer)
 {
+    const json_t *group;
+    size_t i;
+
+    (void)args;
+    json_array_foreach(json_object_get(answer, "groups"), i, group)
+    {
+        print_failover_blockers(group);
+    }
+}
+
+int command_status(const struct args *args)
+{
+    if (args->watch + args->why + args->list_servers > 1 ||
+        (args->config != NULL && !args->list_servers)) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "give only one of --watch, --why and --servers, and --config only with --servers");
+    }
+    if (args->watch || args->list_servers) {
+        return args->watch ? watch_status(args) : command_cluster(args);
+    }
     return client_run_request(
-        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), print_failover_blockers);
+        args, client_new_status_request(args_group_name(args)),
+        args->why ? print_all_blockers : print_wrapped_status);
 }

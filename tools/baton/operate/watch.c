@@ -246,7 +246,7 @@ static void print_keyboard_help(FILE *out, const struct args *args)
     fprintf(
         out,
         "%sIn another terminal%s\n"
-        "  what blocks a move    baton why %s\n"
+        "  what blocks a move    baton status %s --why\n"
         "  what happened         baton history %s --since 2h\n"
         "  move away and back    baton failover %s --wait; baton failback %s --wait\n"
         "  work on a server      baton pause %s; then: baton resume %s\n"

@@ -292,7 +292,7 @@ static int check_event(const struct args *args)
         event, event);
 }
 
-int command_hooks_test(const struct args *args)
+static int test_event(const struct args *args)
 {
     struct test test = {.args = args, .hooks = json_array()};
     struct baton_error error = {0};
@@ -323,4 +323,9 @@ int command_hooks_test(const struct args *args)
     json_decref(test.hooks);
     context_fini(&test.context);
     return code;
+}
+
+int command_hooks_test(const struct args *args)
+{
+    return strcmp(args->arg[0], "notify") == 0 ? command_notify_test(args) : test_event(args);
 }

@@ -1,5 +1,6 @@
-/* baton support: writes a redacted report of the preflight commands sent to Windows servers and
- * their output. It shows where a real server differs from the model that the tests use. */
+/* baton preflight --report: writes a redacted report of the preflight commands sent to Windows
+ * servers and their output. It shows where a real server differs from the model that the tests use.
+ */
 #include "base/text.h"
 #include "baton/cli/context.h"
 #include "live/secret.h"
@@ -176,7 +177,7 @@ static char *format_report(struct support *support, const json_t *result, size_t
 
 static int save_report(const struct args *args, struct support *support, const json_t *result)
 {
-    const char *file = args->arg[0];
+    const char *file = args->out;
     int count = 0, code = BATON_DONE;
     size_t len = 0;
     char *text = format_report(support, result, &len, &count);
@@ -203,9 +204,7 @@ int command_support(const struct args *args)
     json_t *result = NULL;
     int code;
 
-    if (context_load(
-            &support.context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
-        BATON_OK) {
+    if (context_load(&support.context, args->config, args_group_name(args), &error) != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
         support.context.front.ops.start = recording_start;

@@ -54,6 +54,7 @@ static void on_change_written(void *arg, uint64_t request, const struct world_re
             forwarding->command == GROUP_CMD_CONFIRM_STOPPED
                 ? "the server is recorded as permanently removed: configuration changes no longer "
                   "wait for it"
+            : forwarding->command == GROUP_CMD_STOP  ? "the group is being stopped"
             : forwarding->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
                                                      : "the group is resumed on all nodes");
     } else {
@@ -156,7 +157,8 @@ static void write_pause(struct controller *c)
         forwarding->reason);
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_PAUSE;
-    request.u.lease.why = forwarding->command == GROUP_CMD_PAUSE ? why : NULL;
+    request.u.lease.why = forwarding->command != GROUP_CMD_RESUME ? why : NULL;
+    request.u.lease.stops = forwarding->command == GROUP_CMD_STOP;
     if (forwarding->command == GROUP_CMD_RESUME && has_epoch_regressed(c->group)) {
         request.u.lease.epoch = c->group->epoch + EPOCH_LEAP;
     }
@@ -203,7 +205,8 @@ static int route_move(const struct controller *c, int target)
 /* Returns the node that must execute a command, or GROUP_NOBODY if the command is not forwarded. */
 static int route_command(const struct controller *c, enum group_command command, int node)
 {
-    if (command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK) {
+    if (command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK ||
+        command == GROUP_CMD_RESTART) {
         return route_move(c, node);
     }
     return command == GROUP_CMD_MAINTENANCE || command == GROUP_CMD_MAINTAINED ? node
@@ -265,11 +268,11 @@ static enum baton_err check_route(
     if (k == NULL || c->group->shadow || !k->snapshot.received) {
         return BATON_OK;
     }
-    pauses = command == GROUP_CMD_PAUSE ||
+    pauses = command == GROUP_CMD_PAUSE || command == GROUP_CMD_STOP ||
              (command == GROUP_CMD_RESUME && (k->snapshot.paused || has_epoch_regressed(c->group)));
     node = route_command(c, command, event->u.operator.node);
     if ((!pauses && (node == k->self || node < 0)) ||
-        (command == GROUP_CMD_PAUSE && c->group->paused)) {
+        (c->group->paused && command == (c->group->stopped ? GROUP_CMD_STOP : GROUP_CMD_PAUSE))) {
         return BATON_OK;
     }
     if (k->forwarding.open) {
@@ -309,7 +312,7 @@ enum baton_err forward_command(
         return err != BATON_OK ? err : controller_handle_event(c, event, error);
     }
     set_pending(c, event);
-    if (command == GROUP_CMD_PAUSE || command == GROUP_CMD_RESUME) {
+    if (command == GROUP_CMD_PAUSE || command == GROUP_CMD_STOP || command == GROUP_CMD_RESUME) {
         write_pause(c);
     } else {
         write_command(c, event);

@@ -182,14 +182,16 @@ void snapshot_apply_pause(struct controller *c)
     struct group_event event = controller_make_event(c, GROUP_EV_OPERATOR);
     bool own = forwarding->open && forwarding->command == GROUP_CMD_RESUME;
 
-    if (!w->received || w->paused == c->group->paused) {
+    if (!w->received || (w->paused == c->group->paused && w->stopped == c->group->stopped)) {
         return;
     }
     if (!w->paused && c->group->blocked == GROUP_BLOCKED_EPOCH) {
         return; /* etcd lost the pause in a restore from backup; no operator has resumed */
     }
     event.u.operator.node = GROUP_NOBODY;
-    event.u.operator.command = w->paused ? GROUP_CMD_PAUSE : GROUP_CMD_RESUME;
+    event.u.operator.command = w->stopped ? GROUP_CMD_STOP
+    : w->paused                           ? GROUP_CMD_PAUSE
+                                          : GROUP_CMD_RESUME;
     event.u.operator.by = w->paused ? w->paused_why
     : own                           ? forwarding->by
                                     : "an operator, for all nodes";
@@ -255,6 +257,7 @@ static void apply_snapshot(struct controller *c, const struct store_snapshot *sn
     }
     mark_current(c);
     w->paused = snapshot->paused;
+    w->stopped = snapshot->stopped;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
     track_owner(c, snapshot);
     if (!c->group->shadow) {

@@ -24,6 +24,7 @@
 #define LEASE_FREE   DECISION_LEASE_FREE
 #define LEASE_UNUSED DECISION_LEASE_UNUSED
 #define DRILL        DECISION_DRILL
+#define ORDERED      DECISION_ORDERED
 
 /* Most rows apply only if no operation runs and all servers were checked (KNOWN); many only if also
  * the group is not paused and no other server runs the service (ALONE). */
@@ -42,6 +43,8 @@ static const struct decision_row rows[] = {
     { 13, LEASE_FREE,                   KNOWN,                                                          DECISION_ADOPT,   DECISION_SELF,         "the etcd lease has expired and no other node owns the group, so the active node acquires it again" },
     { 14, LEASE_UNUSED,                 KNOWN,                                                          DECISION_RELEASE, DECISION_SELF,         "this node has stopped the service and still owns the group in etcd, so it releases the group" },
     { 15, UNPROVEN,                     KNOWN,                                                          DECISION_STOP,    DECISION_UNPROVEN_ONE, "the service ran on this node and now appears stopped; Baton runs a stop to make sure" },
+    { 31, ORDERED | PAUSED,             KNOWN,                                                          DECISION_STOP,    DECISION_ORDERED_ONE,  "an operator has stopped the group, so Baton stops the service" },
+    { 41, ORDERED | READY,              ALONE | CLEAR | UNSEEN | HIDDEN | AWAY,                         DECISION_START,   DECISION_OWNER,        "an operator restarts the service on the active node" },
     { 19, DRILL | AWAY,                 ALONE | CLEAR | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE | ASK, DECISION_FENCE,   DECISION_OWNER,        "an operator is testing fencing, so Baton fences the active node instead of stopping it" },
     { 17, STARTING,                     ALONE,                                                          DECISION_WAIT,    DECISION_OWNER,        "a resource is starting; Baton waits until its timeout" },
     { 20, SERVES | OTHER,               KNOWN | FENCEABLE | FAILED_STOP,                                DECISION_STOP,    DECISION_OTHER_ONE,    "the service also runs on another server; Baton stops it there, even in a pause" },
@@ -111,6 +114,8 @@ static const struct {
     {"lease-unused",
      "peer mode: this node has given up the group, but etcd still names it as the owner"},
     {"drill", "a fencing test (drill) is moving the service from the active node"},
+    {"ordered", "an operator has ordered a stop or a restart, and a reachable server is not "
+                "confirmed stopped"},
 };
 
 static const char *const operation_names[DECISION_OPERATIONS] = {
@@ -130,6 +135,7 @@ static const char *const server_names[DECISION_SERVERS] = {
     [DECISION_UNPROVEN_ONE] = "unproven",
     [DECISION_TO_REPAIR] = "to repair",
     [DECISION_SELF] = "this node",
+    [DECISION_ORDERED_ONE] = "ordered",
 };
 
 const struct decision_row *decision_rows(size_t *count)

@@ -44,8 +44,9 @@ enum decision_fact {
     DECISION_LEASE_FREE = 1 << 19,
     DECISION_LEASE_UNUSED = 1 << 20,
     DECISION_DRILL = 1 << 21,
+    DECISION_ORDERED = 1 << 22,
 };
-#define DECISION_FACTS 22
+#define DECISION_FACTS 23
 
 enum decision_operation {
     DECISION_WAIT = 0,
@@ -70,8 +71,9 @@ enum decision_server {
     DECISION_UNPROVEN_ONE, /* the first server for which DECISION_UNPROVEN is true */
     DECISION_TO_REPAIR,    /* the server of DECISION_UPKEEP */
     DECISION_SELF, /* peer mode: the local server, if its lease is to be acquired or released */
+    DECISION_ORDERED_ONE, /* the first server for which DECISION_ORDERED is true */
 };
-#define DECISION_SERVERS 10
+#define DECISION_SERVERS 11
 
 struct decision_row {
     int id;                   /* stable row number, used by the history, tests and manual */

@@ -246,6 +246,9 @@ static void set_server_facts(const struct situation *now, struct situation_facts
         name_server(
             facts, DECISION_FAILED_STOP, DECISION_TO_STOP, i, i == to_stop && s->stop_backs_off);
         name_server(facts, DECISION_UPKEEP, DECISION_TO_REPAIR, i, s->upkeep && !now->paused);
+        name_server(
+            facts, DECISION_ORDERED, DECISION_ORDERED_ONE, i,
+            s->ordered && s->seen && !s->clear && !s->stop_backs_off);
         set_fact(facts, DECISION_STARTING, i == now->owner && s->seen && s->starting);
         set_fact(facts, DECISION_DRILL, i == now->owner && s->drilled);
     }

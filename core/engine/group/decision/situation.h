@@ -28,6 +28,7 @@ struct situation_server {
     bool starting;       /* a resource is starting, within its timeout */
     bool upkeep;         /* the policy has proposed a remediation that may run on any node */
     bool lease_free, lease_unused; /* peer mode: the lease is to be acquired, or released */
+    bool ordered;                  /* an operator has ordered a stop or a restart */
     bool drilled;                  /* the server is the owner, and a fence drill is to fence it */
     bool forbidden;                /* no transition of the policy allows a move to the server */
     int rank; /* position, from 1, of the first transition that allows the move; 0: none */

@@ -22,7 +22,11 @@ int admission_find_target(const struct group *g, int except)
 enum baton_err admission_check_group(
     const struct group *g, bool by_operator, struct baton_error *error)
 {
-
+    if (g->stopped) {
+        return baton_fail(
+            error, BATON_REFUSED, "the group is stopped (%s); to start it: baton start %s",
+            g->paused_why, g->name);
+    }
     if (g->paused) {
         return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
     }

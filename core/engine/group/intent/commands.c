@@ -165,64 +165,6 @@ static enum baton_err execute_move(
     return begin_operator_move(g, fx, node, ev, why, error);
 }
 
-static enum baton_err execute_pause(
-    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
-{
-    if (g->paused) {
-        return baton_fail(error, BATON_REFUSED, "the group is paused already: %s", g->paused_why);
-    }
-    g->paused = true;
-    g->pause_at_ms = group_is_busy(g) ? g->now_ms + GROUP_FINISH_MS : 0;
-    alert_cancel_move(g);
-    SET_TEXT(g->paused_why, why);
-    effects_add_record(g, fx, GROUP_REC_PAUSE, why);
-    effects_add_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
-    for (int i = g->first_node; i < g->end_node; i++) {
-        effects_add_status_check(fx, i); /* The runtime then lifts the start bar. */
-    }
-    return BATON_OK;
-}
-
-static enum baton_err execute_resume(
-    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
-{
-    bool was_paused = g->paused;
-
-    if (!was_paused && g->blocked == GROUP_BLOCKED_NONE && group_count_recent_failovers(g) == 0) {
-        return baton_fail(error, BATON_REFUSED, "the group is neither paused nor blocked");
-    }
-    if (!was_paused && g->blocked == GROUP_BLOCKED_ASK) {
-        return baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
-    }
-    if (g->blocked == GROUP_BLOCKED_JOURNAL) {
-        return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->blocked_why);
-    }
-    if (g->ownership->resume(g, fx, error) != BATON_OK) {
-        return BATON_REFUSED;
-    }
-    if (was_paused) {
-        g->paused = false;
-        g->paused_why[0] = '\0';
-        effects_add_record(g, fx, GROUP_REC_RESUME, why);
-        effects_add_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
-    }
-    g->failback_after_ms = g->fence_ms = g->now_ms;
-    g->fence_fails = 0;
-
-    for (int i = 0; i < g->n_nodes; i++) {
-        failures_reset_starts(g, i);
-        failures_reset_stops(g, i);
-    }
-    if (g->n_moves > 0) {
-        g->n_moves = 0;
-        effects_add_note(
-            g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES,
-            "the failover count is reset: earlier failovers no longer delay the next one");
-    }
-    blocked_clear(g, fx, why);
-    return BATON_OK;
-}
-
 static enum baton_err execute_confirm_stopped(
     struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
 {
@@ -307,8 +249,11 @@ enum baton_err commands_execute(
     char why[GROUP_TEXT_MAX];
 
     FORMAT_TEXT(
-        why, "%s by %s%s%s", group_command_name(ev->u.operator.command), ev->u.operator.by,
-        reason != NULL ? ": " : "", reason != NULL ? reason : "");
+        why, "%s by %s%s%s",
+        g->stopped && ev->u.operator.command == GROUP_CMD_RESUME
+            ? "start"
+            : group_command_name(ev->u.operator.command),
+        ev->u.operator.by, reason != NULL ? ": " : "", reason != NULL ? reason : "");
     if (reason == NULL &&
         (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_STOPPED)) {
         return baton_fail(
@@ -327,9 +272,12 @@ enum baton_err commands_execute(
     case GROUP_CMD_FENCE_DRILL:
         return execute_move(g, fx, ev, why, error);
     case GROUP_CMD_PAUSE:
-        return execute_pause(g, fx, why, error);
+    case GROUP_CMD_STOP:
+        return pause_begin(g, fx, ev->u.operator.command == GROUP_CMD_STOP, why, error);
+    case GROUP_CMD_RESTART:
+        return pause_restart(g, why, error);
     case GROUP_CMD_RESUME:
-        return execute_resume(g, fx, why, error);
+        return pause_end(g, fx, why, error);
     case GROUP_CMD_CONFIRM_STOPPED:
         return execute_confirm_stopped(g, fx, ev->u.operator.node, why, error);
     case GROUP_CMD_MAINTENANCE:
@@ -338,6 +286,9 @@ enum baton_err commands_execute(
     case GROUP_CMD_RELOAD:
         effects_add_note(g, fx, GROUP_NOBODY, "reload", why);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
+        return BATON_OK;
+    case GROUP_CMD_REMOVE:
+        effects_add_note(g, fx, GROUP_NOBODY, GROUP_NOTE_REMOVED, why);
         return BATON_OK;
     case GROUP_CMD_DRILL:
         break; /* The controller runs drills itself. */

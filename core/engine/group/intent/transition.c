@@ -60,7 +60,10 @@ void transition_track_outage(struct group *g)
 {
     int owner = g->owner;
 
-    if (owner != GROUP_NOBODY && (node_is_serving(g, owner) || facts_appears_to_serve(g, owner))) {
+    if (g->stopped) {
+        g->down_since_ms = GROUP_NEVER_MS;
+    } else if (
+        owner != GROUP_NOBODY && (node_is_serving(g, owner) || facts_appears_to_serve(g, owner))) {
         g->down_since_ms = operation_is_on_node(g, owner) ? g->down_since_ms : GROUP_NEVER_MS;
     } else if (
         g->down_since_ms == GROUP_NEVER_MS && g->phase == GROUP_RUNNING &&

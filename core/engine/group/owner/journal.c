@@ -183,8 +183,8 @@ static enum baton_err journal_resume(
 
     if (g->paused && group_is_busy(g)) {
         return baton_fail(
-            error, BATON_REFUSED,
-            "the operation that was under way when the group was paused has not ended yet");
+            error, BATON_REFUSED, "%s has not ended yet",
+            g->stopped ? "the stop" : "the operation that was under way when the group was paused");
     }
     if (g->blocked == GROUP_BLOCKED_EPOCH) {
         FORMAT_TEXT(
@@ -197,7 +197,7 @@ static enum baton_err journal_resume(
         operation_abort(g, fx, text);
         group_recheck_nodes(g, fx, text);
         journal_release(g, fx, text);
-    } else if (g->paused) {
+    } else if (g->paused && !g->stopped) {
         group_recheck_nodes(g, fx, "resumed after a pause: the node is probed again");
     }
     return BATON_OK;

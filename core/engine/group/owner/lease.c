@@ -313,6 +313,9 @@ static enum baton_err peer_resume(
             error, BATON_REFUSED,
             "the group can't resume until its outdated epoch number in etcd is raised");
     }
+    if (g->stopped && g->peers->self != g->home) { /* The last owner goes first. */
+        g->peers->free_since_ms = g->now_ms + g->n_nodes * g->peers->candidate_ms;
+    }
     effects_add_status_check(fx, g->peers->self);
     return BATON_OK;
 }

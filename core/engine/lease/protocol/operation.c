@@ -344,6 +344,7 @@ static enum lease_next handle_pause_reply(struct lease_op *op)
     const struct kv_pause *pause = kv_value_get(op->value, KV_PAUSE);
 
     if (!op->view.done && (snapshot->epoch < op->epoch || snapshot->paused != pause->paused ||
+                           snapshot->stopped != pause->stopped ||
                            (pause->paused && strcmp(snapshot->paused_why, pause->why) != 0))) {
         return retry_stage(op, LEASE_STAGE_CHANGE);
     }
@@ -401,7 +402,8 @@ static struct kv_value *build_value(const struct lease_op *op, const struct worl
     const char *why = request->u.lease.why != NULL ? request->u.lease.why : "";
     struct kv_owner grant = {
         .epoch = op->epoch, .how = op->how, .passed = op->op == WORLD_LEASE_PASS};
-    struct kv_pause pause = {.paused = request->u.lease.why != NULL};
+    struct kv_pause pause = {
+        .paused = request->u.lease.why != NULL, .stopped = request->u.lease.stops};
     struct kv_command wanted = {.nonce = op->random};
 
     switch (op->op) {

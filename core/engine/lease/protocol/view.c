@@ -98,6 +98,7 @@ static void parse_pause(struct lease_view *view, const struct kv_pair *pair)
 
     view->pause_revision = pair->revision;
     view->snapshot.paused = pause == NULL || pause->paused;
+    view->snapshot.stopped = pause != NULL && pause->paused && pause->stopped;
     text_copy(
         view->snapshot.paused_why, sizeof view->snapshot.paused_why,
         pause != NULL ? pause->why : "the pause key in etcd can't be read");

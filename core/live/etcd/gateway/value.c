@@ -379,8 +379,8 @@ static bool parse_peer(json_t *value, struct group_member *member, char *why, si
 static json_t *pause_to_json(const struct kv_pause *pause)
 {
     return json_pack(
-        "{s:i, s:b, s:o}", "version", ETCD_VERSION, "paused", (int)pause->paused, "why",
-        text_to_json(pause->why));
+        "{s:i, s:b, s:o*, s:o}", "version", ETCD_VERSION, "paused", (int)pause->paused, "stopped",
+        pause->stopped ? json_true() : NULL, "why", text_to_json(pause->why));
 }
 
 static bool parse_pause(json_t *value, struct kv_pause *pause, char *why, size_t size)
@@ -394,6 +394,7 @@ static bool parse_pause(json_t *value, struct kv_pause *pause, char *why, size_t
         return false;
     }
     pause->paused = is != 0;
+    pause->stopped = json_is_true(json_object_get(value, "stopped"));
     COPY(pause->why, reason);
     return true;
 }
@@ -428,7 +429,7 @@ static bool parse_command(json_t *value, struct kv_command *wanted, char *why, s
     } else if (
         (command_is = parse_enum(format_command, command)) != GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK && command_is != GROUP_CMD_MAINTENANCE &&
-        command_is != GROUP_CMD_MAINTAINED) {
+        command_is != GROUP_CMD_MAINTAINED && command_is != GROUP_CMD_RESTART) {
         snprintf(why, size, "\"%.32s\" is not a command that can be forwarded", command);
     } else if (!json_is_null(node) && json_string_length(node) == 0) {
         snprintf(why, size, "the command names a node that is not in the configuration");

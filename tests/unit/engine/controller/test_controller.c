@@ -254,7 +254,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
         "  15.46 step: start address on server02: ok: address is running\n"
         "  15.46 transition: server02 FailingOver → Active: failover done in 454 ms\n"
         "  15.46 completed: failover to server02 done in 454 ms, epoch 2\n"
-        "  15.46 up: clients are served by server02, after an outage of 5.4 s\n"
+        "  15.46 up: clients are served by server02\n"
         "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }

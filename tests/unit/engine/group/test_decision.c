@@ -150,7 +150,7 @@ TEST(no_failover_begins_without_approval)
     }
 }
 
-TEST(serving_owner_is_touched_only_for_a_move_or_a_repair)
+TEST(serving_owner_is_touched_only_for_a_move_a_repair_or_an_order)
 {
     unsigned facts;
 
@@ -162,7 +162,7 @@ TEST(serving_owner_is_touched_only_for_a_move_or_a_repair)
         }
         row = decision_find_row(facts); /* asserts that a row matches */
         if ((facts & DECISION_SERVES) != 0 && row->server == DECISION_OWNER &&
-            decision_begins_operation(row) &&
+            decision_begins_operation(row) && (facts & DECISION_ORDERED) == 0 &&
             ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) == 0 ||
              (facts & DECISION_PAUSED) != 0)) {
             ck_abort_msg("row %d touches a server that serves:%s", row->id, format_facts(facts));

@@ -486,7 +486,7 @@ static struct group_record make_random_record(uint64_t *random, int64_t *move_id
 
 TEST_EACH(recall_equals_applying_the_records_in_memory, 4)
 {
-    struct group_memory folded, recalled;
+    struct group_memory folded, admitted, recalled;
     uint64_t random = (uint64_t)_i + 1;
     int64_t move_id = 0;
 
@@ -505,8 +505,10 @@ TEST_EACH(recall_equals_applying_the_records_in_memory, 4)
             folded.open.target == recalled.open.target &&
             folded.open.by_operator == recalled.open.by_operator);
         memcpy(&recalled.open, &folded.open, sizeof folded.open); /* its padding may differ */
+        memcpy(&admitted, &folded, sizeof folded);
+        group_memory_admit_nodes(&admitted, bench.group.n_nodes);
         ck_assert_msg(
-            memcmp(&folded, &recalled, sizeof folded) == 0,
+            memcmp(&admitted, &recalled, sizeof folded) == 0,
             "after record %d of seed %d they differ", i, _i);
     }
 }

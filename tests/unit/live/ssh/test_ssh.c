@@ -202,20 +202,14 @@ TEST(the_master_ends_with_the_world)
 
 TEST(changed_host_key_is_reported_with_advice)
 {
-    char wanted[512];
-
     sshd_kill(&sshd);
     sshd_begin(&sshd, "host-other");
     run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
-    snprintf(
-        wanted, sizeof wanted,
-        "host key of server01 has changed: the node was reinstalled, or the connection is being "
-        "intercepted. Verify the key, then update known_hosts %s (ssh-keygen -R [127.0.0.1]:%d -f "
-        "%s)",
-        group.node[0].ssh.known_hosts, sshd.port, group.node[0].ssh.known_hosts);
-    ck_assert_str_eq(a.detail, wanted);
+    ck_assert_str_eq(
+        a.detail,
+        "host key of server01 has changed. If it was reinstalled: baton replace server01");
 }
 
 TEST(an_unknown_host_key_is_refused)
@@ -231,8 +225,8 @@ TEST(wrong_client_key_is_unknown_and_does_not_prompt)
     strcat(group.node[0].ssh.identity, "-other");
     run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "server01 refused the login: "));
-    ck_assert_ptr_nonnull(strstr(a.detail, group.node[0].ssh.identity));
+    ck_assert_ptr_nonnull(
+        strstr(a.detail, "server01 refused the login (Permission denied): check"));
 }
 
 TEST(a_node_without_sshd_is_unknown)
@@ -574,13 +568,13 @@ TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
         ck_assert_ptr_nonnull(strstr(a.detail, "sshd answers, but server01 refused the login"));
         run_script("exit 0", 20000);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-        ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 10 s, or after"));
+        ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 10 s)"));
     }
     ck_assert_int_eq(count_substring(sshd_read_log(&sshd), "Connection from"), 1);
     live_set_config(f.world, &f.config);
     run_script("exit 0", 20000);
     run_script("exit 0", 20000);
-    ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 60 s, or after"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 60 s)"));
     sshd_kill(&sshd);
     probe_ssh(20000, 0);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);

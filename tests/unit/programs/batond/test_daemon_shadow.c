@@ -207,7 +207,7 @@ TEST(shadow_reports_what_it_would_do_and_changes_nothing)
                        "server01 unhealthy for ");
     assert_output("skipped: stop file on server01: would run on the controller: rm -f ");
     ck_assert(file_exists("up-server01") && !file_exists("up-server02"));
-    run_baton(SHADOW_SOCKET, "why mail");
+    run_baton(SHADOW_SOCKET, "status mail --why");
     assert_output("SHADOW  takes no action");
     assert_output("not allowed now: shadow mode moves nothing, and this move was already reported");
     run_baton(SHADOW_SOCKET, "history mail");

@@ -80,7 +80,7 @@ TEST(status_in_peer_mode_shows_the_lease)
     cli_expect("PEER");
     cli_expect("alive");
     cli_expect_not("failsafe");
-    cli_run("why mail");
+    cli_run("status mail --why");
     cli_expect("batond on server01 controls the group");
     cli_run("status empty");
     cli_expect_not("PEER");
@@ -191,7 +191,7 @@ TEST(json_status_has_stable_keys)
 
 TEST(why_gives_the_guards_reason)
 {
-    cli_run("why mail");
+    cli_run("status mail --why");
     cli_expect_exit(0);
     cli_expect("server02 -> FailingOver: server01 owns the group and is healthy");
 }
@@ -217,7 +217,7 @@ TEST(drill_is_planned_shown_and_cancelled)
     cli_expect_exit(0);
     cli_expect("drill planned for 20");
     cli_expect("via socket: quarterly");
-    cli_run("why mail");
+    cli_run("status mail --why");
     cli_expect("drill planned for 20");
     cli_run("drill mail --at 03:00");
     cli_expect_exit(1);
@@ -357,7 +357,7 @@ TEST(a_move_that_fails_ends_with_1_and_the_reason)
     cli_expect("failed  6. start postfix on server02, attempt 3 of 3, 150 ms: ");
     cli_expect_not("50 ms: start postfix on");
     cli_expect_not("50 ms: fail");
-    cli_expect("refused: move to server02 failed: start postfix");
+    cli_expect("failed: move to server02 failed: start postfix");
 }
 
 TEST(a_move_as_json_is_one_line_an_event)
@@ -501,14 +501,14 @@ TEST(the_only_group_need_not_be_named)
     sim_daemon_end(daemon_pid);
     daemon_pid = sim_daemon_begin(
         &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .alone = true});
-    cli_run("maintenance mail --reason disks");
+    cli_run("confirm-stopped mail --reason off");
     cli_expect_exit(2);
     cli_expect("an argument is missing after the group");
     cli_run("failover --wait");
     cli_expect_exit(0);
     cli_run("maintenance server01 --reason disks");
     cli_expect_exit(0);
-    cli_expect("baton maintenance mail server01 --end");
+    cli_expect("baton maintenance server01 --end");
 }
 
 TEST(options_are_accepted_in_any_position)
@@ -565,8 +565,8 @@ TEST(misuse_ends_with_2_and_shows_the_usage)
 TEST(every_command_has_help_with_an_example)
 {
     static const char *const commands[] = {
-        "status",  "why", "failover",        "failback", "pause",        "resume",
-        "history", "fsm", "confirm-stopped", "reload",   "policy check", "maintenance"};
+        "status",  "stop", "failover",        "failback", "pause",        "resume",
+        "history", "fsm",  "confirm-stopped", "reload",   "policy check", "maintenance"};
     size_t i;
 
     for (i = 0; i < sizeof commands / sizeof commands[0]; i++) {
@@ -619,7 +619,7 @@ TEST(the_decisions_are_printed_without_a_daemon)
     cli_expect("a table, not a graph");
     cli_run("fsm --decisions --json");
     json = parse_json_output();
-    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 22);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 23);
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
 }

@@ -71,7 +71,7 @@ static const struct {
     {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true") "]",
      {"smtp fail, imap unknown",
       "mail is DOWN for 10 s. On server01, smtp fails. No other server is ready.\n",
-      "baton why mail"}},
+      "baton status mail --why"}},
     {"'served_by':'a','active_node':'a','nodes':[{'name':'a','state':'Degraded','owns_group':true,'"
      "status':"
      "'running','probes':[{'name':'announced','status':'fail','detail':'3A:28 has 10.0.0.9, "
@@ -113,7 +113,7 @@ static const struct {
       "that process."}},
     {UNSEEN("60001"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
-      "A failover would wait for you: Baton can't see what runs on server02."}},
+      "Baton has no status of server02: sudo: no tty."}},
     {UNSEEN("2000"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "OK - ",
       "Baton can't tell whether server02 is ready."}},
@@ -156,7 +156,7 @@ static const struct {
          "'answers':false") ",{'name':'server02','state':"
                             "'Degraded','maintenance':'disks'}]",
      {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nIs the work "
-      "done? Then: baton maintenance mail server02 --end\n",
+      "done? Then: baton maintenance server02 --end\n",
       "CRITICAL"}},
     {DOWN "'paused':true,'paused_why':'disks','active_node':'server01','nodes':[" DEAD(
          "'answers':true") "]",
@@ -203,7 +203,7 @@ static const struct {
                  "failed", ",'detail':'exit 1'") "," STEP("running", ",'attempt':2") "]}",
      {"failover from server01 to server02 for 1.5 s", "step 3: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
-      "Baton is moving it to server02. Nothing to do."}},
+      "Baton is moving it to server02."}},
     {HEALTHY
      ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is healthy','again_in_ms':"
      "4000,'illegal':'the active node is not out'}]",
@@ -225,7 +225,7 @@ static const struct {
     {"'active_node':'server01','nodes':[" SERVER01
      ",{'name':'server02','state':'Degraded','healthy':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
-     {"MAINTENANCE  server02 for 5 h", "baton maintenance mail server02 --end",
+     {"MAINTENANCE  server02 for 5 h", "baton maintenance server02 --end",
       "WARNING - mail runs on server01. server02 is in maintenance for 5 h: somebody may have "
       "forgotten to end the maintenance."}},
 
@@ -513,7 +513,7 @@ TEST_EACH(each_state_is_shown_with_advice, COUNT(cases))
     start_stub_daemon(HTTP_OK, answer);
     run_baton(0, "status mail");
     run_baton(400, "status mail");
-    run_baton(0, "why mail");
+    run_baton(0, "status mail --why");
     run_baton(0, "check mail");
     run_baton(0, "check mail --format prtg");
     assert_output(cases[_i].expected);
@@ -526,11 +526,11 @@ TEST_EACH(each_response_is_rendered_as_text, COUNT(commands))
     assert_output(commands[_i].expected);
 }
 
-TEST(only_group_commands_suggest_baton_why)
+TEST(only_group_commands_suggest_baton_status)
 {
     start_stub_daemon(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
     run_baton(0, "token add ann --role observer");
     ck_assert_str_eq(out, "baton: refused: not now\n");
     run_baton(0, "pause mail");
-    ck_assert_ptr_nonnull(strstr(out, "state and advice: baton why mail\n"));
+    ck_assert_ptr_nonnull(strstr(out, "state and advice: baton status mail\n"));
 }

@@ -1,4 +1,5 @@
-/* Tests `baton preflight` and `baton cluster` with the policy tests/unit/fixtures/preflight.lua. */
+/* Tests `baton preflight` and `baton status --servers` with the policy
+ * tests/unit/fixtures/preflight.lua. */
 #include "fixtures/cli_fixture.h"
 #include "live/journal/journal.h"
 #include "unit.h"
@@ -302,7 +303,7 @@ TEST(peer_checks_only_the_local_node)
     cli_expect("etcd has not listed its members");
     cli_expect("can't stop the service, so two servers could write to the share");
     cli_expect_not("confirm-stopped");
-    cli_run(cli_add_config("cluster mail"));
+    cli_run(cli_add_config("status --servers mail"));
     cli_expect_exit(0);
     cli_expect("server01  127.0.0.1  1         primary  known only to that server's batond");
     cli_expect("server02  127.0.0.2  2         standby  server02 has one");
@@ -339,11 +340,12 @@ TEST(json_has_stable_keys)
     json_decref(result);
 }
 
-/* ---- baton cluster ----------------------------------------------------------------------- */
+/* ---- baton status --servers
+ * ----------------------------------------------------------------------- */
 
 TEST(cluster_lists_the_servers)
 {
-    cli_run(cli_add_config("cluster mail"));
+    cli_run(cli_add_config("status --servers mail"));
     cli_expect_exit(0);
     cli_expect(
         "mail  10.9.0.100/24  (no status from batond: the roles are taken from the configuration)\n"
@@ -356,7 +358,7 @@ TEST(cluster_lists_the_servers_as_json)
 {
     json_t *result, *servers, *column;
 
-    cli_run(cli_add_config("cluster --json"));
+    cli_run(cli_add_config("status --servers --json"));
     cli_expect_exit(0);
     result = json_loads(cli_out, 0, NULL);
     servers = json_object_get(json_array_get(json_object_get(result, "groups"), 0), "servers");
@@ -368,6 +370,6 @@ TEST(cluster_lists_the_servers_as_json)
     ck_assert_str_eq(json_string_value(json_object_get(column, "value")), "can't say");
     ck_assert_str_eq(json_string_value(json_object_get(column, "outcome")), "unknown");
     json_decref(result);
-    cli_run(cli_add_config("cluster other"));
+    cli_run(cli_add_config("status --servers other"));
     cli_expect_exit(2);
 }

@@ -1,4 +1,4 @@
-/* Tests how `baton support` redacts names and addresses. */
+/* Tests how `baton preflight --report` redacts names and addresses. */
 #include "baton/verify/redact.h"
 #include "unit.h"
 

@@ -111,7 +111,7 @@ TEST(long_output_can_be_scrolled)
     cli_read_until(&cli, "q: quit");
     cli_read_until(&cli, "runs on");
     cli_type(&cli, "?");
-    cli_read_until(&cli, "baton why mail");
+    cli_read_until(&cli, "baton status mail --why");
     cli_type(&cli, "q");
     assert_clean_exit();
 }

@@ -1,0 +1,36 @@
+/* Turns the many events of the groups into few incidents, and says when a message is due. No I/O.
+ *
+ *   failure   the service is down, or Baton repairs, fails over or is blocked. A message at its
+ *             beginning, one at its end, and one in between if a person must act
+ *   risk      the service runs, but could not fail over. Likewise, if it lasts. The server of a
+ *             failure is no new risk: the failure's last message has said that it needs a repair
+ *   planned   an operator's work, or a failback. One message afterwards
+ *
+ * Groups share an incident if it is about the same server. The open incidents are a JSON array,
+ * which the caller owns and saves. Times are wall times in ms, because they must survive a reboot.
+ */
+#ifndef BATON_API_NOTIFY_INCIDENT_H
+#define BATON_API_NOTIFY_INCIDENT_H
+
+#include "engine/controller/controller.h"
+
+#include <jansson.h>
+
+/* Opens an incident for an event of the group, or adds the event to an open one. */
+void incident_add_record(
+    json_t *incidents, const struct controller *controller, const struct group_record *record,
+    int64_t wall_ms);
+
+/* Updates the incidents from the group's status. Call it at least every 5 s. */
+void incident_update(json_t *incidents, const struct controller *controller, struct world *world);
+
+/* Notes in its incidents that this daemon no longer guards the group. They then end. */
+void incident_remove_group(json_t *incidents, const char *group);
+
+/* Returns true if the group has a failure or planned work. */
+bool incident_has_group(const json_t *incidents, const char *group);
+
+/* Returns a new array of the messages that are due, and removes the incidents that have ended. */
+json_t *incident_take_messages(json_t *incidents, int64_t wall_ms);
+
+#endif

@@ -1,0 +1,162 @@
+#include "api/notify/message.h"
+
+#include "base/date.h"
+#include "base/names.h"
+#include "base/text.h"
+#include "base/text_json.h"
+#include "engine/controller/controller.h"
+#include "live/secret.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SEND_MS  40000
+#define DEADLINE "deadline = 30\n"
+#define BODY_MAX 24000 /* chat services refuse much longer messages */
+
+json_t *message_new(
+    const char *phase, const char *subject, const char *body, const char *groups, int64_t wall_ms)
+{
+    char time[DATE_SIZE];
+
+    return json_pack(
+        "{s:s,s:s,s:o,s:o,s:o,s:s,s:I}", "event", "notify", "phase", phase, "subject",
+        text_to_json(subject), "why", text_to_json(body), "group", text_to_json(groups), "time",
+        date_format(wall_ms, false, time), "wall_ms", (json_int_t)wall_ms);
+}
+
+static void print_group(FILE *out, const json_t *group, const char *phase)
+{
+    const json_t *actions = json_object_get(group, "actions"), *action;
+    const char *headline = json_text_at(group, "headline"), *cause = json_text_at(group, "cause");
+    bool is_end = strcmp(phase, "end") == 0;
+    char span[64];
+    size_t i;
+
+    fprintf(out, "%s\n", headline);
+    if (is_end || strstr(headline, cause) == NULL) {
+        fprintf(out, "  Cause: %s\n", cause);
+    }
+    if (is_end || json_array_size(actions) > 0) {
+        fprintf(out, "  Actions:%s\n", json_array_size(actions) == 0 ? " none by Baton" : "");
+    }
+    json_array_foreach(actions, i, action)
+    {
+        fprintf(out, "    %s\n", json_string_value(action));
+    }
+    if (is_end && json_int_at(group, "outage_ms") > 0 && !json_bool_at(group, "unmeasured")) {
+        fprintf(
+            out, "  Outage: %s\n",
+            controller_format_outage(json_int_at(group, "outage_ms"), span, sizeof span));
+    } else if (is_end) {
+        fprintf(
+            out, "  Outage: %s\n",
+            json_bool_at(group, "was_down") ? "not measured" : "none was seen");
+    }
+}
+
+static char *format_subject(const json_t *incident, const char *phase, const char *names)
+{
+    const json_t *first =
+        json_object_iter_value(json_object_iter(json_object_get(incident, "groups")));
+    const char *server = json_text_at(incident, "server");
+    bool is_risk = strcmp(json_text_at(incident, "kind"), "risk") == 0;
+
+    if (strcmp(phase, "planned") == 0) {
+        return text_format_alloc("%s: planned work: %s", names, json_text_at(first, "cause"));
+    }
+    server = strcmp(server, names) != 0 ? server : "";
+    return text_format_alloc(
+        "%s: %s%s%s%s", names,
+        strcmp(phase, "end") == 0              ? "resolved: "
+        : json_int_at(incident, "urgency") > 0 ? "ACTION NEEDED: "
+                                               : "",
+        is_risk ? "a failover is at risk" : "a failure",
+        server[0] == '\0' ? ""
+        : is_risk         ? " because of "
+                          : " on ",
+        server);
+}
+
+json_t *message_describe(const json_t *incident, const char *phase, int64_t wall_ms)
+{
+    json_t *groups = json_object_get(incident, "groups"), *group, *message;
+    char names[512] = "", count[32], began[DATE_SIZE], *body, *subject;
+    const char *name;
+    size_t len, omitted = 0;
+    FILE *out = open_memstream(&body, &len);
+
+    json_object_foreach(groups, name, group)
+    {
+        names_append(names, sizeof names, name);
+        if (ftell(out) < BODY_MAX) {
+            print_group(out, group, phase);
+            fputc('\n', out);
+        } else {
+            omitted++;
+        }
+    }
+    if (omitted > 0) {
+        fprintf(out, "For %zu more groups, see: baton status\n", omitted);
+    }
+    fprintf(
+        out, "%s began at %s. Details: baton history",
+        strcmp(phase, "planned") == 0 ? "This was planned, and" : "The incident",
+        date_format(json_int_at(incident, "began_ms"), false, began));
+    fclose(out);
+    snprintf(count, sizeof count, "%zu groups", json_object_size(groups));
+    subject = format_subject(incident, phase, json_object_size(groups) > 3 ? count : names);
+    message = message_new(phase, subject, body, names, wall_ms);
+    free(subject);
+    free(body);
+    return message;
+}
+
+static bool format_settings(
+    const struct config *config, const struct config_receiver *receiver, struct text_buffer *out,
+    struct baton_error *error)
+{
+    char value[SECRET_MAX + 1], why[512];
+
+    text_append(out, DEADLINE "%s", receiver->settings);
+    for (int i = 0; i < receiver->n_secrets; i++) {
+        if (!secret_read(config, receiver->secret[i].value, value, why, sizeof why)) {
+            baton_fail(error, BATON_IO, "%s", why);
+            return false;
+        }
+        text_append(out, "%s = %s\n", receiver->secret[i].name, value);
+        explicit_bzero(value, sizeof value);
+    }
+    return true;
+}
+
+uint64_t message_send(
+    struct world *world, const struct config *config, const struct config_receiver *receiver,
+    const json_t *message, world_done_fn *done, void *arg, struct baton_error *error)
+{
+    size_t size = strlen(receiver->settings) + (size_t)3 * SECRET_MAX;
+    struct text_buffer settings = {malloc(size), size, 0};
+    const struct world_pair fact[] = {
+        {"SETTINGS", settings.text},
+        {"SUBJECT", json_text_at(message, "subject")},
+        {"WHY", json_text_at(message, "why")},
+        {"GROUP", json_text_at(message, "group")},
+    };
+    struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = SEND_MS, .group = ""};
+    char *json = json_dumps(message, JSON_COMPACT);
+    uint64_t id;
+
+    request.u.hook.event = "notify";
+    request.u.hook.program = receiver->program;
+    request.u.hook.wall_ms = json_int_at(message, "wall_ms");
+    request.u.hook.fact = fact;
+    request.u.hook.n_facts = sizeof fact / sizeof fact[0];
+    request.u.hook.json = json;
+    id = format_settings(config, receiver, &settings, error)
+             ? world_start(world, &request, done, arg)
+             : 0;
+    explicit_bzero(settings.text, size);
+    free(settings.text);
+    free(json);
+    return id;
+}

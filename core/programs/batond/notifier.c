@@ -1,0 +1,220 @@
+/* Sends the messages of <notify>. Each receiver has a queue, whose first message is tried until it
+ * is delivered. The queues and the open incidents are saved, and so survive a restart. */
+#include "api/notify/incident.h"
+#include "api/notify/message.h"
+#include "base/text.h"
+#include "base/text_json.h"
+#include "programs/batond/internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define STATE_FILE   "messages.json"
+#define SCAN_TICKS   5 /* a group without an incident is looked at this often */
+#define RETRY_MS     5000
+#define RETRY_MAX_MS 60000
+#define KEEP_MS      (INT64_C(3) * 24 * 3600 * 1000)
+#define QUEUE_MAX    100
+
+struct sender {
+    struct notifier *notifier;
+    json_t *queue; /* while its first message is being sent */
+    uint64_t request;
+    int failures;
+    int64_t next_ms;
+};
+
+struct notifier {
+    struct daemon *daemon;
+    struct event *timer;
+    char *file;
+    json_t *incidents;
+    json_t *queues; /* by a hash of the receiver's address, which may be secret */
+    struct sender sender[CONFIG_RECEIVERS_MAX];
+    unsigned ticks;
+};
+
+/* A failure is not reported here, because the journal reports a full disk. */
+static void save_state(const struct notifier *n)
+{
+    json_t *state = json_pack("{s:O,s:O}", "incidents", n->incidents, "queues", n->queues);
+    char *draft = text_format_alloc("%s.new", n->file);
+
+    if (json_dump_file(state, draft, 0) != 0 || rename(draft, n->file) != 0) {
+        remove(draft);
+    }
+    free(draft);
+    json_decref(state);
+}
+
+static json_t *get_queue(struct notifier *n, const struct config_receiver *receiver)
+{
+    char key[24];
+
+    snprintf(key, sizeof key, "%llx", (unsigned long long)text_hash(TEXT_HASH, receiver->target));
+    if (!json_is_array(json_object_get(n->queues, key))) {
+        json_object_set_new(n->queues, key, json_array());
+    }
+    return json_object_get(n->queues, key);
+}
+
+static void handle_failure(struct sender *sender, const char *why)
+{
+    struct daemon *daemon = sender->notifier->daemon;
+
+    if (sender->failures++ % 60 == 0) {
+        daemon_log(
+            daemon, WORLD_WARNING, NULL, "a message is not delivered, and will be sent later: %s",
+            why);
+    }
+    sender->next_ms =
+        world_now_ms(daemon->world) + group_backoff_ms(RETRY_MS, 2, sender->failures, RETRY_MAX_MS);
+}
+
+static void on_sent(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct sender *sender = arg;
+    bool is_whole = result->outcome == WORLD_OK;
+
+    (void)request;
+    sender->request = 0;
+    if (!is_whole && result->code != MESSAGE_EXIT_PARTIAL) {
+        handle_failure(sender, result->detail);
+        return;
+    }
+    daemon_log(
+        sender->notifier->daemon, is_whole ? WORLD_INFO : WORLD_WARNING, NULL, "message sent: %s",
+        is_whole ? json_text_at(json_array_get(sender->queue, 0), "subject") : result->detail);
+    sender->failures = 0;
+    json_array_remove(sender->queue, 0);
+    save_state(sender->notifier);
+}
+
+static bool is_sending(const struct notifier *n, const json_t *queue)
+{
+    for (int i = 0; i < CONFIG_RECEIVERS_MAX; i++) {
+        if (n->sender[i].request != 0 && n->sender[i].queue == queue) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void send_next(struct notifier *n, int index, int64_t wall_ms)
+{
+    const struct config *config = n->daemon->config->config;
+    struct sender *sender = &n->sender[index];
+    json_t *queue = get_queue(n, &config->receiver[index]), *first = json_array_get(queue, 0);
+    struct baton_error error;
+
+    if (first == NULL || sender->request != 0 || is_sending(n, queue)) {
+        return;
+    }
+    if (json_array_size(queue) > QUEUE_MAX || wall_ms - json_int_at(first, "wall_ms") > KEEP_MS) {
+        daemon_log(
+            n->daemon, WORLD_ALERT, NULL, "an undelivered message is dropped: %s",
+            json_text_at(first, "subject"));
+        json_array_remove(queue, 0);
+    } else if (world_now_ms(n->daemon->world) >= sender->next_ms) {
+        sender->notifier = n;
+        sender->queue = queue;
+        sender->request = message_send(
+            n->daemon->live, config, &config->receiver[index], first, on_sent, sender, &error);
+        if (sender->request == 0) {
+            handle_failure(sender, error.text);
+        }
+    }
+}
+
+static void advance(struct notifier *n)
+{
+    const struct daemon *daemon = n->daemon;
+    const struct config *config = daemon->config->config;
+    int64_t wall_ms = daemon->world->ops->wall_ms(daemon->world);
+    size_t n_open = json_array_size(n->incidents);
+    json_t *messages;
+
+    for (int i = 0; i < daemon->n_groups; i++) {
+        if (n->ticks == 0 || (n->ticks + (unsigned)i) % SCAN_TICKS == 0 ||
+            incident_has_group(n->incidents, controller_group(daemon->controller[i])->name)) {
+            incident_update(n->incidents, daemon->controller[i], daemon->world);
+        }
+    }
+    n->ticks++;
+    messages = incident_take_messages(n->incidents, wall_ms);
+    for (int i = 0; i < config->n_receivers; i++) {
+        json_array_extend(get_queue(n, &config->receiver[i]), messages);
+        n->sender[i].next_ms = json_array_size(messages) > 0 ? 0 : n->sender[i].next_ms;
+        send_next(n, i, wall_ms);
+    }
+    if (json_array_size(messages) > 0 || json_array_size(n->incidents) != n_open) {
+        save_state(n);
+    }
+    json_decref(messages);
+}
+
+static bool is_enabled(const struct notifier *n)
+{
+    return n != NULL && n->daemon->config->config->n_receivers > 0 && !n->daemon->setup.shadow;
+}
+
+static void on_tick(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    if (is_enabled(arg)) {
+        advance(arg);
+    }
+}
+
+void notifier_add_record(
+    struct notifier *n, const struct controller *controller, const struct group_record *record)
+{
+    if (is_enabled(n)) {
+        incident_add_record(
+            n->incidents, controller, record, controller_group(controller)->wall_ms);
+    }
+}
+
+void notifier_remove_group(struct notifier *n, const char *group)
+{
+    incident_remove_group(n->incidents, group);
+}
+
+struct notifier *notifier_new(struct daemon *daemon)
+{
+    struct notifier *n = calloc(1, sizeof *n);
+    json_t *state, *incidents, *queues;
+
+    n->daemon = daemon;
+    n->file = text_format_alloc("%s/" STATE_FILE, daemon->config->config->state_directory);
+    state = json_load_file(n->file, 0, NULL);
+    incidents = json_object_get(state, "incidents");
+    queues = json_object_get(state, "queues");
+    n->incidents = json_is_array(incidents) ? json_incref(incidents) : json_array();
+    n->queues = json_is_object(queues) ? json_incref(queues) : json_object();
+    json_decref(state);
+    n->timer = event_new(daemon->base, -1, EV_PERSIST, on_tick, n);
+    event_add(n->timer, &(struct timeval){1, 0});
+    return n;
+}
+
+void notifier_free(struct notifier *n)
+{
+    if (n == NULL) {
+        return;
+    }
+    for (int i = 0; i < CONFIG_RECEIVERS_MAX; i++) {
+        if (n->sender[i].request != 0) {
+            world_cancel(n->daemon->live, n->sender[i].request);
+        }
+    }
+    if (is_enabled(n)) {
+        save_state(n);
+    }
+    event_free(n->timer);
+    json_decref(n->incidents);
+    json_decref(n->queues);
+    free(n->file);
+    free(n);
+}

@@ -1,0 +1,102 @@
+--- Preflight checks that compare each standby with the active node, where the service is known to work.
+
+local remote = require "remote"
+local tables = require "tables"
+
+local comparison = {}
+
+local ACCOUNTS = table.concat({ script_file "linux/cgroup.sh", script_file "systemd/state.sh",
+    script_file "preflight/accounts.sh" }, "\n")
+local SOFTWARE = script_file "preflight/software.sh"
+
+-- Returns { KIND = { NAME = VALUE } } from the output of a script; `uses` is a set of "KIND NAME". Waits.
+local function fetch_facts(node, command)
+    local result = node:exec { command = command, timeout = 25 }
+    if not result.ok then
+        return nil, ("can't inspect %s: %s"):format(node.name, remote.format_error(result))
+    end
+    local facts = { user = {}, group = {}, uses = {}, package = {}, program = {}, unit = {} }
+    for kind, name, value in result.out:gmatch "(%l+) (%S+) ([^\n]+)" do
+        (facts[kind] or {})[kind == "uses" and name .. " " .. value or name] = value
+    end
+    return facts
+end
+
+local function compare_accounts(own, wanted, node, active)
+    for _, kind in ipairs { "user", "group" } do
+        for name, id in pairs(wanted[kind]) do
+            local own_id, option = own[kind][name], kind:sub(1, 1)
+            if wanted.uses[kind .. " " .. name] and own_id ~= id then
+                return ("the %s %s has ID %s on %s, but %s here, so the service could not use its data")
+                    :format(kind, name, id, active.name, own_id and "ID " .. own_id or "is missing"),
+                    ("on %s: %s%s -%s %s %s%s"):format(node.name, kind, own_id and "mod" or "add", option, id, name,
+                        own_id and (", then correct the owner of what this lists: find / -xdev -%sid %s")
+                            :format(option, own_id) or "")
+            end
+        end
+    end
+end
+
+local function compare_software(own, wanted, node, active)
+    local same_version = ("install the same version on %s and %s"):format(node.name, active.name)
+    for name, version in pairs(wanted.package) do
+        if (own.package[name] or version) ~= version then
+            return ("%s has version %s here, but %s on %s"):format(name, own.package[name], version, active.name),
+                same_version
+        end
+    end
+    for name, sum in pairs(wanted.unit) do
+        if own.unit[name] ~= sum then
+            return ("the files of the unit %s differ from those on %s"):format(name, active.name),
+                ("compare on both: systemctl cat %s. Put what must differ into an EnvironmentFile"):format(name)
+        end
+    end
+    for path, sum in pairs(wanted.program) do
+        if (own.program[path] or sum) ~= sum then
+            return ("the program %s differs from that on %s"):format(path, active.name), same_version
+        end
+    end
+end
+
+local function make_check(item, command, compare, find_active)
+    function item.run(node)
+        local active = find_active()
+        if node == active then
+            return true, "the other servers are compared with this one"
+        end
+        local wanted, why = fetch_facts(active, command)
+        local own
+        if wanted then
+            own, why = fetch_facts(node, command)
+        end
+        if not own then
+            return nil, why
+        end
+        local difference, advice = compare(own, wanted, node, active)
+        return not difference, difference or "as on " .. active.name, advice
+    end
+    item.timeout = 120
+    return check(item)
+end
+
+--- Returns the checks of a group's systemd units. A peer has none, because it can't inspect the other servers.
+---@param resources Resource[]
+---@param find_active fun(): Node  may wait
+---@return Check[]
+function comparison.make_checks(resources, find_active)
+    local units, directories = {}, tables.join({ group.share }, tables.list_field(resources, "directory"))
+    for _, r in ipairs(resources) do
+        units[#units + 1] = not r.disk and r.unit or nil
+    end
+    if not units[1] or group.peers or #group.nodes < 2 then
+        return {}
+    end
+    return {
+        make_check({ name = "same-software", title = "version and unit files are as on the active node" },
+            remote.shell(SOFTWARE, table.unpack(units)), compare_software, find_active),
+        directories[1] and make_check({ name = "same-ids", title = "user and group IDs are as on the active node" },
+            remote.shell(ACCOUNTS, table.concat(units, " "), table.unpack(directories)), compare_accounts, find_active),
+    }
+end
+
+return comparison

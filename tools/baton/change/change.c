@@ -1,0 +1,411 @@
+/* baton add, replace and remove: select the groups, print the plan, and carry it out. */
+#include "change.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define READY_MS 60000
+#define POLL_US  250000
+
+const struct config_node *change_find_model(
+    const struct change *change, const struct config_group *group)
+{
+    const struct config_node *node = &group->node[group->n_nodes - 1];
+
+    while (node > group->node && (change->old != NULL ? strcmp(node->name, change->old) != 0
+                                                      : node->transport == CONFIG_LOCAL)) {
+        node--;
+    }
+    return node;
+}
+
+static const json_t *get_status(const struct change *change, int group)
+{
+    return json_find_item(
+        json_object_get(change->status, "groups"), "name", change->group[group]->name);
+}
+
+static const json_t *get_node(const struct change *change, int group, const char *name)
+{
+    return name != NULL
+               ? json_find_item(json_object_get(get_status(change, group), "nodes"), "name", name)
+               : NULL;
+}
+
+static bool fetch_status(struct change *change)
+{
+    json_decref(change->status);
+    change->status = context_fetch_status(&change->daemon, change->wizard.existing, NULL);
+    return change->status != NULL ||
+           new_fail(
+               &change->wizard, BATON_REFUSED,
+               "batond does not answer at %s, and only it knows where the service runs. Start it",
+               change->daemon.socket);
+}
+
+/* ---- The plan ---- */
+
+static bool has_same_nodes(const struct config_group *a, const struct config_group *b)
+{
+    bool is_same = a->n_nodes == b->n_nodes;
+
+    for (int i = 0; is_same && i < a->n_nodes; i++) {
+        is_same = names_find(NODES_OF(b), a->node[i].name) >= 0;
+    }
+    return is_same;
+}
+
+/* `name` may be NULL, for all groups of the old server, or all groups. */
+static bool select_groups(struct change *change, const char *name)
+{
+    struct wizard *wizard = &change->wizard;
+    const struct config *config = wizard->existing;
+
+    change->group = calloc((size_t)config->n_groups + 1, sizeof(struct config_group *));
+    for (const struct config_group *group = config->group; group < config->group + config->n_groups;
+         group++) {
+        if (name == NULL && change->old == NULL && !has_same_nodes(config->group, group)) {
+            return new_fail(
+                wizard, BATON_INVALID,
+                "the groups have different servers. Name one: baton add GROUP HOST");
+        }
+        if ((name == NULL || strcmp(group->name, name) == 0) &&
+            (change->old == NULL || names_find(NODES_OF(group), change->old) >= 0)) {
+            change->group[change->n_groups++] = group;
+        }
+    }
+    return change->n_groups > 0 ||
+           new_fail(
+               wizard, BATON_NOT_FOUND, "%s has no group%s%s%s%s; see: baton status", wizard->file,
+               name != NULL ? " " : "", name != NULL ? name : "",
+               change->old != NULL ? " with a server " : "",
+               change->old != NULL ? change->old : "");
+}
+
+static bool must_move(const struct change *change, int group)
+{
+    const json_t *node = get_node(change, group, change->old);
+
+    return json_bool_at(node, "owns_group") && strcmp(json_text_at(node, "status"), "running") == 0;
+}
+
+/* Sends a command for the group, with the keys of `more`, which it takes. */
+static bool send_command(struct change *change, int group, const char *verb, json_t *more)
+{
+    char *name = strdup(change->group[group]->name);
+    struct args args = change->daemon;
+    json_t *request;
+
+    args.arg = &name;
+    args.n_args = 1;
+    request = move_build_request(&args, verb);
+    json_object_update_new(request, more);
+    free(name);
+    return new_request(&change->wizard, &change->daemon, request, change->group[group]->name);
+}
+
+static bool check_group(struct change *change, int index)
+{
+    const char *name = change->group[index]->name;
+    const json_t *old = get_node(change, index, change->old), *status = get_status(change, index);
+
+    if (status == NULL) {
+        return new_fail(
+            &change->wizard, BATON_REFUSED,
+            "batond does not guard %s. Edit the configuration by hand, or run: baton reload", name);
+    }
+    if (change->old != NULL && change->group[index]->n_nodes == 1 && !change->is_reinstalled) {
+        return new_fail(
+            &change->wizard, BATON_REFUSED,
+            "%s is the only server of %s. Add another first, or run: baton remove %s", change->old,
+            name, name);
+    }
+    if (must_move(change, index)) {
+        return (json_find_item(json_object_get(status, "nodes"), "state", "Standby") != NULL &&
+                !json_bool_at(status, "paused")) ||
+               new_fail(
+                   &change->wizard, BATON_REFUSED,
+                   "%s runs on %s, and can't move away now; see: baton status %s", name,
+                   change->old, name);
+    }
+    return old == NULL || json_bool_at(old, "clear") ||
+           new_fail(
+               &change->wizard, BATON_REFUSED,
+               "%s may still run on %s. If it does not: baton confirm-stopped %s %s --reason \"how "
+               "I know\"",
+               name, change->old, name, change->old);
+}
+
+static void print_service(const struct change *change, int index)
+{
+    const struct config_group *group = change->group[index];
+    const json_t *status = get_status(change, index);
+    const char *active = json_text_at(status, "active_node");
+    FILE *out = change->wizard.out;
+
+    if (must_move(change, index)) {
+        fprintf(out, "%s is interrupted briefly by its move, and keeps running.\n", group->name);
+    } else if (active[0] == '\0' || strcmp(json_text_at(status, "serves"), "no") == 0) {
+        fprintf(out, "%s is not running, and this command does not start it.\n", group->name);
+    } else if (!change->removes_group) {
+        fprintf(out, "%s keeps running on %s.\n", group->name, active);
+    } else {
+        fprintf(
+            out,
+            "%s KEEPS RUNNING on %s%s%s, until that server reboots. Nothing restarts or moves "
+            "it.\n",
+            group->name, active, group->floating != NULL ? ", with the address " : "",
+            group->floating != NULL ? group->floating : "");
+    }
+}
+
+static void print_plan(const struct change *change)
+{
+    const struct wizard *wizard = &change->wizard;
+
+    fprintf(wizard->out, "%sBaton will:\n", wizard->n_servers > 0 ? "\n" : "");
+    if (wizard->n_servers > 0) {
+        change_print_joining(change);
+    }
+    for (int i = 0; i < change->n_groups; i++) {
+        const struct config_group *group = change->group[i];
+
+        if (must_move(change, i)) {
+            fprintf(wizard->out, "  - MOVE %s away from %s\n", group->name, change->old);
+        }
+        if (change->removes_group) {
+            fprintf(wizard->out, "  - remove the group %s from %s\n", group->name, group->file);
+        } else if (change->is_reinstalled) {
+            fprintf(
+                wizard->out, "  - accept the new installation of %s for %s\n", change->old,
+                group->name);
+        } else if (change->old == NULL) {
+            fprintf(
+                wizard->out, "  - add %s (%s) to %s in %s\n", wizard->server->name,
+                wizard->server->address, group->name, group->file);
+        } else if (wizard->n_servers > 0) {
+            fprintf(
+                wizard->out, "  - replace %s by %s (%s) for %s in %s\n", change->old,
+                wizard->server->name, wizard->server->address, group->name, group->file);
+        } else {
+            fprintf(
+                wizard->out, "  - remove %s from %s in %s%s\n", change->old, group->name,
+                group->file, group->n_nodes == 2 ? "; NO STANDBY remains" : "");
+        }
+    }
+    fprintf(wizard->out, "  - reload batond\n");
+    change_print_leaving(change);
+    for (int i = 0; i < change->n_groups; i++) {
+        print_service(change, i);
+    }
+    if (change->removes_group && !json_bool_at(get_status(change, 0), "stopped")) {
+        fprintf(
+            wizard->out, "To end the service and free its address, first run: baton stop %s\n",
+            change->group[0]->name);
+    }
+    fputc('\n', wizard->out);
+}
+
+static bool make_plan(struct change *change, const char *group, bool adds, const char *host)
+{
+    struct wizard *wizard = &change->wizard;
+
+    change->daemon.socket = context_find_socket(wizard->args, wizard->existing);
+    if (!select_groups(change, group) || !fetch_status(change) ||
+        (adds && !(new_prepare_askpass(wizard) && change_inspect_server(change, host) &&
+                   fetch_status(change)))) {
+        return false;
+    }
+    for (int i = 0; i < change->n_groups; i++) {
+        if (!check_group(change, i)) {
+            return false;
+        }
+    }
+    return change_edit_config(change);
+}
+
+/* ---- Carrying it out ---- */
+
+static bool apply_plan(struct change *change)
+{
+    struct wizard *wizard = &change->wizard;
+    bool ok = (wizard->n_servers == 0 || change_prepare_server(change)) && fetch_status(change);
+
+    for (int i = 0; ok && i < change->n_groups; i++) {
+        ok = !new_interrupted && check_group(change, i);
+        if (ok && must_move(change, i)) {
+            fprintf(wizard->out, "Moving %s.\n", change->group[i]->name);
+            ok = send_command(change, i, "failover", json_pack("{s:b}", "wait", true));
+            change->has_moved |= ok;
+        }
+    }
+    if (ok && change->removes_group && !json_bool_at(get_status(change, 0), "paused")) {
+        ok = change->has_paused = send_command(change, 0, "pause", json_object());
+    }
+    return ok && !new_interrupted && change_write_config(change) &&
+           new_request(
+               wizard, &change->daemon, move_build_request(&change->daemon, "reload"),
+               "batond refuses the change");
+}
+
+static const char *undo_changes(struct change *change)
+{
+    struct baton_error cause = change->wizard.error;
+    bool ok = change_restore_files(change);
+
+    ok = (!change->has_paused || send_command(change, 0, "resume", json_object())) && ok;
+    ok = (change->wizard.n_servers == 0 || change_restore_server(change)) && ok;
+    if (!ok) {
+        fprintf(change->wizard.out, "Could not undo a change: %s\n", change->wizard.error.text);
+    }
+    change->wizard.error = cause;
+    return !ok                 ? "Some changes remain; see above."
+           : change->has_moved ? "All changes but the move were undone."
+                               : "All changes were undone.";
+}
+
+static bool is_settled(const struct change *change, int group)
+{
+    const json_t *status = get_status(change, group), *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        bool is_new = change->wizard.n_servers > 0 &&
+                      strcmp(json_text_at(node, "name"), change->wizard.server->name) == 0;
+
+        if (is_new && json_text_at(node, "maintenance")[0] == '\0'
+                ? strcmp(json_text_at(node, "healthy"), "yes") != 0 ||
+                      strcmp(json_text_at(node, "state"), "Unknown") == 0
+                : strcmp(json_text_at(node, "state"), "Unknown") == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Waits until batond has checked the nodes, and prints the groups' headlines. */
+static void report_result(struct change *change)
+{
+    int64_t end_ms = client_now_ms() + READY_MS;
+
+    if (change->removes_group) {
+        fprintf(change->wizard.out, "Baton no longer guards %s. ", change->group[0]->name);
+        print_service(change, 0);
+    }
+    for (int i = 0; i < change->n_groups && !change->removes_group; i++) {
+        const json_t *headline;
+
+        while (fetch_status(change) && !is_settled(change, i) && !new_interrupted &&
+               client_now_ms() < end_ms) {
+            usleep(POLL_US);
+        }
+        headline = json_object_get(get_status(change, i), "headline");
+        fprintf(
+            change->wizard.out, "%s %s. %s\n", change->group[i]->name,
+            json_text_at(headline, "state"), json_text_at(headline, "text"));
+    }
+    if (change->wizard.args->json) {
+        print_owned_json(json_pack("{s:b,s:O}", "ok", true, "not_cleaned", change->left));
+    }
+}
+
+static int run_change(struct change *change, const char *group, bool adds, const char *host)
+{
+    struct wizard *wizard = &change->wizard;
+
+    if (!new_load_config(wizard) ||
+        (wizard->existing == NULL &&
+         !new_fail(
+             wizard, BATON_NOT_FOUND, "there is no %s. Begin with: baton new", wizard->file))) {
+        return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    if (!adds && group == NULL && config_find_group(wizard->existing, change->old) != NULL) {
+        group = change->old;
+        change->old = NULL;
+        change->removes_group = true;
+    }
+    if (!make_plan(change, group, adds, host)) {
+        return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    print_plan(change);
+    if (wizard->args->dry_run) {
+        return new_end_dry_run(wizard);
+    }
+    if (!wizard->args->yes && !new_prompt_yes_no(wizard, "Go ahead?", "--yes")) {
+        return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    if (!apply_plan(change)) {
+        return new_report_failure(wizard, undo_changes(change));
+    }
+    /* The old machine was confirmed stopped, and the new one need not have its fencing token. */
+    for (int i = 0; adds && change->old != NULL && strcmp(change->old, wizard->server->name) == 0 &&
+                    i < change->n_groups;
+         i++) {
+        send_command(change, i, "confirm-stopped", json_pack("{s:s}", "node", change->old));
+    }
+    change_clean_servers(change);
+    report_result(change);
+    return BATON_DONE;
+}
+
+static int run_command(
+    const struct args *args, const char *group, const char *old, bool adds, const char *host)
+{
+    char *reason = text_format_alloc(
+        "baton %s %s",
+        old == NULL ? "add"
+        : adds      ? "replace"
+                    : "remove",
+        old != NULL ? old : host);
+    struct change change = {
+        .daemon = {.reason = reason},
+        .old = old,
+        .saved = json_object(),
+        .added_keys = json_array(),
+        .enabled = json_array(),
+        .running = json_array(),
+        .left = json_object()};
+    int code = new_wizard_init(&change.wizard, args)
+                   ? run_change(&change, group, adds, host)
+                   : new_report_failure(&change.wizard, NEW_UNTOUCHED);
+
+    config_free(change.wanted);
+    for (int i = 0; change.xml != NULL && i < change.wizard.existing->n_sources; i++) {
+        free(change.xml[i]);
+        free(change.old_xml[i]);
+    }
+    new_wizard_fini(&change.wizard);
+    json_decref(change.status);
+    json_decref(change.saved);
+    json_decref(change.added_keys);
+    json_decref(change.enabled);
+    json_decref(change.running);
+    json_decref(change.left);
+    free(change.xml);
+    free(change.old_xml);
+    free(change.draft);
+    free(change.group);
+    free(reason);
+    return code;
+}
+
+int command_add(const struct args *args)
+{
+    return run_command(
+        args, args->n_args > 1 ? args->arg[0] : NULL, NULL, true, args->arg[args->n_args - 1]);
+}
+
+int command_replace(const struct args *args)
+{
+    return run_command(args, NULL, args->arg[0], true, args->n_args > 1 ? args->arg[1] : NULL);
+}
+
+int command_remove(const struct args *args)
+{
+    return run_command(
+        args, args->n_args > 1 ? args->arg[0] : NULL, args->arg[args->n_args - 1], false, NULL);
+}

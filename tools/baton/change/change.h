@@ -1,0 +1,64 @@
+/* `baton add`, `replace` and `remove`: one change in which a server may come, and a server or a
+ * group may go.
+ *
+ *   change.c          the main sequence: the plan, the moves, the reload
+ *   change_config.c   edits, writes and restores the files on this machine
+ *   change_join.c     prepares and checks the new server
+ *   change_leave.c    takes Baton's files and keys off the old servers
+ *
+ * All that comes before the reload is undone if a step fails, except a move. */
+#ifndef BATON_INSTALL_CHANGE_H
+#define BATON_INSTALL_CHANGE_H
+
+#include "baton/cli/context.h"
+#include "baton/install/new.h"
+
+struct change {
+    struct wizard wizard; /* its only server, if any, is the new one */
+    struct args daemon;   /* for requests to batond */
+    const char *old;      /* the name of the server that goes, or NULL */
+    bool removes_group;
+    bool is_reinstalled; /* the new server has the old one's address, and keeps its name */
+    int n_groups;
+    const struct config_group **group; /* the groups concerned, as they are now */
+    json_t *status;
+    char **old_xml; /* each file of the configuration, byte for byte */
+    char **xml;     /* the new text of each file of the configuration; NULL: it goes */
+    int n_drafts;
+    struct config_source *draft;
+    struct config *wanted;     /* loaded from `draft` */
+    json_t *saved;             /* by path: the text that a file had before it was written */
+    json_t *added_keys;        /* pairs of a line of authorized_keys and its user */
+    json_t *enabled, *running; /* names of units on the new server */
+    json_t *left;              /* by server: why it could not be cleaned */
+    bool has_paused, has_moved;
+};
+
+/* Returns the node whose login and fence settings the new server gets in that group. */
+const struct config_node *change_find_model(
+    const struct change *change, const struct config_group *group);
+
+/* ---- change_config.c ---- */
+
+/* Builds and loads the new configuration, in memory. */
+bool change_edit_config(struct change *change);
+bool change_write_config(struct change *change);
+/* Replaces the node's line in its known_hosts by `line`, which may be "". */
+bool change_write_host_key(struct change *change, const struct config_node *node, const char *line);
+bool change_restore_files(struct change *change);
+
+/* ---- change_join.c ---- */
+
+/* Logs in to the new server, and finds its name and the state of the groups' units. */
+bool change_inspect_server(struct change *change, const char *host);
+void change_print_joining(const struct change *change);
+bool change_prepare_server(struct change *change);
+bool change_restore_server(struct change *change);
+
+/* ---- change_leave.c ---- */
+
+void change_print_leaving(const struct change *change);
+/* Cleans the servers that the groups have left, and prints what remains to be done by hand. */
+void change_clean_servers(struct change *change);
+
+#endif

@@ -1,0 +1,277 @@
+/* Edits the configuration for `baton add`, `replace` and `remove`. */
+#include "change.h"
+
+#include "base/text.h"
+#include "xml_edit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const struct xml_span everywhere = {0, SIZE_MAX};
+
+static struct xml_span find_group(const char *text, const struct config_group *group)
+{
+    return xml_edit_find(text, everywhere, "group", "name", group->name);
+}
+
+static struct xml_span find_node(
+    const char *text, const struct config_group *group, const char *name)
+{
+    return xml_edit_find(text, find_group(text, group), "node", "name", name);
+}
+
+static const char *find_setting(const struct args *args, const char *name)
+{
+    int index = names_find(NAMES_OF(args->set, args->n_sets), name);
+
+    return index >= 0 ? args->set[index].value : NULL;
+}
+
+/* Gives the new server a setting like this <set node=> of a fence. The value is never copied: the
+ * fence would hit the wrong machine. */
+static bool edit_setting(struct change *change, char **text, struct xml_span set)
+{
+    char *name = xml_edit_get(*text, set, "name");
+    const char *value = find_setting(change->wizard.args, name);
+
+    if (value == NULL) {
+        baton_fail(
+            &change->wizard.error, BATON_INVALID,
+            "the fence needs the setting \"%s\" for %s. Add: --set %s=VALUE", name,
+            change->wizard.server->name, name);
+    } else {
+        set = change->old != NULL ? set : xml_edit_append(text, set, "<set/>");
+        xml_edit_set(text, set, "node", change->wizard.server->name);
+        xml_edit_set(text, set, "name", name);
+        xml_edit_set(text, set, "value", value);
+    }
+    free(name);
+    return value != NULL;
+}
+
+static bool edit_settings(struct change *change, char **text, const struct config_group *group)
+{
+    const char *node = change_find_model(change, group)->name;
+    struct xml_span rest = find_group(*text, group), set;
+
+    while ((set = xml_edit_find(*text, rest, "set", "node", node)).end != 0) {
+        if (change->wizard.n_servers == 0) {
+            xml_edit_remove(text, set);
+        } else if (edit_setting(change, text, set)) {
+            rest.begin = set.begin + 1;
+        } else {
+            return false;
+        }
+        rest.end = find_group(*text, group).end;
+    }
+    return true;
+}
+
+static void add_node(
+    char **text, const struct config_group *group, const struct config_node *model,
+    const char *name)
+{
+    struct xml_span node = find_node(*text, group, model->name);
+    struct xml_span login =
+        xml_edit_find(*text, node, config_transport_names[model->transport], NULL, NULL);
+    char *xml = text_format_alloc(
+        "<node name=\"%s\" address=\"\" priority=\"%d\">%.*s</node>", name,
+        group->node[group->n_nodes - 1].priority + 1, (int)(login.end - login.begin),
+        *text + login.begin);
+
+    xml_edit_append(text, node, xml);
+    free(xml);
+}
+
+static void edit_node(const struct change *change, char **text, const struct config_group *group)
+{
+    const struct config_node *model = change_find_model(change, group);
+    const struct new_server *server = change->wizard.server;
+    bool needs_host = model->winrm.host != NULL && strcmp(server->host, server->address) != 0;
+    struct xml_span login;
+
+    if (change->wizard.n_servers == 0) {
+        xml_edit_remove(text, find_node(*text, group, model->name));
+        return;
+    }
+    if (change->old != NULL) {
+        xml_edit_set(text, find_node(*text, group, model->name), "name", server->name);
+    } else {
+        add_node(text, group, model, server->name);
+    }
+    xml_edit_set(text, find_node(*text, group, server->name), "address", server->address);
+    login = xml_edit_find(
+        *text, find_node(*text, group, server->name), config_transport_names[model->transport],
+        NULL, NULL);
+    if (login.end != 0) {
+        xml_edit_set(text, login, "host", needs_host ? server->host : NULL);
+    }
+}
+
+/* Removes the <secret>s that `baton new` wrote for the group, unless they are still used. */
+static void remove_secrets(
+    const struct change *change, char **text, const struct config_group *group)
+{
+    static const char *const kinds[] = {"windows", "share"};
+
+    for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
+        char *name = text_format_alloc("%s-%s", group->name, kinds[k]), *rest = strdup(*text);
+        struct xml_span secret = xml_edit_find(rest, everywhere, "secret", "name", name);
+        bool is_kept = secret.end == 0;
+
+        xml_edit_remove(&rest, secret);
+        for (int i = 0; i < change->wizard.existing->n_sources; i++) {
+            is_kept =
+                is_kept || strstr(&change->xml[i] == text ? rest : change->xml[i], name) != NULL;
+        }
+        if (!is_kept) {
+            xml_edit_remove(text, secret);
+        }
+        free(rest);
+        free(name);
+    }
+}
+
+static bool edit_group(struct change *change, char **text, const struct config_group *group)
+{
+    if (find_node(*text, group, change_find_model(change, group)->name).end == 0) {
+        return new_fail(
+            &change->wizard, BATON_REFUSED,
+            "%s can't be edited. Is it UTF-8? Edit it by hand, and run: baton reload", group->file);
+    }
+    if (change->removes_group && xml_edit_find(*text, everywhere, "baton", NULL, NULL).end == 0) {
+        free(*text);
+        *text = NULL;
+    } else if (change->removes_group) {
+        xml_edit_remove(text, find_group(*text, group));
+        remove_secrets(change, text, group);
+    } else if (!change->is_reinstalled) {
+        if (!edit_settings(change, text, group)) {
+            return false;
+        }
+        edit_node(change, text, group);
+    }
+    return true;
+}
+
+bool change_edit_config(struct change *change)
+{
+    const struct config *config = change->wizard.existing;
+
+    change->xml = calloc((size_t)config->n_sources, sizeof change->xml[0]);
+    change->draft = calloc((size_t)config->n_sources, sizeof change->draft[0]);
+    change->old_xml = calloc((size_t)config->n_sources, sizeof change->old_xml[0]);
+    for (int i = 0; i < config->n_sources; i++) { /* libxml2 has reformatted source[i].text */
+        change->old_xml[i] = new_read_file(&change->wizard, config->source[i].file);
+        if (change->old_xml[i] == NULL) {
+            return false;
+        }
+        change->xml[i] = strdup(change->old_xml[i]);
+    }
+    for (int i = 0; i < config->n_sources; i++) {
+        for (int k = 0; k < change->n_groups; k++) {
+            if (strcmp(change->group[k]->file, config->source[i].file) == 0 &&
+                !edit_group(change, &change->xml[i], change->group[k])) {
+                return false;
+            }
+        }
+        if (change->xml[i] != NULL) {
+            change->draft[change->n_drafts++] =
+                (struct config_source){config->source[i].file, change->xml[i]};
+        }
+    }
+    return config_load_copy(
+               change->draft, change->n_drafts, &change->wanted, &change->wizard.error) == BATON_OK;
+}
+
+/* Replaces a file, and keeps its owner. With NULL, renames it so that batond ignores it. */
+static bool write_file(struct change *change, const char *path, const char *text)
+{
+    char *aside = text_format_alloc("%s.removed", path);
+    struct stat status;
+    bool exists = stat(path, &status) == 0;
+    bool ok = text == NULL ? rename(path, aside) == 0
+              : !exists    ? rename(aside, path) == 0
+                           : save_file(path, text, strlen(text)) &&
+                              chown(path, status.st_uid, status.st_gid) == 0;
+
+    free(aside);
+    return ok ||
+           new_fail(&change->wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));
+}
+
+static bool replace_file(struct change *change, const char *path, const char *old, const char *text)
+{
+    bool ok = write_file(change, path, text);
+
+    if (ok && json_object_get(change->saved, path) == NULL) {
+        json_object_set_new_nocheck(change->saved, path, json_string_nocheck(old));
+    }
+    return ok;
+}
+
+bool change_write_config(struct change *change)
+{
+    const struct config *config = change->wizard.existing;
+    bool ok = true;
+
+    for (int i = 0; ok && i < config->n_sources; i++) {
+        const struct config_source *source = &config->source[i];
+
+        if (change->xml[i] == NULL || strcmp(change->xml[i], change->old_xml[i]) != 0) {
+            char *now = new_read_file(&change->wizard, source->file);
+
+            ok = now != NULL &&
+                 (strcmp(now, change->old_xml[i]) == 0 ||
+                  new_fail(
+                      &change->wizard, BATON_REFUSED,
+                      "somebody has edited %s meanwhile. Run the command again", source->file)) &&
+                 replace_file(change, source->file, now, change->xml[i]);
+            free(now);
+        }
+    }
+    return ok;
+}
+
+bool change_write_host_key(struct change *change, const struct config_node *node, const char *line)
+{
+    const char *path = node->ssh.known_hosts;
+    char *old = new_read_file(&change->wizard, path), *text;
+    struct new_output known;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    bool ok;
+
+    new_find_host_keys(node, &known);
+    for (const char *at = old; at != NULL && *at != '\0';) {
+        size_t len = strcspn(at, "\n");
+
+        if (strchr("#@\n", *at) != NULL || memchr(at, '*', len) != NULL ||
+            memmem(known.out, strlen(known.out), at, len) == NULL) {
+            fprintf(out, "%.*s\n", (int)len, at);
+        }
+        at += len + (at[len] == '\n');
+    }
+    fputs(line, out);
+    fclose(out);
+    ok = old != NULL && replace_file(change, path, old, text);
+    free(text);
+    free(old);
+    return ok;
+}
+
+bool change_restore_files(struct change *change)
+{
+    const char *path;
+    json_t *text;
+    bool ok = true;
+
+    json_object_foreach(change->saved, path, text)
+    {
+        ok = write_file(change, path, json_string_value(text)) && ok;
+    }
+    return ok;
+}

@@ -1,0 +1,243 @@
+/* Inspects, prepares and checks the new server of `baton add` and `baton replace`. */
+#include "change.h"
+
+#include "base/text.h"
+#include "baton/verify/preflight.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool inspect_units(struct change *change, const struct config_group *group)
+{
+    struct wizard *wizard = &change->wizard;
+    struct context context;
+    bool ok = context_load(&context, wizard->file, group->name, &wizard->error) == BATON_OK;
+    const struct group_rules *rules = ok ? &policy_definition(context.group->policy)->rules : NULL;
+
+    for (int i = 0; ok && i < rules->n_resources; i++) {
+        if (strcmp(rules->resource[i].kind, wizard->on_windows ? "service" : "unit") == 0) {
+            ok = new_inspect_unit(wizard, wizard->server, rules->resource[i].name);
+            if (ok && wizard->server->enabled) {
+                json_array_append_new(change->enabled, text_to_json(wizard->server->boot_units));
+            }
+            if (ok && wizard->server->runs) {
+                json_array_append_new(change->running, text_to_json(rules->resource[i].name));
+            }
+        }
+    }
+    context_fini(&context);
+    return ok;
+}
+
+static bool check_is_new(struct change *change, const struct config_group *group)
+{
+    const struct new_server *server = change->wizard.server;
+
+    for (const struct config_node *node = group->node; node < group->node + group->n_nodes;
+         node++) {
+        bool is_old = change->old != NULL && strcmp(node->name, change->old) == 0;
+        bool is_same =
+            strcmp(server->address, node->address) == 0 || new_server_has_ip(server, node->address);
+
+        if (is_same && !(is_old && change->is_reinstalled)) {
+            return new_fail(
+                &change->wizard, BATON_REFUSED, "%s is in the group %s already, as %s",
+                server->host, group->name, node->name);
+        }
+        if (!is_old && strcmp(node->name, server->name) == 0) {
+            return new_fail(
+                &change->wizard, BATON_REFUSED,
+                "%s calls itself %s, like another server of %s. Change its host name", server->host,
+                server->name, group->name);
+        }
+    }
+    return true;
+}
+
+bool change_inspect_server(struct change *change, const char *host)
+{
+    struct wizard *wizard = &change->wizard;
+    struct new_server *server = wizard->server;
+    const struct config_node *model = change_find_model(change, change->group[0]);
+
+    if (model->transport == CONFIG_LOCAL || model->ssh.powershell) {
+        return new_fail(
+            wizard, BATON_REFUSED,
+            "Baton can copy only the login of a Linux node with <ssh>, or of one with <winrm>. "
+            "Edit %s by hand, and run: baton reload",
+            change->group[0]->file);
+    }
+    if (!new_add_server(wizard, host != NULL ? host : model->address)) {
+        return false;
+    }
+    change->is_reinstalled =
+        change->old != NULL && (host == NULL || strcmp(server->address, model->address) == 0);
+    wizard->on_windows = model->transport == CONFIG_WINRM;
+    wizard->model = model;
+    if (!new_connect_server(wizard, server)) {
+        return false;
+    }
+    if (change->is_reinstalled) {
+        text_copy(server->name, sizeof server->name, change->old);
+    }
+    for (int i = 0; i < change->n_groups; i++) {
+        if (!check_is_new(change, change->group[i]) || !inspect_units(change, change->group[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const struct config_node *find_new_node(const struct change *change, int group)
+{
+    return config_find_node(
+        config_find_group(change->wanted, change->group[group]->name), change->wizard.server->name);
+}
+
+void change_print_joining(const struct change *change)
+{
+    const struct config_node *node = find_new_node(change, 0);
+    FILE *out = change->wizard.out;
+    const json_t *unit;
+    size_t i;
+
+    if (node->ssh.identity != NULL && node->ssh.user != NULL) {
+        fprintf(
+            out, "  - trust the host key of %s, and let Baton's key log in as %s there\n",
+            node->name, node->ssh.user);
+    }
+    json_array_foreach(change->enabled, i, unit)
+    {
+        fprintf(out, "  - disable %s at boot on %s\n", json_string_value(unit), node->name);
+    }
+    fprintf(out, "  - check %s, and undo these changes if a check fails\n", node->name);
+    json_array_foreach(change->running, i, unit)
+    {
+        fprintf(
+            out, "  - STOP %s on %s: only one server may run it\n", json_string_value(unit),
+            node->name);
+    }
+}
+
+static bool control_units(struct change *change, const json_t *units, const char *verb)
+{
+    const json_t *unit;
+    size_t i;
+
+    json_array_foreach(units, i, unit)
+    {
+        if (!new_control_units(
+                &change->wizard, change->wizard.server, verb, json_string_value(unit))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool install_login(struct change *change, const struct config_node *node)
+{
+    struct wizard *wizard = &change->wizard;
+    char *line = node->ssh.known_hosts != NULL ? new_read_file(wizard, wizard->temp_hosts) : NULL;
+    bool ok = node->ssh.known_hosts == NULL ||
+              (line != NULL && change_write_host_key(change, node, line));
+    struct new_output output;
+
+    free(line);
+    if (!ok || node->ssh.identity == NULL || node->ssh.user == NULL) {
+        return ok;
+    }
+    line = new_read_public_key(wizard, node->ssh.identity);
+    ok = line != NULL && new_ssh_run(
+                             wizard, wizard->server, "add Baton's key", "add_authorized_key", line,
+                             node->ssh.user, &output);
+    if (ok && strstr(output.out, "added\n") != NULL) {
+        json_array_append_new(change->added_keys, json_pack("[s,s]", line, node->ssh.user));
+    }
+    free(line);
+    return ok;
+}
+
+/* Returns the new server's results and the group's failures. Other servers may well be broken. */
+static json_t *select_checks(const json_t *result, const char *server)
+{
+    json_t *selected = json_array(), *check;
+    size_t i;
+
+    json_array_foreach(
+        json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks"), i, check)
+    {
+        if (strcmp(json_text_at(check, "node"), server) == 0 ||
+            (json_text_at(check, "node")[0] == '\0' &&
+             strcmp(json_text_at(check, "outcome"), "fail") == 0)) {
+            json_array_append(selected, check);
+        }
+    }
+    return selected;
+}
+
+static bool check_group(struct change *change, const char *group)
+{
+    struct wizard *wizard = &change->wizard;
+    struct context context;
+    bool ok = context_load_copy(&context, change->draft, change->n_drafts, group, &wizard->error) ==
+              BATON_OK;
+    json_t *result, *checks;
+
+    fprintf(wizard->out, "Checking %s for %s.\n", wizard->server->name, group);
+    result = ok ? preflight_run(wizard->args, &context) : NULL;
+    new_interrupted |= context.stopped;
+    context_fini(&context);
+    checks = select_checks(result, wizard->server->name);
+    ok = result != NULL &&
+         ((new_report_checks(wizard, checks) == 0 && !wizard->needs_setup) ||
+          new_fail(
+              wizard, BATON_REFUSED, "%s is not ready. Fix that, and run the command again",
+              wizard->server->name));
+    json_decref(checks);
+    json_decref(result);
+    return ok;
+}
+
+static bool stop_units(struct change *change)
+{
+    change->wizard.server->stopped = json_array_size(change->running) > 0;
+    return control_units(change, change->running, "stop");
+}
+
+bool change_prepare_server(struct change *change)
+{
+    /* batond logs in to a reinstalled server as soon as it can, and must find nothing running. */
+    bool ok = !change->is_reinstalled || stop_units(change);
+
+    change->wizard.server->boot_changed = true;
+    ok = ok && control_units(change, change->enabled, "disable");
+    for (int i = 0; ok && i < change->n_groups; i++) {
+        ok = install_login(change, find_new_node(change, i)) &&
+             check_group(change, change->group[i]->name);
+    }
+    return ok && !new_interrupted && (change->is_reinstalled || stop_units(change));
+}
+
+bool change_restore_server(struct change *change)
+{
+    struct wizard *wizard = &change->wizard;
+    struct new_output output;
+    const json_t *pair;
+    size_t i;
+    bool ok = !wizard->server->boot_changed || control_units(change, change->enabled, "enable");
+
+    if (json_array_size(change->added_keys) > 0) {
+        new_ssh_run(wizard, wizard->server, "clean up", "remove_check_files", "", "", &output);
+    }
+    json_array_foreach(change->added_keys, i, pair)
+    {
+        ok = new_ssh_run(
+                 wizard, wizard->server, "remove Baton's key", "remove_authorized_key",
+                 json_string_value(json_array_get(pair, 0)),
+                 json_string_value(json_array_get(pair, 1)), &output) &&
+             ok;
+    }
+    return ok &&
+           (!wizard->server->stopped ||
+            new_fail(wizard, BATON_IO, "the service stays stopped on %s", wizard->server->name));
+}

@@ -1,0 +1,121 @@
+/* What `baton new` shares with `baton add`, `replace` and `remove`: setup, errors and requests. */
+#include "new.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define REQUEST_MS 900000 /* longer than the check of a reload, or one step of a move */
+
+volatile sig_atomic_t new_interrupted;
+
+static void on_stop_signal(int signal)
+{
+    (void)signal;
+    new_interrupted = 1;
+}
+
+/* Installs handlers without SA_RESTART, so that a signal interrupts a prompt or a child process. */
+static void install_signal_handlers(void)
+{
+    struct sigaction action = {.sa_handler = on_stop_signal};
+
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGHUP, &action, NULL);
+    sigaction(SIGPIPE, &action, NULL);
+}
+
+bool new_wizard_init(struct wizard *wizard, const struct args *args)
+{
+    *wizard = (struct wizard){
+        .args = args,
+        .out = args->json ? stderr : stdout,
+        .file = args->config != NULL ? args->config : CONFIG_DEFAULT,
+        .temp_dir = "/tmp/baton-new-XXXXXX",
+        .askpass = -1,
+    };
+    if (mkdtemp(wizard->temp_dir) == NULL) {
+        return new_fail(wizard, BATON_IO, "can't create a directory in /tmp: %s", strerror(errno));
+    }
+    snprintf(wizard->temp_hosts, sizeof wizard->temp_hosts, "%s/known_hosts", wizard->temp_dir);
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    install_signal_handlers();
+    return true;
+}
+
+void new_wizard_fini(struct wizard *wizard)
+{
+    int i;
+
+    for (i = 0; i < wizard->n_servers; i++) {
+        new_ssh_log_out(wizard, &wizard->server[i]);
+        json_decref(wizard->server[i].facts);
+        free(wizard->server[i].password);
+    }
+    unlink(wizard->temp_hosts);
+    rmdir(wizard->temp_dir);
+    if (wizard->askpass >= 0) {
+        close(wizard->askpass);
+    }
+    config_free(wizard->existing);
+    free(wizard->folder);
+    free(wizard->password);
+    free(wizard->share_password);
+    free(wizard->password_file[0]);
+    free(wizard->password_file[1]);
+    free(wizard->key);
+    free(wizard->public_key);
+    free(wizard->known_hosts);
+    free(wizard->draft);
+    free(wizard->webhook_file);
+}
+
+int new_report_failure(const struct wizard *wizard, const char *left)
+{
+    if (new_interrupted) {
+        return print_error(wizard->args, BATON_INTERRUPTED, "stopped", "interrupted. %s", left);
+    }
+    return print_error(
+        wizard->args, wizard->error.code == BATON_INVALID ? BATON_USAGE : BATON_NO,
+        baton_err_name(wizard->error.code), "%s\n%s", wizard->error.text, left);
+}
+
+int new_end_dry_run(const struct wizard *wizard)
+{
+    fprintf(wizard->out, NEW_UNTOUCHED "\n");
+    if (wizard->args->json) {
+        printf("{\"ok\":true,\"dry_run\":true}\n");
+    }
+    return BATON_DONE;
+}
+
+/* A signal does not end the wait, because the caller must know the result in order to undo it. */
+bool new_request(struct wizard *wizard, const struct args *args, json_t *request, const char *what)
+{
+    struct client *client = client_open(args);
+    int64_t heard_ms = client_now_ms();
+    json_t *answer = NULL;
+    bool gone = client == NULL, ok;
+
+    if (gone) {
+        json_decref(request);
+    } else {
+        client_send(client, request);
+    }
+    while (json_object_get(answer, "ok") == NULL && (answer != NULL || !gone) &&
+           client_now_ms() - heard_ms < REQUEST_MS) {
+        json_decref(answer);
+        answer = client_receive(client, REQUEST_MS, &gone);
+        heard_ms = answer != NULL ? client_now_ms() : heard_ms;
+    }
+    ok = json_bool_at(answer, "ok") ||
+         new_fail(
+             wizard, BATON_REFUSED, "%s: %s", what,
+             answer != NULL ? json_text_at(json_object_get(answer, "error"), "text")
+                            : "batond does not answer");
+    json_decref(answer);
+    client_close(client);
+    return ok;
+}
