@@ -21,7 +21,7 @@ return policy {
     probes = {
         [login]    = probe.login {},                                                   -- Baton can reach the node
         disk       = probe.disk { path = set.disk },                                   -- its own disk is writable
-        clock      = probe.clock { max_skew = set.max_skew, every = set.clock_every }, -- counts only on a standby
+        clock      = probe.clock { max_skew = set.max_skew, every = set.clock_every, warn_only = true },
         gateway    = probe.gateway {},                                                 -- the node reaches the gateway
         uplink     = probe.uplink {},                                                  -- so does the controller
         alive      = probe.heartbeat { every = set.heartbeat },                        -- the active node answers pings

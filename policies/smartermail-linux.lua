@@ -37,6 +37,6 @@ table.insert(resources, set.order == "address-first" and #resources + 1 or 1, ma
 -- The other probes, the remediation and the transitions are those of default.lua.
 return policy(smartermail.with_tools {
     resources = resources,
-    -- A growing spool or an expiring licence only warns: the next server would have the same problem.
-    probes    = { spool = api.spool, licence = api.licence },
+    -- A growing spool only warns: the next server would have the same problem.
+    probes    = { spool = api.spool },
 })

@@ -36,7 +36,7 @@ smartermail.declare_settings {
 
 local api, port = smartermail.api_probes(set), smartermail.mail_ports(set)[1]
 
--- Start-NlbClusterNode, Stop-NlbClusterNode
+-- Start-NlbClusterNode, Stop-NlbClusterNode; by WMI, which needs no other server
 local cluster = nlb.node { interface = set.interface, drain = set.drain,
     start_timeout = set.nlb_deadline, stop_timeout = set.nlb_deadline }
 
@@ -65,7 +65,6 @@ return policy(smartermail.with_tools {
     probes = {
         neighbour = probe.neighbour { port = port }, -- no other machine answers for the cluster's address
         spool     = api.spool,                       -- only warns: the next server would have the same problem
-        licence   = api.licence,                     -- likewise
     },
 
     remediation = {

@@ -34,8 +34,7 @@ static bool is_hook_level(const struct group_action_rules *level)
 static int find_write_fence(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (!rules->fence[i].clients_only &&
-            (!is_hook_level(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
+        if (!is_hook_level(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0) {
             return i;
         }
     }
@@ -146,18 +145,6 @@ void readiness_check_fencing(
             "put a program that switches the server off into %.150s/fence.d, or remove the "
             "<fence>; see baton-hooks(7)",
             hooks_directory);
-        return;
-    }
-    if (level < 0) {
-        result->outcome = GROUP_FAIL;
-        snprintf(
-            result->detail, sizeof result->detail,
-            "no automatic failover: \"%s\" only redirects the clients, and an unreachable server "
-            "may still write",
-            rules->fence[0].name);
-        snprintf(
-            result->advice, sizeof result->advice,
-            "add a <fence> to the group; see baton-fencing(7)");
         return;
     }
     snprintf(

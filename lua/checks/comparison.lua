@@ -9,17 +9,20 @@ local ACCOUNTS = table.concat({ script_file "linux/cgroup.sh", script_file "syst
     script_file "preflight/accounts.sh" }, "\n")
 local SOFTWARE = script_file "preflight/software.sh"
 
--- Returns { KIND = { NAME = VALUE } } from the output of a script; `uses` is a set of "KIND NAME". Waits.
-local function fetch_facts(node, command)
-    local result = node:exec { command = command, timeout = 25 }
-    if not result.ok then
-        return nil, ("can't inspect %s: %s"):format(node.name, remote.format_error(result))
+-- Returns a function that waits for a script, and returns { KIND = { NAME = VALUE } }; `uses` is a set of "KIND NAME".
+local function make_fetcher(script, ...)
+    local command = remote.shell(script, ...)
+    return function(node)
+        local result = node:exec { command = command, timeout = 25 }
+        if not result.ok then
+            return nil, ("can't inspect %s: %s"):format(node.name, remote.format_error(result))
+        end
+        local facts = { user = {}, group = {}, uses = {}, package = {}, program = {}, unit = {} }
+        for kind, name, value in result.out:gmatch "(%l+) (%S+) ([^\n]+)" do
+            (facts[kind] or {})[kind == "uses" and name .. " " .. value or name] = value
+        end
+        return facts
     end
-    local facts = { user = {}, group = {}, uses = {}, package = {}, program = {}, unit = {} }
-    for kind, name, value in result.out:gmatch "(%l+) (%S+) ([^\n]+)" do
-        (facts[kind] or {})[kind == "uses" and name .. " " .. value or name] = value
-    end
-    return facts
 end
 
 local function compare_accounts(own, wanted, node, active)
@@ -58,16 +61,17 @@ local function compare_software(own, wanted, node, active)
     end
 end
 
-local function make_check(item, command, compare, find_active)
+-- `fetch` returns the facts of a node, or nil and an error. `compare` returns the first difference, and advice.
+local function make_check(item, fetch, compare, find_active)
     function item.run(node)
         local active = find_active()
         if node == active then
             return true, "the other servers are compared with this one"
         end
-        local wanted, why = fetch_facts(active, command)
+        local wanted, why = fetch(active)
         local own
         if wanted then
-            own, why = fetch_facts(node, command)
+            own, why = fetch(node)
         end
         if not own then
             return nil, why
@@ -79,7 +83,7 @@ local function make_check(item, command, compare, find_active)
     return check(item)
 end
 
---- Returns the checks of a group's systemd units. A peer has none, because it can't inspect the other servers.
+--- Returns the checks of a group's resources. A peer has none, because it can't inspect the other servers.
 ---@param resources Resource[]
 ---@param find_active fun(): Node  may wait
 ---@return Check[]
@@ -88,14 +92,22 @@ function comparison.make_checks(resources, find_active)
     for _, r in ipairs(resources) do
         units[#units + 1] = not r.disk and r.unit or nil
     end
-    if not units[1] or group.peers or #group.nodes < 2 then
+    if group.peers or #group.nodes < 2 then
+        return {}
+    elseif remote.on_windows() then
+        local checks = {}
+        for i, one in ipairs(require("windows_comparison").list_topics(resources)) do
+            checks[i] = make_check({ name = one.name, title = one.title }, one.fetch, one.compare, find_active)
+        end
+        return checks
+    elseif not units[1] then
         return {}
     end
     return {
         make_check({ name = "same-software", title = "version and unit files are as on the active node" },
-            remote.shell(SOFTWARE, table.unpack(units)), compare_software, find_active),
+            make_fetcher(SOFTWARE, table.unpack(units)), compare_software, find_active),
         directories[1] and make_check({ name = "same-ids", title = "user and group IDs are as on the active node" },
-            remote.shell(ACCOUNTS, table.concat(units, " "), table.unpack(directories)), compare_accounts, find_active),
+            make_fetcher(ACCOUNTS, table.concat(units, " "), table.unpack(directories)), compare_accounts, find_active),
     }
 end
 

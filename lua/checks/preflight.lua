@@ -56,7 +56,7 @@ end
 -- The login check opens a new ssh connection, because an open one survives the removal or expiry of its key.
 local function make_login_check(tools)
     return {
-        name = "reached", title = "Baton can run commands on the server", timeout = 60,
+        name = "reached", title = "Baton can run commands on the server", timeout = 70,
         run = function(node)
             if remote.is_windows(node) then
                 return windows_login.check_login(node)

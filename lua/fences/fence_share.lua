@@ -2,17 +2,16 @@
 ---
 --- The service keeps running on that node, so the node must have lost its clients first.
 
-local nlb_fence    = require "nlb_fence"
 local fence_levels = require "fence_levels"
 local file_server  = require "file_server"
 local neighbours   = require "neighbours"
 local remote       = require "remote"
 local resource     = require "resource"
+local tables       = require "tables"
 
 local fence_share = {}
 
 local TIMEOUT        = 30 -- seconds for a request to the file server
-local NLB_TIMEOUT    = 30
 local SILENT_TIMEOUT = 3
 local NO             = { [3] = true }
 
@@ -51,26 +50,11 @@ local function are_addresses_unreachable(list)
     return was_probed, not was_probed and "can't probe the floating address: " .. results[1].detail or nil
 end
 
-local function stop_nlb_node(level, node)
-    return level.run(node) and retry { run = function() return level.status(node) end }
-end
-
 -- Returns a function that ensures that no client can still reach a node, and that function's timeout.
 local function make_client_check(list)
-    local nlb_level, has_address
-    for _, r in ipairs(list) do
-        nlb_level = r.kind == "nlb" and nlb_fence.make { interface = r.interface, deadline = NLB_TIMEOUT } or nlb_level
-        has_address = has_address or r.kind == "address"
-    end
     if remote.is_windows(group.nodes[1]) then
-        -- The NLB node of a dead server can't be stopped, but a dead server has no clients either.
-        return function(node)
-            if nlb_level and deadline(NLB_TIMEOUT, stop_nlb_node, nlb_level, node) then
-                return true
-            end
-            return are_addresses_unreachable(list)
-        end, NLB_TIMEOUT + SILENT_TIMEOUT + 1
-    elseif has_address then
+        return function() return are_addresses_unreachable(list) end, SILENT_TIMEOUT + 1
+    elseif tables.find(list, function(r) return r.kind == "address" end) then
         return function(node) return neighbours.confirm_silence(list, node) end, neighbours.get_timeout(list)
     end
     return function() return true end, 0

@@ -25,13 +25,8 @@ local function add_fences(list, spec)
     spec.fence, spec.checks = tables.join(fences), tables.join(spec.checks, fences.checks)
     spec.remediation = tables.join(spec.remediation, fences.remediation)
     tables.merge(list.probes, fences.probes)
-    list.fence_probes = fences.probes
+    list.fence_probes, list.has_fence = fences.probes, fences[1] ~= nil
     for i, level in ipairs(fences) do
-        if type(level) == "table" and level.clients_only then
-            fence_levels.require_writers_stopped(level, list)
-        else
-            list.has_fence = true
-        end
         spec.self_fence = list.self_fence and level == list.self_fence.level and i or spec.self_fence
         spec.drill_fence = level == fences.drill_level and i or spec.drill_fence
     end

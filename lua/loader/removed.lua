@@ -3,6 +3,8 @@
 local DAMPING = "Baton itself delays frequent moves; for a stricter limit, read group.moves in a guard"
 local BUILT_IN = "Baton applies this check to every transition: remove the call"
 local FENCE = 'add a <fence> to the group, such as <fence kind="hook"/> or <fence kind="http">; see baton-fencing(7)'
+local LICENCE = "SmarterMail's API reports no end of the licence: set licence_until"
+local SECOND_HOP = "a remote login can't reach the NLB node of another server; " .. FENCE
 local SETTINGS = 'declare settings with require("settings").declare { … }, and read them as set.NAME'
 
 return {
@@ -12,6 +14,7 @@ return {
         settings = SETTINGS,
         warn_only = "write warn_only = true in the probe",
     },
+    settings = { licence_every = LICENCE },
     modules = {
         damping = DAMPING,
         defaults = SETTINGS .. '. Instead of a copy of a shipped policy, write policy { extends = "NAME" }',
@@ -26,6 +29,7 @@ return {
         move_would_help = BUILT_IN, not_isolated = BUILT_IN,
     },
     fields = {
+        ["nlb.check_remotely"] = SECOND_HOP, ["nlb.stop_remotely"] = SECOND_HOP,
         ["remediation.mount"] = "write remediation.mount_shares()",
         ["remediation.restart_required"] = "write remediation.restart { … } or remediation.restart_standbys { … }",
         ["remediation.restore_address"] = "write remediation.restore_addresses { … }",
@@ -33,6 +37,8 @@ return {
         ["remediation.start_required"] = "Baton does this for every policy: remove the item",
         ["remote.is_peer_mode"] = "read group.peers",
         ["settings.read"] = SETTINGS,
+        ["smartermail.make_licence_check"] = LICENCE,
         ["smartermail.read_settings"] = 'write policy { extends = "smartermail-nlb" } or "smartermail-linux"',
+        ["windows.read_acl"] = "preflight compares the service's account with that on the active node",
     },
 }

@@ -2,7 +2,8 @@
 --
 -- A script is a constant with $args[0], $args[1] … outside of quotes. Each is replaced by its value as a single-quoted
 -- string, so that the simulator shows the cmdlets as they run. The text is sent to a persistent PowerShell on the node,
--- so no other shell parses it. Variables are local to the script, but files that it leaves open stay open.
+-- so no other shell parses it. Variables are local to the script, but files that it leaves open stay open. The error of
+-- a cmdlet ends the script. A program's stderr and exit code do not, so check $LASTEXITCODE.
 
 local powershell = {}
 

@@ -167,6 +167,7 @@ end
 ---@field sid? string      the account's SID: "S-1-5-19"
 ---@field computer string  the server's NetBIOS name
 ---@field version? string  the file version of the service's program
+---@field arguments? string  the rest of its command line
 ---@field recovery? string  the types of the Windows service's recovery actions: "1 1 0"
 
 --- Reads the configuration of a service. Waits for the node.
@@ -187,36 +188,6 @@ function windows.read_service(node, name)
     return facts
 end
 
-local ACCESS = script_file "windows/access.ps1"
-
-local WRITES = 0x2 | 0x10000000 | 0x40000000 -- FILE_WRITE_DATA, GENERIC_ALL, GENERIC_WRITE
-
----@class AccessRule
----@field allows boolean  true for an allow rule, false for a deny rule
----@field sid string      "S-1-1-0"; "" if Windows can't resolve the account
----@field who string      the account's name: "EXAMPLE\mail"
----@field writes boolean  the rule includes write access
-
---- Reads the access control list of a folder. Waits for the node.
----@param node Node
----@param path string
----@return AccessRule[]? rules  nil on an error
----@return string? why
-function windows.read_acl(node, path)
-    local result = powershell.run(node, { timeout = 25 }, ACCESS, path)
-    if not result.ok then
-        return remote.to_unknown(result)
-    end
-    local list = {}
-    for line in result.out:gmatch "[^\r\n]+" do
-        local kind, sid, who, rights = line:match "^(%d)|([^|]*)|([^|]*)|(%-?%d+)%s*$"
-        if kind then
-            list[#list + 1] = { allows = kind == "0", sid = sid, who = who, writes = tonumber(rights) & WRITES ~= 0 }
-        end
-    end
-    return list
-end
-
 local LISTENERS = script_file "windows/listeners.ps1"
 
 --- Lists the listening TCP sockets of a node. Waits for the node.
@@ -228,16 +199,14 @@ end
 
 -- WebAdministration includes scripts, which the execution policy Restricted refuses to load.
 local REMOTING = [[
-Import-Module NetworkLoadBalancingClusters
-if ($args[0]) { Import-Module WebAdministration }
+Import-Module WebAdministration
 Write-Output "$(Get-ExecutionPolicy)"]]
 
---- Checks that the PowerShell modules for NLB and, optionally, IIS can be loaded. Waits for the node.
+--- Checks that the PowerShell module for IIS can be loaded. Waits for the node.
 ---@param node Node
----@param needs_iis boolean
 ---@return Result result  its output is the execution policy
-function windows.check_modules(node, needs_iis)
-    return powershell.run(node, { timeout = 30 }, REMOTING, needs_iis and "yes" or "")
+function windows.check_modules(node)
+    return powershell.run(node, { timeout = 30 }, REMOTING)
 end
 
 local INSTALLATION = [[

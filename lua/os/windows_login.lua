@@ -62,7 +62,7 @@ local UAC_OFF = "New-ItemProperty HKLM:\\SOFTWARE\\Microsoft\\Windows\\CurrentVe
 ---@return string detail  the authentication method, account and PowerShell version, or the error
 ---@return string? advice
 function windows_login.check_login(node)
-    local result = powershell.run(node, { timeout = 40, fresh = true, per_server = true, max_age = 600 }, ACCOUNT)
+    local result = powershell.run(node, { timeout = 65, fresh = true, per_server = true, max_age = 600 }, ACCOUNT)
     local account, version = result.out:match "^([^\r\n]*)%s+([^\r\n]*)"
     if result.ok then
         return true, ("%s; as %s; PowerShell %s"):format(result.detail, account, version)

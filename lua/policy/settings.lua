@@ -83,7 +83,7 @@ setting_values.common = {
     share_mounted    = true, -- false: the share is a directory inside a mount, not the mount point
     disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- directory for the disk probe; "": no probe
     clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- a node with a larger clock offset does not take over
+    max_skew         = settings.number(2, 0), -- a larger clock offset raises a warning
 
     restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
     restarts_within  = settings.number(600, 1),

@@ -3,18 +3,20 @@
 local powershell = require "powershell"
 local remote     = require "remote"
 local resource   = require "resource"
-local tables     = require "tables"
 
 local iis = {}
 
 local POOL = script_file "iis/pool.ps1" .. "\n"
 local START = POOL .. script_file "iis/start.ps1"
 local STOP = POOL .. script_file "iis/stop.ps1"
+local RECYCLE = POOL .. script_file "iis/recycle.ps1"
 local STATUS = POOL .. script_file "iis/status.ps1"
 local BINDINGS = script_file "iis/bindings.ps1"
+local FACTS = script_file "iis/facts.ps1"
 
 --- Returns the resource for an application pool. A pool is not exclusive: IIS starts its pools at boot, and keeps one
 --- with an open WebSocket in "Stopping" for 90 s. Its port belongs to HTTP.sys, which listens even if it is stopped.
+--- A restart recycles the pool, so it need not wait for such a stop.
 ---@param options table  the pool's name, then options of resource.new: { "SmarterMail" }
 ---@return Resource
 function iis.pool(options)
@@ -23,7 +25,7 @@ function iis.pool(options)
         kind = "iis-pool", name = "pool " .. name, system = "windows", sim_name = "service:pool-" .. name,
         exclusive = false, shared_port = true,
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
-        status = powershell.request(STATUS, name),
+        recycle = powershell.request(RECYCLE, name), status = powershell.request(STATUS, name),
     }, options)
 end
 iis.pool = require("origin").track("iis.pool", iis.pool)
@@ -41,13 +43,30 @@ end
 ---@param node Node
 ---@param pool string
 ---@return string[]? bindings  such as "10.9.0.100:80:"; nil on an error
----@return string? why
+---@return string|table<string, string> why  the error; else the thumbprint of each binding's certificate, or ""
 function iis.list_bindings(node, pool)
     local result = powershell.run(node, { timeout = 25 }, BINDINGS, pool)
     if not result.ok then
         return remote.to_unknown(result)
     end
-    return tables.list_matches(result.out, "binding (%S*)")
+    local list, certificates = {}, {}
+    for binding, thumbprint in result.out:gmatch "binding (%S*) ?(%x*)" do
+        list[#list + 1], certificates[binding] = binding, thumbprint
+    end
+    return list, certificates
+end
+
+--- Reads the settings of an application pool. Waits for the node.
+---@param node Node
+---@param pool string
+---@return { account: string, runtime: string, computer: string }? facts  nil on an error
+---@return string? why
+function iis.read_pool(node, pool)
+    local result = powershell.run(node, { timeout = 25 }, FACTS, pool)
+    if not result.ok then
+        return remote.to_unknown(result)
+    end
+    return powershell.parse_facts(result.out, {})
 end
 
 return iis

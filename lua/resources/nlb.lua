@@ -1,8 +1,7 @@
 --- The resource kind for a node of a Windows Network Load Balancing (NLB) cluster, which carries the floating address.
 --
 -- Only one node of the cluster is started at a time (filtering mode Single Host, initial host state Stopped), so the
--- started node has the address. The text of SmarterTools' failover guide passes the interface name as -HostName. That
--- is a mistake; this module follows the guide's scripts.
+-- started node has the address. Each script reads and changes only the node on which it runs.
 
 local powershell = require "powershell"
 local remote     = require "remote"
@@ -10,17 +9,15 @@ local resource   = require "resource"
 
 local nlb = {}
 
-local NODE = script_file "nlb/node.ps1" .. "\n"
-local STATE = NODE .. script_file "nlb/state.ps1" .. "\n"
-local STATUS = STATE .. script_file "nlb/status.ps1"
-local START = STATE .. script_file "nlb/start.ps1"
+local NODE = script_file "nlb/clusters.ps1" .. "\n" .. script_file "nlb/node.ps1" .. "\n"
+local STATUS = NODE .. script_file "nlb/status.ps1"
+local START = NODE .. script_file "nlb/start.ps1"
 local STOP = NODE .. script_file "nlb/stop.ps1"
 local DRAIN = NODE .. script_file "nlb/drain.ps1"
-local IS_STARTED = STATE .. script_file "nlb/is_started.ps1"
 local AUTOSTART = NODE .. script_file "nlb/autostart.ps1"
 local FACTS = NODE .. script_file "nlb/facts.ps1"
 
-local THIS_COMPUTER, ONLY_INTERFACE = "", ""
+local ONLY_INTERFACE = ""
 
 -- For each state in which an NLB node is not ready for a move: the message and the advice.
 local UNREADY = {
@@ -32,10 +29,6 @@ local UNREADY = {
         "correct the node's Host Properties in Network Load Balancing Manager; then nlb.exe reload" },
 }
 
-local function strip_domain(name)
-    return name:match "^[^.]*"
-end
-
 local function check_ready(r, node)
     local state, detail = resource.status(r, node)
     if UNREADY[state] then
@@ -44,22 +37,21 @@ local function check_ready(r, node)
         local fix = detail:find "several" and "name this group's interface" or "name the group's NLB network interface"
         return false, detail, ('%s in the configuration: <set name="interface" value="%s"/> of the policy, or '
             .. "interface= of <nlb>"):format(fix, detail:match "'([^']*)'")
-    elseif detail:find "NetworkLoadBalancingClusters" then
-        return false, detail, ("on %s: Install-WindowsFeature NLB, RSAT-NLB"):format(node.name)
+    elseif detail:find "^NLB " then
+        return false, detail, ("on %s: Install-WindowsFeature NLB, RSAT-NLB; then add the server to the cluster")
+            :format(node.name)
     elseif state ~= "running" and state ~= "stopped" then
-        return nil, "can't say: " .. detail, state and ("on %s: Get-NlbClusterNode"):format(node.name)
+        return nil, "can't say: " .. detail, state and ("on %s: nlb.exe query"):format(node.name)
     elseif detail == "Suspended" then
-        return true, "its NLB node is suspended; Baton resumes it at a start (Resume-NlbClusterNode)"
+        return true, "its NLB node is suspended; Baton resumes it at a start"
     end
     return true, state == "running" and "its NLB node is started" or "its NLB node is stopped"
 end
 
--- Drains the NLB node for at most `seconds`. The time is measured here, because Microsoft documents -Timeout in minutes
--- for some versions of Windows and in seconds for others. The following stop ends the remaining connections.
+-- Drains the NLB node for at most `seconds`. The following stop ends the remaining connections.
 local function drain_connections(r, node, interface, seconds)
     local ends = now() + seconds
-    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface,
-        THIS_COMPUTER)
+    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface)
     while result.ok and now() < ends and resource.status(r, node) == "stopping" do
         sleep(math.max(math.min(1, ends - now()), 0.01))
     end
@@ -79,7 +71,7 @@ function nlb.node(options)
     options = options or {}
     local interface, drain_s = options.interface or ONLY_INTERFACE, math.ceil((options.drain or 0) * 60)
     local function make_request(script, effect)
-        local request = powershell.request(script, interface, THIS_COMPUTER)
+        local request = powershell.request(script, interface)
         request.effect = effect
         return request
     end
@@ -151,38 +143,12 @@ function nlb.address_probe(spec)
     }
 end
 
---- Checks from another node whether the NLB node of `node` is started. Waits for `other`.
----@param other Node  the node that runs the check
----@param node Node  the node to check; its name must be its Windows computer name
----@param interface? string
----@param timeout number  seconds
----@return boolean? started  nil if unknown
----@return string detail
-function nlb.check_remotely(other, node, interface, timeout)
-    local fields = { timeout = timeout, query = node.name .. ".address.up" }
-    local result = powershell.run(other, fields, IS_STARTED, interface or ONLY_INTERFACE, strip_domain(node.name))
-    return remote.to_yes_no(result, { [3] = true }, { yes = "its NLB node is started", no = "its NLB node is stopped" })
-end
-
---- Stops the NLB node of `node` from another node. Waits for `other`. Use nlb.check_remotely to verify the stop.
----@param other Node  the node that runs the stop command
----@param node Node
----@param interface? string
----@param timeout number  seconds
----@return boolean done
----@return string why
-function nlb.stop_remotely(other, node, interface, timeout)
-    local fields = { timeout = timeout, effect = node.name .. ".address.delete" }
-    local result = powershell.run(other, fields, STOP, interface or ONLY_INTERFACE, strip_domain(node.name))
-    return result.ok, remote.format_error(result)
-end
-
 ---@class NlbFacts  the settings of an NLB node and its cluster; fields that are not reported are nil
----@field computer? string  the node's name in the cluster
----@field mode? string      the cluster's operation mode: "MULTICAST"
+---@field interface string  the cluster's interface
+---@field mode? string      the cluster's operation mode: "Multicast"
 ---@field initial? string   the node's initial host state: "Stopped"
 ---@field priority? string
----@field vip string[][]      the cluster's addresses: { "10.9.0.100", "255.255.255.0" }
+---@field vip string[][]      the cluster's addresses: { "10.9.0.100", "24" }
 ---@field address string[][]  all addresses of the cluster's interface: { "10.9.0.1", "24" }
 ---@field rule string[][]     the port rules: { "0-65535", "Single", "Both" }
 
@@ -192,7 +158,7 @@ end
 ---@return NlbFacts? facts  nil on an error
 ---@return string? why
 function nlb.read_settings(node, interface)
-    local result = powershell.run(node, { timeout = 40 }, FACTS, interface or ONLY_INTERFACE, THIS_COMPUTER)
+    local result = powershell.run(node, { timeout = 40 }, FACTS, interface or ONLY_INTERFACE)
     if not result.ok then
         return remote.to_unknown(result)
     end

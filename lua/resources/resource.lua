@@ -36,6 +36,8 @@ resource.status_timeout = 5
 ---@field stop Command          must succeed if the resource is already stopped. A status line that start, stop or kill
 ---   prints counts as the first status poll
 ---@field kill? Command         stops the resource by force (default: `stop`)
+---@field recycle? Command      takes the place of `stop` in a restart on the same node, if the resource is not
+---   exclusive and can renew its processes while it serves
 ---@field status Command        prints a status line (see status_request.lua) and exits with 0
 ---@field parse? fun(output: string): ResourceStatus?  a parser for a status command with another output format
 ---@field explain? Command  a command that prints why a start has failed
@@ -62,7 +64,7 @@ resource.status_timeout = 5
 ---@field checks? table[]|fun(r: Resource, list: Resource[]): table[]  preflight checks, as arguments for `check`. Of
 ---   several checks with the same name, the first is used
 ---@field unit? string          the systemd unit that could start the resource at boot, for preflight
----@field interface? string     the interface of an NLB node, which another node needs to stop it
+---@field interface? string     the interface of an NLB node
 ---@field autostart? { command: string[] }  without `unit`: exits with 3 if the resource starts at boot, otherwise with
 ---   0
 
@@ -71,7 +73,7 @@ resource.status_timeout = 5
 
 local KEYS = {
     kind = "string", name = "string", system = "string", sim_name = "string", start = "command", stop = "command",
-    start_hook = "string",
+    start_hook = "string", recycle = "command",
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
@@ -139,6 +141,7 @@ function resource.new(spec, options)
     r.start = normalize_command(r.start, r.sim_name .. ".start")
     r.stop = normalize_command(r.stop, r.sim_name .. ".stop")
     r.kill = normalize_command(r.kill, r.sim_name .. ".kill") or r.stop
+    r.recycle = normalize_command(not r.exclusive and r.recycle or nil, r.sim_name .. ".restart")
     r.status, r.explain = normalize_command(r.status), normalize_command(r.explain)
     return setmetatable(r, Resource)
 end
@@ -560,6 +563,19 @@ function resource.stop(r, node, timeout)
         r.before_stop(node)
     end
     return terminate("stop", r, node, timeout)
+end
+
+--- Like resource.stop, for a resource that is started again at once: runs its `recycle` instead, if it has one.
+---@param r Resource
+---@param node Node
+---@param timeout number  seconds, enforced by the caller
+---@return boolean? done  nil: the node does not answer
+---@return string? why
+function resource.recycle(r, node, timeout)
+    if r.recycle then
+        return terminate("recycle", r, node, timeout)
+    end
+    return resource.stop(r, node, timeout)
 end
 
 --- Runs the kill command, then polls until the resource is proven stopped. Waits.

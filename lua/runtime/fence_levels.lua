@@ -112,50 +112,12 @@ local function build_fence(element, list)
     return getmetatable(fence) == "action" and { fence } or fence
 end
 
--- Returns why a resource on the node may still write data, or nil. The cached status is checked first, because a
--- request to an unreachable node would delay the next fencing method.
-local function explain_possible_writer(list, node)
-    for i, r in ipairs(list) do
-        if r.exclusive and not r.address and (node.running == nil or list:get_state(node, i) ~= "stopped") then
-            return r.name .. " is not seen stopped, and may still write"
-        end
-    end
-    for _, r in ipairs(list:list_started(node, true)) do
-        if r.exclusive and not r.address then
-            local runs, detail = resource.is_running(r, node)
-            if runs ~= false then
-                return detail .. ": after this fence the service would keep running, cut off from its clients"
-            end
-        end
-    end
-end
-
---- Wraps a fencing action that only diverts clients, so that it succeeds only while all resources that could write data
---- are seen stopped.
----@param level Action  modified in place
----@param list ResourceList
-function fence_levels.require_writers_stopped(level, list)
-    for _, key in ipairs { "run", "status" } do
-        local call = level[key]
-        level[key] = call and function(node)
-            local why = explain_possible_writer(list, node)
-            if why then
-                return false, why
-            end
-            return call(node)
-        end
-    end
-end
-
 --- Creates the fences of all <fence> elements, merged into one Fence. Raises an error if an element is invalid.
 ---@param list ResourceList  the group's resources; `list.settings` must be set, and no probes may be added yet
 ---@return Fence
 function fence_levels.build_from_config(list)
     local all = { probes = {}, remediation = {}, checks = {} }
-    local elements, cluster = list_elements(), tables.find(list, function(r) return r.kind == "nlb" end)
-    all[1] = elements[1] and cluster
-        and require("nlb_fence").make { interface = cluster.interface, deadline = cluster.start_timeout }
-    for i, element in ipairs(elements) do
+    for i, element in ipairs(list_elements()) do
         local fence = build_fence(setmetatable({ number = i }, { __index = element }), list)
         for _, level in ipairs(fence) do
             if type(level) == "table" and level.powers_off then

@@ -804,7 +804,9 @@ end
 
 --- Stops one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.
 function List:stop_resource(i, node, timeout)
-    return self:run_stop(resource.stop, i, node, timeout)
+    local operation = self.host.operation_on(node)
+    return self:run_stop((operation == "start" or operation == "repair") and resource.recycle or resource.stop, i, node,
+        timeout)
 end
 
 --- Kills one resource, and waits until it is proven stopped. Parameters and results are those of List:start_resource.

@@ -30,9 +30,8 @@ local SETTINGS = {
     api_every        = settings.number(30, 1),
     spool_growth     = settings.number(500, 0), -- alert if the spool grows by more in spool_over seconds; 0: off
     spool_over       = settings.number(900, 1),
-    licence_days     = settings.number(14, 0), -- alert if the licence ends in fewer days; 0: off
-    licence_every    = settings.number(21600, 1),
-    licence_until    = settings.optional "string", -- the licence's end, "2027-06-30", if the API does not report it
+    licence_until    = settings.optional "string", -- the licence's end: "2027-06-30"
+    licence_days     = settings.number(14, 0), -- the readiness check fails if it ends in fewer days
 
     -- For preflight, baton init and baton migrate.
     old_paths        = settings.paths(), -- comma-separated prefixes, besides mail_folder, that moved to the share
@@ -283,54 +282,6 @@ local function days_until(text)
     end
 end
 
--- Returns true for a licence field about upgrade protection. SmarterMail keeps running after that has expired.
-local function is_upgrade_protection(name)
-    return name:find("upgrade", 1, true) ~= nil
-end
-
--- Returns the smallest number of days left in an API response, among the fields whose names `counts` accepts. The
--- format is not documented, so this takes any number with "day" in its name and any date with "expir", at any depth.
-local function find_days_left(value, name, counts)
-    local least
-    if type(value) == "table" then
-        for key, item in pairs(value) do
-            local days = find_days_left(item, type(key) == "string" and key:lower() or name, counts)
-            least = days and math.min(days, least or days) or least
-        end
-    elseif not counts(name) then
-        return nil
-    elseif math.type(value) and name:find("day", 1, true) then
-        least = math.tointeger(math.floor(value))
-    elseif type(value) == "string" and name:find("expir", 1, true) then
-        least = days_until(value)
-    end
-    return least
-end
-
-local function make_licence_evaluator(days)
-    return function(answer)
-        local left = find_days_left(answer, "", function(name) return not is_upgrade_protection(name) end)
-        local upgrades = find_days_left(answer, "", is_upgrade_protection)
-        if left then
-            return left >= days, ("the licence ends in %d days"):format(left), left
-        end
-        return true, "the API reports no end of the licence"
-            .. (upgrades and ("; the licence's upgrade protection ends in %d days"):format(upgrades) or "")
-    end
-end
-
--- Caches the result of `query` for `every` seconds. Giving the probe that long an interval instead would leave its
--- status unknown for hours after a start.
-local function cache_query(every, query)
-    local cached, at, node_name
-    return function(node)
-        if not cached or cached[1] == nil or node_name ~= node.name or now() - at >= every then
-            cached, at, node_name = table.pack(query(node)), now(), node.name
-        end
-        return table.unpack(cached, 1, cached.n)
-    end
-end
-
 -- Wraps `query` so that it logs an alert when it begins to fail, and once a day while it fails.
 local function add_failure_alert(what, query)
     local alerted
@@ -348,17 +299,6 @@ end
 
 -- ---- The API probes
 
---- Returns a function that checks through the API that the licence is valid for at least `days` more days.
----@param set table  the settings
----@param days number
----@return (fun(node: Node): boolean?, string)? check  nil if api_url, api_user or api_secret is not set
-function smartermail.make_licence_check(set, days)
-    local query = new_api_client(set)
-    return query and function(node)
-        return query(node, "settings/sysadmin/license-notifications", "licence.valid", make_licence_evaluator(days))
-    end
-end
-
 --- Returns the days from now to a date. Raises an error about the setting licence_until if the date is invalid.
 ---@param date string  "2027-06-30"
 ---@return integer
@@ -367,8 +307,8 @@ function smartermail.days_until(date)
         or error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
 end
 
---- Returns the API probes of the active node: `api` (SmarterMail's services run), `spool` (it does not grow) and
---- `licence` (it does not end soon). The last two only warn. They are unknown if the API does not answer.
+--- Returns the API probes of the active node: `api` (SmarterMail's services run) and `spool` (it does not grow),
+--- which only warns. They are unknown if the API does not answer.
 ---@param set table  the settings
 ---@return table<string, Probe> probes  empty if api_url, api_user or api_secret is not set
 function smartermail.api_probes(set)
@@ -392,11 +332,6 @@ function smartermail.api_probes(set)
         probes.spool = make_api_probe(add_failure_alert("the spool grows",
             make_api_query("spool-message-counts", "spool.short",
                 make_spool_evaluator(set.spool_growth, set.spool_over))), true)
-    end
-    if set.licence_days > 0 then
-        probes.licence = make_api_probe(add_failure_alert("the licence runs out",
-            cache_query(set.licence_every, make_api_query("license-notifications", "licence.valid",
-                make_licence_evaluator(set.licence_days)))), true)
     end
     return probes
 end

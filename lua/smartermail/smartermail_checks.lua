@@ -6,6 +6,7 @@ local cross_platform    = require "cross_platform"
 local nlb               = require "nlb"
 local path_scan         = require "path_scan"
 local limits            = require "limits"
+local powershell        = require "powershell"
 local remote            = require "remote"
 local resource          = require "resource"
 local smartermail       = require "smartermail"
@@ -28,7 +29,7 @@ local smartermail_checks = {}
 ---@field ports integer[]       the client ports, which must be bound to the floating address
 ---@field apart? boolean  Baton's login sessions on the servers can't access the share, so the share checks are skipped
 ---@field licence_days number
----@field licence_until? string the licence's end, "2027-06-30", if the API is not configured
+---@field licence_until? string the licence's end: "2027-06-30"
 ---@field api table             the result of smartermail.read_settings
 
 -- Several checks of a node need the same query, so its result is cached for this many seconds, and concurrent callers
@@ -248,32 +249,26 @@ local function add_binding_check(spec, add)
         end }
 end
 
+-- SmarterMail's API has no documented field for the end of the licence, so the administrator gives the date.
 local function add_licence_check(spec, add)
-    local query = smartermail.make_licence_check(spec.api, spec.licence_days)
-    local days = math.max(spec.licence_days, 1)
     if spec.licence_until then
         smartermail.days_until(spec.licence_until) -- raises the error for an invalid date while the policy is loaded
     end
     add { name = "licence", title = "the licence does not end soon", on = "group",
         advice = "renew the licence, and activate it on the standby and then on the primary: Settings, Activation, "
-            .. "Licensing",
+            .. "Licensing. Then update the setting licence_until",
         run = function()
-            if query then
-                local lasts, detail = query(group.active_node or group.nodes[1])
-                return lasts, detail
-            elseif spec.licence_until then
-                local left = smartermail.days_until(spec.licence_until)
-                return left >= days, ("until %s, %d days"):format(spec.licence_until, left)
+            if not spec.licence_until then
+                return true, 'not checked; for a reminder, add <set name="licence_until" value="2027-06-30"/>'
             end
-            return nil, "the licence's end date is unknown",
-                'use the API: <set name="api_url" …>, api_user and api_secret; or set the end date: '
-                .. '<set name="licence_until" value="2027-06-30"/>'
+            local left = smartermail.days_until(spec.licence_until)
+            return left >= math.max(spec.licence_days, 1), ("until %s, %d days"):format(spec.licence_until, left)
         end }
 end
 
 -- ---- Windows -----------------------------------------------------------------------------------
 
--- Returns the check result "unknown" for a property that a PowerShell cmdlet did not report.
+-- Returns the check result "unknown" for a property that Windows did not report.
 local function report_missing_property(what)
     return nil, "can't say: Windows reports no " .. what
 end
@@ -337,7 +332,7 @@ local function check_nlb_addresses(facts)
 end
 
 local function format_ipv4_netmask(prefix_length)
-    local bits = 0xFFFFFFFF << 32 - prefix_length
+    local bits = 0xFFFFFFFF << 32 - tonumber(prefix_length)
     return ("%d.%d.%d.%d"):format(bits >> 24 & 255, bits >> 16 & 255, bits >> 8 & 255, bits & 255)
 end
 
@@ -349,18 +344,16 @@ local function check_subnet_masks(facts)
     end
     for _, address in ipairs(facts.address) do
         if not is_vip[address[1]] and address[1]:find "^[%d.]+$" and tonumber(address[2]) then
-            local mask = format_ipv4_netmask(tonumber(address[2]))
-            own[1], own[mask] = own[1] or mask, true
+            own[1], own[address[2]] = own[1] or address[2], true
         end
     end
     for _, vip in ipairs(own[1] and facts.vip or {}) do
-        if vip[1]:find "^[%d.]+$" and not vip[2] then
-            return report_missing_property("SubnetMask of an address of the cluster")
-        elseif vip[1]:find "^[%d.]+$" and not own[vip[2]] then
-            return false, ("%s has the subnet mask %s, but the server has %s"):format(vip[1], vip[2], own[1])
+        if vip[1]:find "^[%d.]+$" and not own[vip[2]] then
+            return false, ("%s has the subnet mask %s, but the server has %s")
+                :format(vip[1], format_ipv4_netmask(vip[2]), format_ipv4_netmask(own[1]))
         end
     end
-    return true, own[1] or "the interface has no IPv4 address of its own"
+    return true, own[1] and format_ipv4_netmask(own[1]) or "the interface has no IPv4 address of its own"
 end
 
 local function add_nlb_checks(spec, add)
@@ -368,19 +361,18 @@ local function add_nlb_checks(spec, add)
     local function format_nlb_advice(node, what)
         return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
     end
-    -- Adds a check of one NLB node setting. Its advice names the node, or Set-NlbClusterNode would change all nodes.
     local function add_node_check(name, title, what, run)
         add { name = "nlb-" .. name, title = title, timeout = 60,
               run = make_check(read_facts, function(node, facts)
             if not facts[name] then
                 return report_missing_property(what)
             end
-            return run(node, facts[name], ("on %s: Get-NlbClusterNode -NodeName %s | Set-NlbClusterNode "):format(
-                node.name, facts.computer or node.name))
+            return run(node, facts[name], ("on %s: Set-NlbClusterNode -InterfaceName %s ")
+                :format(node.name, powershell.quote(facts.interface)))
         end) }
     end
 
-    add_node_check("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster",
+    add_node_check("mode", "the cluster's operation mode is Multicast", "MulticastSupportEnabled of an NLB cluster",
         function(node, mode)
             return is_multicast(mode), mode, format_nlb_advice(node,
                 "Cluster Properties, Cluster Parameters; or: Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
@@ -404,7 +396,7 @@ local function add_nlb_checks(spec, add)
         function(facts) return check_nlb_ports(facts, wanted) end,
         'Port Rules, Edit, Port range. If clients do not use a port: <set name="tls_ports" value="…"/>, or 0 for '
         .. "smtp_port and the like")
-    add_node_check("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
+    add_node_check("initial", "the initial host state is Stopped", "ClusterModeOnStart of an NLB node",
         function(_, initial, set)
             return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
         end)
@@ -414,77 +406,6 @@ local function add_nlb_checks(spec, add)
             return passed, passed and priority or ("%s, not %d"):format(priority, node.index),
                 set .. "-HostPriority " .. node.index
         end)
-end
-
--- Accounts are identified by SID, because Windows translates their names. LocalService has no network identity; SYSTEM
--- (LocalSystem) and NetworkService use the machine's account on the network.
-local LOCAL_SERVICE, MACHINE = "S-1-5-19", { ["S-1-5-18"] = true, ["S-1-5-20"] = true }
-local EVERYONE, AUTHENTICATED_USERS = "S-1-1-0", "S-1-5-11"
-local DOMAIN_COMPUTERS = "^S%-1%-5%-21%-.*%-515$" -- matches in any domain
-
-local function is_machine_account(one, computer)
-    return one.who:lower():match "\\(.*)%$$" == computer or one.sid:find(DOMAIN_COMPUTERS) ~= nil
-end
-
--- Returns the trustee of an access rule that lets the account write: Everyone, Authenticated Users, or one for which
--- `is_account` returns true.
-local function find_writer(access, is_account)
-    for _, one in ipairs(access) do
-        local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_account(one)
-        if one.allows and one.writes and counts then
-            return one.who
-        end
-    end
-end
-
-local function check_share_access(node, facts)
-    if not facts.account then
-        return report_missing_property("StartName of a service")
-    end
-    local who, computer = facts.account:lower(), (facts.computer or node.name):lower()
-    local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
-        .. "folder"):format(group.share)
-    if facts.sid == LOCAL_SERVICE then
-        return false, facts.account .. " can't access a network share", advice
-    end
-    local access, why = windows.read_acl(node, group.share)
-    if not access then
-        return nil, why
-    end
-    local by = find_writer(access, function(one)
-        if who == "localsystem" or MACHINE[facts.sid] then
-            return is_machine_account(one, computer)
-        end
-        local name = one.who:lower()
-        return one.sid == facts.sid or name == who:gsub("^%.\\", computer .. "\\")
-    end)
-    if by then
-        return true, ("%s, by %s"):format(facts.account, by)
-    end
-    return nil, ("%s is not listed with write access to %s; it may "
-        .. "have that through a group"):format(facts.account, group.share),
-        advice
-end
-
--- Checks that all servers have the same version: a newer one may convert the shared files, which an older can't read.
-local function check_versions(read_facts)
-    local words, versions = {}, {}
-    for i, node in ipairs(group.nodes) do
-        local facts, why = read_facts(node)
-        if not facts then
-            return nil, ("%s: %s"):format(node.name, why)
-        elseif not facts.version then
-            return report_missing_property("FileVersion of the service's program")
-        end
-        words[i], versions[i] = ("%s has %s"):format(node.name, facts.version), facts.version
-    end
-    for _, version in ipairs(versions) do
-        if version ~= versions[1] then
-            return false, table.concat(words, ", "), "update the older server: see UPDATING SMARTERMAIL in "
-                .. "baton-smartermail(7)"
-        end
-    end
-    return true, versions[1]
 end
 
 -- Checks the IIS site's bindings. IIS answers only for their ports and host names, so the web probe must match one.
@@ -510,29 +431,27 @@ local function check_iis_bindings(node, set)
         .. (best_port ~= set.web_port and setting:format("web_port", best_port) or "")
 end
 
-local function add_windows_checks(spec, add)
-    local read_facts = cache_per_node(function(node) return windows.read_service(node, spec.mail.name) end)
-
-    add_nlb_checks(spec, add)
-    if group.share and not spec.apart then
-        add { name = "account", title = "the service's account may write the share", timeout = 90,
-            run = make_check(read_facts, check_share_access) }
+local function check_iis_module(node)
+    local result = windows.check_modules(node)
+    local output = trim(result.out)
+    if result.ok and output == "" then
+        return report_missing_property("execution policy")
+    elseif result.ok then
+        return output ~= "Restricted", "loaded, execution policy " .. output,
+            ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)
+    elseif result.failed then
+        return false, remote.format_error(result),
+            ("on %s: Install-WindowsFeature Web-Scripting-Tools; Set-ExecutionPolicy RemoteSigned"):format(node.name)
     end
-    add { name = "remoting", title = "PowerShell has the modules that the policy needs", timeout = 60,
-        run = function(node)
-            local result = windows.check_modules(node, spec.web ~= nil)
-            local output = trim(result.out)
-            if result.ok and output == "" then
-                return report_missing_property("execution policy")
-            elseif result.ok then
-                return output ~= "Restricted", "modules loaded, execution policy " .. output,
-                    ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)
-            elseif result.failed then
-                return false, remote.format_error(result), ("on %s: Install-WindowsFeature NLB, RSAT-NLB, "
-                    .. "Web-Scripting-Tools; Set-ExecutionPolicy RemoteSigned"):format(node.name)
-            end
-            return nil, remote.format_error(result)
-        end }
+    return nil, remote.format_error(result)
+end
+
+local function add_windows_checks(spec, add)
+    add_nlb_checks(spec, add)
+    if spec.web then
+        add { name = "remoting", title = "PowerShell can load the module for IIS", timeout = 60,
+            run = check_iis_module }
+    end
     add { name = "edition", title = "Windows is not Server Core",
         advice = "SmarterTools does not support Server Core: install Windows Server with the Desktop Experience",
         run = function(node)
@@ -542,8 +461,6 @@ local function add_windows_checks(spec, add)
             end
             return not result.out:find "Core", trim(result.out)
         end }
-    add { name = "version", title = "all servers have the same version of SmarterMail", on = "group", timeout = 90,
-        run = function() return check_versions(read_facts) end }
     if spec.web and group.floating then
         add { name = "iis", title = "the web site is bound to the clients' address", timeout = 60,
             run = function(node) return check_iis_bindings(node, spec.api) end }

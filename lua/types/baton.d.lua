@@ -410,8 +410,6 @@ function probe.alert(spec) end
 ---@field attempts? integer   the maximum number of attempts (default: 1)
 ---@field retry? number       seconds between attempts (default: 1)
 ---@field powers_off? boolean  for a fence: it switches the server off, so its success counts for all groups there
----@field clients_only? boolean  the fence level only cuts off clients, and does not end writes. It succeeds only while
----   the node's services are seen stopped, so never for an unreachable node
 
 --- Creates an action, for use as a fence level or a remediation.
 ---@param spec ActionSpec
@@ -531,7 +529,7 @@ function to_base64(bytes) end
 
 --- Returns the text of a file in the library's directory "scripts". Its header comment and final newline are removed.
 --- Available only while the policy is loaded. Raises an error if the file does not exist.
----@param name string  such as "dovecot/status.sh", "nlb/node.ps1" or "watcher/timer.pl"
+---@param name string  such as "dovecot/status.sh", "iis/status.ps1" or "watcher/timer.pl"
 ---@return string
 function script_file(name) end
 

@@ -146,62 +146,6 @@ test("arp: a request that listened for less than a second proves nothing", funct
     equal({ run_fence(0.01) }, { false, 1 })
 end)
 
-test("nlb: the other nodes try the stop, one after another", function()
-    local host = minihost.new { answer = function(request)
-        return request.node.name == "server02" and { code = 1, err = "Access is denied\n" } or {}
-    end }
-    local node = host.node("server01", { owns_group = true })
-    host.node "server02"
-    host.node "server03"
-    equal({ host.require "nlb_fence".make { interface = "WAN" }.run(node) }, { true, "exit 0" })
-    local script = host.requests[2].command[3]
-    equal(host.requests[2].node.name, "server03")
-    contains(script, "$interface = 'WAN'; $short = 'server01'")
-    contains(script, "Stop-NlbClusterNode")
-    equal(host.requests[2].effect, "server01.address.delete")
-end)
-
-test("nlb: the fence fails unless the service is seen stopped", function()
-    local host = minihost.new {}
-    local node = host.node("server01", { owns_group = true, running = true })
-    host.node "server02"
-    local runs = true
-    local mail = stub_resource(host, function() return runs end)
-    local level = host.require "nlb_fence".make { interface = "WAN" }
-    host.require "fence_levels".require_writers_stopped(level,
-        { mail, get_state = function() return "stopped" end, list_started = function(list) return list end })
-    equal({ level.run(node) }, { false,
-        "MailService is running: after this fence the service would keep running, cut off from its clients" })
-    runs = nil
-    equal({ level.run(node) },
-        { false, "can't get the status: no answer: after this fence the service would keep running, "
-            .. "cut off from its clients" })
-    equal(#host.requests, 0)
-    runs = false
-    equal((level.run(node)), true)
-end)
-
-test("nlb: the node counts as fenced when another node reports it stopped", function()
-    local state = {}
-    local host = minihost.new { answer = function(request) return state[request.node.name] end }
-    local node = host.node("server01", { owns_group = true })
-    local level = host.require "nlb_fence".make { interface = "WAN" }
-    equal({ level.status(node) }, { nil, "no other node can send the fencing request" })
-    host.node "server02"
-    host.node "server03"
-    state.server02 = { code = 1, err = "RPC server is unavailable\n" }
-    equal({ level.status(node) }, { false, "its NLB node is started, according to server03" })
-    state.server03 = { code = 3 }
-    equal({ level.status(node) }, { true, "its NLB node is stopped, according to server03" })
-    state.server03 = { code = 5 } -- in transition
-    local there, why = level.status(node)
-    equal(there, nil)
-    contains(why, "server02: can't say: RPC server is unavailable; server03: ")
-    state.server03 = { code = 1, err = "no\n" }
-    equal({ (level.run(node)) }, { false })
-    equal(host.requests[#host.requests - 2].query, "server01.address.up")
-end)
-
 test("powershell: no value escapes from its quotes", function()
     local powershell = minihost.new {}.require "powershell"
     local hostile = { "it's", "'; Remove-Item C:\\ #", "\u{2019}; exit", "$(whoami)", "`n", "a\nb", "\u{1F4E7}", "%s" }

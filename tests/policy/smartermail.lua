@@ -37,22 +37,22 @@ end)
 
 test("nlb: the interface name is quoted in the script", function()
     local start = make_host({}).require "nlb".node { interface = "WAN 'x'" }.start
-    contains(start.command[3], "$interface = 'WAN ''x''';")
+    contains(start.command[3], "$interface = 'WAN ''x'''\n")
     equal(start.effect, "address.add")
 end)
 
-test("nlb: connections drain for the configured minutes, whichever unit -Timeout has", function()
+test("nlb: connections drain for the configured minutes", function()
     local host = minihost.new { answer = function() return { out = "1 stopped: Stopped" } end }
     local node = host.node("server01", { state = "Active", transport = "winrm" })
     local cluster, resource = host.require "nlb".node { drain = 5, stop_timeout = 30 }, host.require "resource"
     resource.stop(cluster, node, 30)
-    contains(host.requests[1].command[3], "-Drain | ")
-    equal(host.requests[2].query, "status:address") -- the cmdlet need not have waited
-    contains(host.requests[3].command[3], "Stop-NlbClusterNode @cluster | Out-Null")
+    contains(host.requests[1].command[3], "DrainStop | ")
+    equal(host.requests[2].query, "status:address") -- the method need not have waited
+    contains(host.requests[3].command[3], "-MethodName Stop | ")
     equal({ host.requests[1].timeout, host.requests[3].timeout, cluster.stop_timeout }, { 300, 30, 330 })
     node.state, host.requests = "Degraded", {}
     resource.stop(cluster, node, 30)
-    contains(host.requests[1].command[3], "Stop-NlbClusterNode @cluster | Out-Null") -- a failover does not wait
+    contains(host.requests[1].command[3], "-MethodName Stop | ") -- a failover does not wait
 end)
 
 test("nlb: preflight names a state that is neither started nor stopped", function()
@@ -84,9 +84,9 @@ test("several addresses: the ports are bound to each, and the cluster has each",
     local spec = { cluster = {}, mail = {}, ports = {}, licence_days = 1, api = { tls_ports = "", web_port = 0 } }
     for _, one in ipairs(host.require "smartermail_checks".checks(spec)) do
         if one.name == "nlb-address" then
-            out = "vip 10.9.0.100 255.255.255.0\r\nvip FD00::100 \r\n"
+            out = "vip 10.9.0.100 24\r\nvip FD00::100 64\r\n"
             equal((one.run(node)), true)
-            out, host.time = "vip 10.9.0.100 255.255.255.0\r\n", host.time + 60
+            out, host.time = "vip 10.9.0.100 24\r\n", host.time + 60
             equal(select(2, one.run(node)), "10.9.0.100, not fd00::100")
         end
     end
@@ -95,7 +95,7 @@ end)
 -- ---- The API -----------------------------------------------------------------------------------
 
 local api = { api_url = "https://mail.example.org/", api_user = 'ad"min', api_secret = "admin", api_every = 30,
-    spool_growth = 100, spool_over = 120, licence_days = 14, licence_every = 3600 }
+    spool_growth = 100, spool_over = 120 }
 
 -- Creates the API probes. `answers` is indexed by the last part of the URL; a string is the response body.
 local function make_api_probes(answers, more)
@@ -215,46 +215,7 @@ test("api: the spool history restarts with a new active node", function()
     equal((probes.spool.run(host.node("server02", {}))), true)
 end)
 
-test("api: the licence's remaining days are found under any field name", function()
-    local answers = {}
-    local host, probes, node, logs = make_api_probes(answers)
-    host.wall = 1795564800 -- 2026-11-25
-    for answer, wanted in pairs {
-        ['{"notifications":[{"daysRemaining":300},{"daysRemaining":20}]}'] = { true, 20 },
-        ['{"licenseExpires":"2026-12-04T00:00:00Z"}'] = { false, 9 },
-        ['{"a":{"expirationDate":"2028-02-29"}}'] = { true, 461 },
-        ['{"maintenanceDaysLeft":-3}'] = { false, -3 },
-        ['{"notifications":[]}'] = { true },
-        ['{"days":1e999}'] = { true },
-        ['{"daysUntilUpgradeProtectionExpires":3,"isUpgradeProtectionExpired":false}'] = { true },
-    } do
-        host.time = host.time + 3600 -- the result is cached for an hour
-        answers["license-notifications"] = answer
-        local so, why, left = probes.licence.run(node)
-        equal({ so, left }, wanted, answer .. " " .. why)
-    end
-    equal(#logs > 0, true)
-    contains(logs[1], "alert: the licence runs out on server01: the licence ends in ")
-    host.time = host.time + 3600
-    answers["license-notifications"] = '{"daysLeft":3}'
-    equal({ (probes.licence.run(node)) }, { false })
-    local before, asked = #logs, #host.requests
-    host.time = host.time + 1800
-    answers["license-notifications"] = '{"daysLeft":300}'
-    equal({ (probes.licence.run(node)) }, { false })
-    equal({ #logs - before, #host.requests - asked }, { 0, 0 })
-    answers["license-notifications"] = '{"daysLeft":2}'
-    host.time = host.time + 86400
-    equal({ (probes.licence.run(node)) }, { false })
-    equal(#logs - before, 1)
-    answers["license-notifications"] = { code = 500 }
-    host.time = host.time + 3600
-    equal({ (probes.licence.run(node)) }, { nil })
-    answers["license-notifications"] = '{"daysLeft":300}' -- a failed request is not cached
-    equal({ (probes.licence.run(node)) }, { true })
-end)
-
-test("the licence check uses the API or licence_until, or is unknown", function()
+test("the licence check uses licence_until", function()
     local function licence(host, more)
         local spec = { mail = {}, ports = {}, old_paths = {}, api = {}, licence_days = 14, failover_file = "x" }
         for key, value in pairs(more) do
@@ -266,20 +227,13 @@ test("the licence check uses the API or licence_until, or is unknown", function(
             end
         end
     end
-    local answers = { ["license-notifications"] = '{"daysLeft":9}' }
-    local host, _, node = make_api_probes(answers)
-    host.group.nodes = { node }
+    local host = minihost.new {}
     host.wall = 1795564800 -- 2026-11-25
-    local said = licence(host, { api = api })
-    equal({ said[1], said[2], said[3] }, { false, "the licence ends in 9 days" }) -- the check's default advice applies
-    answers["license-notifications"] = '{"daysLeft":300}'
-    equal(licence(host, { api = api })[1], true)
     equal({ licence(host, { licence_until = "2026-12-09" })[1], licence(host, { licence_until = "2026-12-08" })[1] },
         { true, false })
     equal(licence(host, { licence_until = "2026-12-08" })[2], "until 2026-12-08, 13 days")
-    said = licence(host, {})
-    equal(said[1], nil)
-    contains(said[3], "licence_until")
+    equal(licence(host, {})[1], true)
+    contains(licence(host, {})[2], "not checked")
     for _, wrong in ipairs { "next year", "2027-02-30", "2027-02-29", "2027-13-01", "2027-00-01", "2027-01-00",
         "2027-01-01T00:00" } do
         local read, why = pcall(licence, host, { licence_until = wrong })

@@ -1,7 +1,7 @@
 -- Models accounts, rights, and a session's login at a share. Only a Basic login, which has the password, is passed on
 -- to a share. Other logins reach a share only through New-PSDrive, unless the share's `delegated` is true.
--- Tests may set host.faults.not_admin, host.policy, host.language = "de", and a share's `user`, `password` and
--- `access`.
+-- Tests may set host.faults.not_admin, host.policy, host.language = "de", host.at_console (a login may then
+-- reach other servers), and a share's `user`, `password` and `takes_bare_names`.
 
 local calls = require "calls"
 
@@ -11,17 +11,16 @@ local functions, cmdlets = calls.functions, calls.cmdlets
 
 -- Windows translates the names of its own accounts, but not their SIDs.
 local KNOWN = {
-    ["Everyone"] = { "S-1-1-0", de = "Jeder" },
-    ["NT AUTHORITY\\Authenticated Users"] = { "S-1-5-11", de = "NT-AUTORITÄT\\Authentifizierte Benutzer" },
     ["NT AUTHORITY\\LocalService"] = { "S-1-5-19", de = "NT-AUTORITÄT\\Lokaler Dienst" },
     ["NT AUTHORITY\\NetworkService"] = { "S-1-5-20", de = "NT-AUTORITÄT\\Netzwerkdienst" },
-    ["EXAMPLE\\Domain Computers"] = { "S-1-5-21-1-2-3-515", de = "EXAMPLE\\Domänencomputer" },
 }
-
-local RIGHTS = { FullControl = 2032127, Modify = 197055, ["Modify, Synchronize"] = 1245631, Read = 131209 }
 
 function accounts.localize(host, name)
     return KNOWN[name] and KNOWN[name][host.language] or name
+end
+
+function accounts.may_hop(host)
+    return host.at_console or calls.session().login == "Basic"
 end
 
 function accounts.may_reach(share)
@@ -45,30 +44,15 @@ end
 function functions.account(host) return (host.account_domain or host.name:upper()) .. "\\baton" end
 function functions.is_in_role(host, rid) return rid == 544 and not host.faults.not_admin end
 function functions.host_name(host) return host.name end
-function functions.domain_name() return "example.org" end
 
 cmdlets["get-executionpolicy"] = function(host) calls.write(host.policy or "RemoteSigned") end
-
-cmdlets["get-acl"] = function(host, args)
-    local _, share = host.lab.share_of(args.literalpath)
-    if not share or not share.reachable then
-        calls.fail("Cannot find path because it does not exist.")
-    elseif not accounts.may_reach(share) then
-        calls.fail("Attempted to perform an unauthorized operation.")
-    end
-    local rules = {}
-    for i, one in ipairs(share.access or { { "EXAMPLE\\smartermail", "Modify, Synchronize" } }) do
-        rules[i] = calls.object("an access rule", {
-            IdentityReference = calls.account(accounts.localize(host, one[1])), FileSystemRights = RIGHTS[one[2]],
-            AccessControlType = calls.enum(one[3] or "Allow", one[3] and 1 or 0) })
-    end
-    calls.write(calls.object("a folder's rights", { Access = rules }))
-end
 
 cmdlets["new-psdrive"] = function(host, args)
     local _, share = host.lab.share_of(args.root)
     if not share or not share.reachable or host.faults.no_share then
         calls.throw("The network path was not found", "Win32", 53)
+    elseif not args.credential[1]:find "[\\@]" and not share.takes_bare_names then
+        calls.throw("A specified logon session does not exist. It may already have been terminated", "Win32", 1312)
     elseif args.credential[1] ~= share.user or args.credential[2] ~= share.password then
         host.lab.refused(host.name, "share")
         calls.throw("The user name or password is incorrect", "Win32", 1326)

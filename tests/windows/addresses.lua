@@ -24,14 +24,14 @@ end
 
 local function write_address(ip, interface, state)
     calls.write(calls.object("an address", { IPAddress = ip, InterfaceAlias = interface, PrefixLength = 8,
-        AddressState = calls.enum(state, STATES[state]) }))
+        PrefixOrigin = calls.enum("Manual", 1), AddressState = calls.enum(state, STATES[state]) }))
 end
 
 -- Each node of a cluster has the cluster's address, also while it is stopped.
 cmdlets["get-netipaddress"] = function(host)
     write_address(host.address, host.nlb.interface, "Preferred")
-    if host.nlb.address then
-        write_address(host.nlb.address, host.nlb.interface, "Preferred")
+    for _, ip in ipairs { host.nlb.address, host.nlb.second_address } do
+        write_address(ip, host.nlb.interface, "Preferred")
     end
     for ip, interface in pairs(host.addresses) do
         write_address(ip, interface, addresses.state(host, ip))

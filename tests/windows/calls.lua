@@ -64,7 +64,6 @@ end
 function calls.bytes(text) return make_typed("b", #text, text) end
 function calls.time(ticks) return make_typed("t", ticks) end
 function calls.enum(name, number) return make_typed("e", number, encode(name)) end
-function calls.account(name) return make_typed("a", 0, encode(name)) end
 
 --- Returns an object with these properties. `text` is its string representation.
 function calls.object(class, properties, text)
@@ -127,6 +126,14 @@ local function format_cmdlet(name, parameters)
     return table.concat({ name, table.unpack(words) }, " ")
 end
 
+local MODULES = { ["get-ciminstance"] = "CimCmdlets", ["get-nettcpconnection"] = "NetTCPIP",
+    ["get-netipaddress"] = "NetTCPIP", ["get-webapppoolstate"] = "WebAdministration" }
+
+--- Makes a program write a line to stderr. PowerShell 5.1 turns that into an error record.
+function calls.complain(text)
+    calls.write(calls.object("stderr", { NativeCommandError = text }))
+end
+
 function calls.functions.cmdlet(host, name, parameters)
     local args = {}
     for key, value in pairs(parameters) do
@@ -134,6 +141,10 @@ function calls.functions.cmdlet(host, name, parameters)
     end
     host.lab.trace(host, format_cmdlet(name, parameters))
     name = name:lower()
+    if MODULES[name] and host.delays.module > 0 and not calls.session()[MODULES[name]] then
+        calls.sleep(host.delays.module)
+        calls.session()[MODULES[name]] = true
+    end
     if not name:find "^st%l+%-service$" then -- services.lua applies the faults of these cmdlets.
         calls.apply_fault(host, name)
     end

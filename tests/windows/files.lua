@@ -210,6 +210,9 @@ cmdlets["get-filehash"] = function(host, args)
 end
 
 cmdlets["get-item"] = function(host, args)
+    if args.literalpath:find "^IIS:" then
+        return require("iis").write_pool(host, args.literalpath:match "^IIS:\\AppPools\\(.*)")
+    end
     for name, service in pairs(host.services) do
         if services.path_of(name, service):find(args.literalpath, 1, true) then
             return calls.write(calls.object("a file",
@@ -249,8 +252,10 @@ cmdlets["icacls.exe"] = function(host, args)
     local tree, key = volume.place(host, words[2])
     assert(account, "the model's icacls.exe has only /grant NAME:(OI)(CI)M")
     if not volume.is_folder(host, words[2]) then
+        calls.complain(words[2] .. ": The system cannot find the file specified.")
         return 2
     elseif not host.lab.accounts[account:lower()] then
+        calls.complain(account .. ": No mapping between account names and security IDs was done.")
         return 1332
     end
     tree.acl[key] = tree.acl[key] or {}

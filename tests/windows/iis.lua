@@ -1,5 +1,6 @@
 -- IIS: the cmdlets of the module WebAdministration. A server has its Default Web Site on all addresses beside
--- SmarterMail's, as every installation of IIS does. Tests may set host.bindings, and host.pool: the name of the pool.
+-- SmarterMail's, as every installation of IIS does. Tests may set host.bindings, host.certificate (a thumbprint), and
+-- host.pool_user.
 
 local calls = require "calls"
 
@@ -52,6 +53,21 @@ end
 cmdlets["start-webapppool"] = function(host, args) change(host, args, "Started", "Started") end
 cmdlets["stop-webapppool"] = function(host, args) change(host, args, "Stopped", "Stopping") end
 
+cmdlets["restart-webapppool"] = function(host, args)
+    if pool_state(host, args) ~= "Started" then
+        calls.fail("You have to start stopped application pool before restarting it.")
+    end
+    host.lab.note(host, "pool %s recycled", args.name)
+end
+
+--- Implements Get-Item for IIS:\AppPools\NAME.
+function iis.write_pool(host, name)
+    pool_state(host, { name = name })
+    calls.write(calls.object("an application pool", { managedRuntimeVersion = "v4.0", enable32BitAppOnWin64 = false,
+        managedPipelineMode = "Integrated", processModel = calls.object("a process model",
+            { identityType = host.pool_user and "SpecificUser" or "NetworkService", userName = host.pool_user or "" }) }))
+end
+
 cmdlets["get-webapppoolstate"] = function(host, args)
     calls.write(calls.object("a pool's state", { Value = pool_state(host, args) }))
 end
@@ -66,8 +82,9 @@ end
 cmdlets["get-webbinding"] = function(host, args)
     for _, site in ipairs(list_sites(host)) do
         for _, binding in ipairs(site.name == args.name and site or {}) do
-            calls.write(calls.object("a binding",
-                { protocol = binding:find ":443:" and "https" or "http", bindingInformation = binding }))
+            local is_tls = binding:find ":443:"
+            calls.write(calls.object("a binding", { protocol = is_tls and "https" or "http",
+                bindingInformation = binding, certificateHash = is_tls and host.certificate or "" }))
         end
     end
 end

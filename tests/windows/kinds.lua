@@ -48,7 +48,7 @@ local pool, cluster = host.require "iis".pool { "SmarterMail" }, host.require "n
 
 local function test(name, f)
     model [[host.faults, host.events, host.ports, host.addresses, host.dhcp, host.address_state = {}, {}, {}, {}
-        host.nlb.interface, host.nlb.second_cluster, host.nlb.name = "WAN", nil, "server01"
+        host.nlb.interface, host.nlb.second_cluster, lab.server02.faults = "WAN", nil, {}
         host.services = { MailService = { status = "Running", start = "Manual", display = "SmarterMail" } }
         host.pools.SmarterMail, host.nlb.state, lab.log = "Started", "Started", {}]]
     function host.on_sleep() error "a wait that the test does not expect" end
@@ -97,6 +97,11 @@ test("service: a process that outlives its service is not stopped until it is ki
     model "mail.lingers = true"
     waits("stop", service)
     has_state(service, "failed", "Stopped, but its process")
+    succeeds("kill", service)
+end)
+
+test("service: a complaint of taskkill does not end the kill", function()
+    model "host.faults.short_children = true"
     succeeds("kill", service)
 end)
 
@@ -206,6 +211,12 @@ test("pool: its stop is not awaited, and a start waits for that stop", function(
     succeeds("start", pool)
 end)
 
+test("pool: a restart recycles it, and waits for no connection", function()
+    succeeds("recycle", pool)
+    succeeds("start", pool)
+    equal(model "return table.concat(lab.log)", "server01: pool SmarterMail recycled")
+end)
+
 test("nlb: each state of the node is a state of the resource, and a suspended node is resumed", function()
     for name, state in pairs { Started = "running", Stopped = "stopped", Converging = "starting",
         Draining = "stopping", Misconfigured = "failed", Suspended = "stopped" } do
@@ -217,11 +228,9 @@ test("nlb: each state of the node is a state of the resource, and a suspended no
     succeeds("stop", cluster)
 end)
 
-test("nlb: the node is found under any of its names and interfaces, and not confused with another cluster's", function()
-    for _, name in ipairs { "SERVER01", "server01.example.org", "server01.other.test" } do
-        model(("host.nlb.name, host.nlb.interface = %q, 'Ethernet0'"):format(name))
-        has_state(cluster, "running")
-    end
+test("nlb: the node is found on any interface, and not confused with another cluster's", function()
+    model "host.nlb.interface = 'Ethernet0'"
+    has_state(cluster, "running")
     has_state(host.require "nlb".node { interface = "WAN" }, "unknown",
         "bound to the interface 'Ethernet0', not to 'WAN'")
     model "host.nlb.second_cluster = 'DMZ'"
@@ -229,12 +238,14 @@ test("nlb: the node is found under any of its names and interfaces, and not conf
     succeeds("stop", host.require "nlb".node { interface = "Ethernet0" })
 end)
 
-test("nlb: another node can stop it", function()
-    local nlb, other = host.require "nlb", { name = "server02" }
-    model "lab.server02.nlb.state = 'Started'"
-    equal(nlb.check_remotely(node, other, nil, 5), true)
-    equal(nlb.stop_remotely(node, other, nil, 5), true)
-    equal(model "return host.nlb.state .. lab.server02.nlb.state", "StartedStopped")
+test("nlb: unlike the cmdlets, it needs neither a second hop nor the other node", function()
+    contains(host.require "powershell".run(node, {}, "Stop-NlbClusterNode").err, "Access is denied")
+    model "lab.server02.faults.down, host.delays.rpc_timeout = true, 3600"
+    succeeds("stop", cluster)
+    succeeds("start", cluster)
+    equal(host.require "nlb".read_settings(node).rule, { { "0-65535", "Single", "Both" } })
+    model "host.nlb.state = 'Misconfigured'"
+    fails("start", cluster, "the NLB node is misconfigured")
 end)
 
 test("address: it runs once duplicate address detection has passed", function()
@@ -258,13 +269,13 @@ test("address: DHCP is not turned off, and the address is found on any interface
 end)
 
 test("status: one request has all items, and an item that throws leaves the others alone", function()
-    model [[host.faults["get-nlbclusternode"] = "denied"
+    model [[host.faults.microsoftnlb = "denied"
         host.ports = { { port = 25, service = "MailService" }, { port = 80, pid = 4 } }]]
     local before = #host.requests
     local found = resource.make_status_checker({ cluster, service, pool }, { 25, 80, 110 })(node)
     equal(#host.requests, before + 1)
     equal({ found[1].state, found[1].detail, found[2].state, found[3].state },
-        { "unknown", "Access is denied.", "running", "running" })
+        { "unknown", "NLB does not answer: Access is denied.", "running", "running" })
     equal({ found.ports[25].detail, found.ports[110].state }, { "service:MailService", "stopped" })
     contains(found.ports[80].detail, "HTTP.sys")
 end)
@@ -292,9 +303,19 @@ end)
 
 test("a command line fails by an exit code, an error or $false", function()
     for line, code in pairs { ["'it''s'"] = 0, ["1 -eq 1"] = 0, ["1 -eq 2"] = 3, ["exit 0"] = 0, ["exit 7"] = 7,
-        ["throw 'no'"] = 1, ["Write-Error no"] = 1, ["if ("] = 1, ["Get-Nothing"] = 1 } do
+        ["throw 'no'"] = 1, ["Write-Error no"] = 1, ["if ("] = 1, ["Get-Nothing"] = 1,
+        ["Get-Service Nothing; exit 0"] = 1, ["'x'.Nothing(); exit 0"] = 1, ["taskkill.exe /F /T /PID 1"] = 128,
+        ["taskkill.exe /F /T /PID 1; exit 0"] = 0 } do
         local result = node:exec { command = host.require "remote".command_line(line) }
         equal(result.code, code, line .. ": " .. result.err)
+    end
+end)
+
+test("a script ends at the error of a cmdlet or a method, but not at a program's stderr", function()
+    for script, out in pairs { ["Get-Service Nothing"] = "", ["'x'.Nothing()"] = "", ["Get-Nothing"] = "",
+        ["taskkill.exe /F /T /PID 1"] = "after\r\n" } do
+        local result = host.require "powershell".run(node, {}, script .. "; 'after'")
+        equal({ result.out, result.err ~= "" }, { out, true }, script)
     end
 end)
 

@@ -19,6 +19,8 @@ lab.delays = {
     convergence = 3,   -- of a starting NLB node
     address_check = 3, -- duplicate address detection
     rpc_timeout = 21,  -- an NLB cmdlet waits for a server that is off
+    nlb_binding = 8,   -- the network is interrupted
+    module = 0,        -- the first cmdlet of a module in a PowerShell
     boot = 180,
 }
 
@@ -42,7 +44,7 @@ function lab.now()
     return lab_ticks() / 10000000
 end
 
--- Adds a host. The first one serves; the cluster knows it by its short name, and the others by their full names.
+-- Adds a host. The first one serves.
 function lab.add_host(name)
     local is_first = #lab.list == 0
     local host = {
@@ -51,8 +53,7 @@ function lab.add_host(name)
         files = {}, directories = {}, open = {}, registry = {}, key_rights = {}, tasks = {}, events = {},
         settings = { ["SOFTWARE\\Microsoft\\Windows NT\\CurrentVersion\\InstallationType"] = "Server" },
         nlb = { state = is_first and "Started" or "Stopped", initial = "Stopped", priority = #lab.list + 1,
-            interface = "WAN", mode = "MULTICAST", address = "127.0.0.100", mask = "255.0.0.0", rule = "Single",
-            name = is_first and name or name .. ".example.org" },
+            interface = "WAN", mode = "MULTICAST", address = "127.0.0.100", mask = "255.0.0.0", rule = "Single" },
         pools = { SmarterMail = is_first and "Started" or "Stopped" },
         services = { MailService = { status = is_first and "Running" or "Stopped", start = "Manual",
             display = "SmarterMail", version = "16.3.6989.16341" } },
@@ -62,7 +63,7 @@ function lab.add_host(name)
 end
 
 calls.cmdlets["import-module"] = function(host, args)
-    local modules = { NetworkLoadBalancingClusters = host.nlb.address, WebAdministration = next(host.pools) }
+    local modules = { NetworkLoadBalancingClusters = not host.nlb.feature, WebAdministration = next(host.pools) }
     if not modules[args.name] then
         calls.fail("The specified module '%s' was not loaded because no valid module file was found in any module "
             .. "directory.", args.name)

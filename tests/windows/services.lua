@@ -2,6 +2,7 @@
 --
 -- A service has `status` and `start` (its start type). Tests may set:
 --   host.faults["start-service"], ["stop-service"]  "denied", "hung", or the seconds for which the state is pending
+--   host.faults.short_children  taskkill complains of a child, and still succeeds
 --   exit_code    the service stops with this code instead of reaching Running
 --   lingers      its process outlives the state Stopped
 --   recovery_s   the delay of its recovery action; `recovery` is the action, 1 (restart) or 2 (reboot)
@@ -176,6 +177,9 @@ local function matches(item, filter)
 end
 
 cmdlets["get-ciminstance"] = function(host, args)
+    if args.namespace == "root\\MicrosoftNLB" then
+        return require("nlb").classes[args.classname](host)
+    end
     local is_service = args.classname == "Win32_Service"
     assert(is_service or args.classname == "Win32_Process", "the model has only Win32_Service and Win32_Process")
     for name, service in pairs(host.services) do
@@ -216,6 +220,10 @@ end
 
 cmdlets["taskkill.exe"] = function(host, args)
     assert(table.concat(args.words, " ", 1, 3) == "/F /T /PID", "the model's taskkill.exe has only /F /T /PID")
+    if host.faults.short_children then -- With /T, a child that has just ended is reported before its parent is killed.
+        calls.complain "ERROR: The process with PID 4711 (child process) could not be terminated."
+        calls.sleep(0.05)
+    end
     for name, service in pairs(host.services) do
         if service.pid == tonumber(args.words[4]) and (service.leftover or service.status ~= "Stopped") then
             if service.status ~= "Stopped" then
@@ -226,6 +234,7 @@ cmdlets["taskkill.exe"] = function(host, args)
             return 0
         end
     end
+    calls.complain(('ERROR: The process "%s" not found.'):format(args.words[4]))
     return 128
 end
 

@@ -50,7 +50,7 @@ local made = {
         list.disk_probe = function() return m.disk_probe { path = HOSTILE, every = 1, timeout = 1 } end
         return list
     end,
-    iis = function(_, m) return { m.pool { HOSTILE }, function(node) return m.list_bindings(node, HOSTILE) end } end,
+    iis = function(_, m) return { m.pool { HOSTILE }, wrap_all { m.list_bindings, m.read_pool } } end,
     cross_platform = function(_, m)
         return function(node) m.run(node, 1, "", "Write-Output $args[0]", HOSTILE) end
     end,
@@ -135,13 +135,9 @@ local made = {
             return m.gateway_probe { every = 10, timeout = 5 }.run(node)
         end
     end,
-    nlb = function(host, m)
+    nlb = function(_, m)
         return { m.node { interface = HOSTILE }, m.node { interface = HOSTILE, drain = 5 },
-            function(node)
-                m.read_settings(node, HOSTILE)
-                m.check_remotely(host.node("server02", {}), node, HOSTILE, 5)
-                return m.stop_remotely(host.node("server02", {}), node, HOSTILE, 5)
-            end }
+            function(node) return m.read_settings(node, HOSTILE) end }
     end,
 }
 

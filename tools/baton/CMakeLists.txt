@@ -17,6 +17,8 @@ embed(change/change_leave.c BATON_LEAVE_SH change/leave.sh)
 embed(change/change_leave.c BATON_LEAVE_PS1 change/leave.ps1)
 embed(change/change_leave.c BATON_KEYS_SH install/keys.sh)
 embed(install/new_winrm.c BATON_NEW_SERVER_PS1 install/new_server.ps1)
+embed(install/new_winrm.c BATON_NLB_CLUSTERS_PS1 ../../lua/scripts/nlb/clusters.ps1)
+embed(verify/windows_check.c BATON_WINDOWS_CHECK_PS1 verify/windows_check.ps1)
 embed(install/new_fence.c BATON_WATCHER_COMMON_SH ../../lua/scripts/watcher/common.sh)
 embed(install/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
 

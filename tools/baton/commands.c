@@ -43,6 +43,7 @@ const struct command commands[] = {
      "own checks at once if their results differ.\n",
      "  baton preflight\n"
      "  baton preflight mail --report report.txt\n"
+     "  baton preflight --script baton-check.ps1\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"status", "[GROUP]", 0, 1, command_status,
      "show each group's active node, node states and running moves", NULL,

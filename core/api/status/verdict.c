@@ -708,7 +708,7 @@ json_t *verdict_list_risks(const json_t *group)
     if (!report_etcd_outage(group, &verdict) && !report_peer_errors(group, &verdict) &&
         !report_policy_error(group, &verdict)) {
         verdict_warn_probe(group, &verdict);
-        verdict_warn_expiry(group, &verdict);
+        verdict_warn_advisory(group, &verdict);
     }
     add_risk(risks, "", &verdict);
     if (verdict_warn_risk(group, &verdict) &&
@@ -745,7 +745,7 @@ void verdict_compute(const json_t *group, struct verdict *verdict)
     verdict_add_failback(group, verdict);
     verdict_warn_colocation(group, verdict);
     verdict_warn_probe(group, verdict);
-    verdict_warn_expiry(group, verdict);
+    verdict_warn_advisory(group, verdict);
 }
 
 char *verdict_format_headline(const json_t *group, const struct verdict *verdict, bool with_advice)

@@ -35,7 +35,7 @@ bool verdict_warn_risk(const json_t *group, struct verdict *verdict);
 void verdict_warn_colocation(const json_t *group, struct verdict *verdict);
 
 /* Adds a warning about a certificate that has expired or expires soon. */
-void verdict_warn_expiry(const json_t *group, struct verdict *verdict);
+void verdict_warn_advisory(const json_t *group, struct verdict *verdict);
 void verdict_warn_probe(const json_t *group, struct verdict *verdict);
 
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)

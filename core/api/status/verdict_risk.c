@@ -13,6 +13,12 @@ bool verdict_has_status_error(const json_t *node)
            get_string(node, "status_why")[0] != '\0';
 }
 
+/* The failure of these checks needs attention, but does not keep a standby from taking over. */
+static bool is_advisory(const json_t *check)
+{
+    return member_equals(check, "name", "certificates") || member_equals(check, "name", "clock");
+}
+
 const json_t *verdict_find_failed_check(const json_t *group, const char *server)
 {
     const json_t *check;
@@ -20,8 +26,7 @@ const json_t *verdict_find_failed_check(const json_t *group, const char *server)
 
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
     {
-        if (member_equals(check, "outcome", "fail") &&
-            !member_equals(check, "name", "certificates") &&
+        if (member_equals(check, "outcome", "fail") && !is_advisory(check) &&
             (server == NULL || member_equals(check, "node", server))) {
             return check;
         }
@@ -202,21 +207,40 @@ void verdict_warn_probe(const json_t *group, struct verdict *verdict)
     }
 }
 
-/* The certificate warning is appended to any other headline: a pause may last for weeks and must
- * not hide it, and an expired certificate may be the cause of an outage. */
-void verdict_warn_expiry(const json_t *group, struct verdict *verdict)
+static const json_t *find_failed_advisory(const json_t *group)
 {
-    const json_t *check =
-        find_item(json_object_get(group, "readiness"), "checks", "name", "certificates");
+    const json_t *check;
+    size_t i;
 
-    if (!member_equals(check, "outcome", "fail")) {
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (is_advisory(check) && member_equals(check, "outcome", "fail")) {
+            return check;
+        }
+    }
+    return NULL;
+}
+
+/* This warning is appended to any other headline: a pause may last for weeks and must not hide it,
+ * and an expired certificate or a wrong clock may be the cause of an outage. */
+void verdict_warn_advisory(const json_t *group, struct verdict *verdict)
+{
+    const json_t *check = find_failed_advisory(group);
+
+    if (check == NULL) {
         return;
     }
     if (verdict->level == VERDICT_OK) {
         verdict->level = VERDICT_WARNING;
         verdict->topic = VERDICT_READINESS;
     }
-    APPEND(verdict->text, "Also, %s.", get_string(check, "detail"));
+    if (member_equals(check, "name", "clock")) {
+        APPEND(
+            verdict->text, "Also, the clock of %s is off: %s.", get_string(check, "node"),
+            get_string(check, "detail"));
+    } else {
+        APPEND(verdict->text, "Also, %s.", get_string(check, "detail"));
+    }
     if (verdict->advice[0] == '\0' && get_string(check, "advice")[0] != '\0') {
         APPEND(verdict->advice, "To do: %s", get_string(check, "advice"));
     }

@@ -59,7 +59,6 @@ struct group_action_rules {
     int64_t deadline_ms; /* timeout of one attempt of the action */
     int64_t retry_ms;    /* delay between attempts */
     int attempts;        /* maximum number of attempts; at least 1 */
-    bool clients_only;   /* a fence level that cuts off clients, but can't stop a node's writes */
     /* A fence level that switches the server off, for all groups on it: a hash that identifies the
      * switch. Otherwise 0. */
     uint64_t power_switch;

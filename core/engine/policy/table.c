@@ -31,8 +31,8 @@ static const char *read_action(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
-        "name",  "run",    "status",       "effect",     "deadline", "attempts",
-        "retry", "is_off", "clients_only", "powers_off", NULL,
+        "name",     "run",   "status", "effect",     "deadline",
+        "attempts", "retry", "is_off", "powers_off", NULL,
     };
     bool has_run, has_status;
     const char *effect;
@@ -43,9 +43,6 @@ static const char *read_action(
     rules->deadline_ms = table_get_duration_ms(L, index, "deadline", 10, 0.01);
     rules->attempts = table_get_int(L, index, "attempts", 1, 1, 1000);
     rules->retry_ms = table_get_duration_ms(L, index, "retry", 1, 0);
-    lua_getfield(L, index, "clients_only");
-    rules->clients_only = lua_toboolean(L, -1);
-    lua_pop(L, 1);
     /* fence_levels.lua replaces true by the switch's settings */
     lua_getfield(L, index, "powers_off");
     rules->power_switch = lua_toboolean(L, -1) ? text_hash(TEXT_HASH, lua_tostring(L, -1)) | 1 : 0;

@@ -90,6 +90,9 @@ function Approve-Request {
 # Connects to the share, and sets $request.Status on failure. The error codes are 5: access denied; 86 and 1326: wrong
 # password; 1327 to 1331 and 1909: the account may not log in; 1219: already logged in. The drive is removed at the end
 # of the scope, so callers dot-source this function. Scripts find the credential in $BatonShareLogin.
+#
+# With a user name that has no domain, Windows may log in anonymously or fail with 1312. So that name is tried as an
+# account of the file server first.
 function Connect-Share {
     if (-not $request.User) {
         try { $null = [IO.File]::GetAttributes($request.Share) } catch {
@@ -98,36 +101,71 @@ function Connect-Share {
         }
         return
     }
-    $user = $request.User
-    $login = New-Object Net.NetworkCredential
-    $login.Password = $request.Password
-    $login = New-Object Management.Automation.PSCredential $user, $login.SecurePassword
-    $request.Login = $login
-    try { $null = New-PSDrive -Name BatonShare -PSProvider FileSystem -Root $request.Share -Credential $login } catch {
-        $number = $_.Exception.GetBaseException().NativeErrorCode
-        if (@(86, 1326, 1327, 1328, 1329, 1330, 1331, 1909) -contains $number) {
-            $request.Status = 'share-refused'
-        } elseif ($number -ne 1219) {
-            throw
+    $users = @($request.User)
+    if (($request.User -notmatch '[\\@]') -and ($request.Share -match '^[\\/]{2}([^\\/]+)')) {
+        $users = @(($Matches[1] + '\' + $request.User), $request.User)
+    }
+    foreach ($user in $users) {
+        $login = New-Object Net.NetworkCredential
+        $login.Password = $request.Password
+        $request.Login = New-Object Management.Automation.PSCredential $user, $login.SecurePassword
+        try {
+            $null = New-PSDrive -Name BatonShare -PSProvider FileSystem -Root $request.Share -Credential $request.Login
+            return
+        } catch {
+            $number = $_.Exception.GetBaseException().NativeErrorCode
+            if ($number -eq 1219) { return }
+            if (($number -eq 1312) -and ($user -ne $users[0])) { break }
+            if (@(86, 1326, 1327, 1328, 1329, 1330, 1331, 1909) -notcontains $number) { throw }
         }
     }
+    $request.Status = 'share-refused'
 }
 
 # This wrapper runs a script in a second runspace, where `exit` ends the script and not the process, and where modules
-# stay loaded. Strings bypass Out-String, which would wrap long lines.
+# stay loaded. Strings bypass Out-String, which would wrap long lines. The error of a cmdlet ends the script; the
+# preference Stop would also let a program's stderr end it, in PowerShell 5.1.
 $scriptRunner = {
     param($BatonScript, $BatonShareLogin)
-    $ErrorActionPreference = 'Stop'
+    $ErrorActionPreference = 'Continue'
+    $PSDefaultParameterValues = @{ '*:ErrorAction' = 'Stop' }
     $ProgressPreference = 'SilentlyContinue'
     try {
-        & ([ScriptBlock]::Create($BatonScript)) | ForEach-Object {
-            if ($_ -is [string]) { [Console]::Out.WriteLine($_) } else { [Console]::Out.Write(($_ | Out-String)) }
+        & ([ScriptBlock]::Create($BatonScript)) 2>&1 | ForEach-Object {
+            if ($_ -is [string]) {
+                [Console]::Out.WriteLine($_)
+            } elseif ($_ -isnot [Management.Automation.ErrorRecord]) {
+                [Console]::Out.Write(($_ | Out-String))
+            } elseif ($_.FullyQualifiedErrorId -like 'NativeCommandError*') {
+                [Console]::Error.WriteLine($_.Exception.Message)
+            } else {
+                throw $_
+            }
         }
         exit 0
     } catch {
         [Console]::Error.WriteLine($_.Exception.GetBaseException().Message)
         exit 1
     }
+}
+
+# Loads the modules that the library's scripts use, and WMI's providers. That can take longer than a request may, so it
+# is part of the login. A host need not have them all.
+$warmUp = {
+    $ProgressPreference = 'SilentlyContinue'
+    $modules = 'Management', 'Utility', 'Diagnostics' | ForEach-Object { "Microsoft.PowerShell.$_" }
+    foreach ($name in $modules + 'WebAdministration', 'ScheduledTasks', 'Hyper-V') { try { Import-Module $name } catch { } }
+    try { $null = Get-CimInstance -ClassName Win32_Service -Filter "Name='WinRM'" } catch { }
+    try { $null = Get-NetTCPConnection -State Listen } catch { }
+    try { $null = Get-WebAppPoolState -Name DefaultAppPool } catch { }
+}
+
+# Returns a runspace for the scripts. If the warm-up hangs, as WMI can, a cold one is better than none.
+function New-Runspace {
+    $shell = [PowerShell]::Create()
+    $call = $shell.AddScript($warmUp.ToString(), $true).BeginInvoke()
+    if (-not $call.AsyncWaitHandle.WaitOne(35000)) { return [PowerShell]::Create() }
+    $shell
 }
 
 function Invoke-Script {
@@ -344,7 +382,7 @@ try {
     $process = [Diagnostics.Process]::GetCurrentProcess()
     $session = "$PID " + $process.StartTime.ToFileTime()
     $killSelf = [Delegate]::CreateDelegate(([Action]), $process, 'Kill')
-    $job = [PowerShell]::Create()
+    $job = New-Runspace
     $jobSettings = New-Object Management.Automation.PSInvocationSettings
     $jobSettings.ExposeFlowControlExceptions = $true
 
@@ -352,7 +390,7 @@ try {
     while ($true) {
         Complete-Request
         $request = Read-Request
-        if (-not $request) { exit 0 }
+        if (-not $request) { [Environment]::Exit(0) }
         Send-Marker 'out' 'err'
         try { Invoke-Request } catch { $stderr.WriteLine($_.Exception.GetBaseException().Message) }
     }

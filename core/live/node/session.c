@@ -19,7 +19,8 @@
 #define RECENT_MS     1000
 #define DRAIN_MS      2000  /* wait for a cancelled job's response, to reuse its session */
 #define LOGIN_TEST_MS 60000 /* idle timeout of a session opened to test the login */
-/* Maximum age of a session to a node; limits memory use and stale privileges. */
+/* A session of this age gets a successor, which limits memory use and stale privileges. The old one
+ * works until the new one is ready, but not beyond twice this age. */
 #define SESSION_AGE_MAX_MS 3600000
 #define DISPATCH_MS        50        /* interval for assigning waiting jobs to sessions */
 #define GRACE_MS           1000      /* maximum time from SIGTERM to the deadline */
@@ -49,6 +50,7 @@ struct session {
     struct node_clock clock;
     struct event *timer;
     int64_t opened_ms, sent_ms;
+    bool has_leaked; /* a failed command may have left files open; the session counts as old */
     bool is_open, used;
     char error[1024]; /* error that ended the session, or "" */
     bool unread;      /* after an error: the script certainly did not start the job */
@@ -242,20 +244,58 @@ static void close_failed_session(struct session *session)
     close_session(session, abandoned);
 }
 
+static bool is_old(const struct session *session)
+{
+    return session->has_leaked || session_now_ms() - session->opened_ms >= SESSION_AGE_MAX_MS;
+}
+
+/* Returns a session that is not old, and is ready unless `may_be_starting`; or NULL. */
+static const struct session *find_successor(const struct session_pool *pool, bool may_be_starting)
+{
+    const struct session *one = pool->sessions;
+
+    while (one != NULL && (is_old(one) || (!may_be_starting && one->state == SESSION_STARTING))) {
+        one = one->next;
+    }
+    return one;
+}
+
+static void close_old_sessions(struct session_pool *pool)
+{
+    struct session *one, *next;
+
+    DL_FOREACH_SAFE(pool->sessions, one, next)
+    {
+        if (one->state == SESSION_IDLE && is_old(one)) {
+            close_session(one, false);
+        }
+    }
+}
+
+static void open_successor(struct session_pool *pool, const struct session_job *job);
+
 static void handle_response(struct session *session)
 {
     struct session_pool *pool = session->pool;
     struct session_job *job = session->job;
     struct frame_response *response = &session->response;
     int spare_ms = job != NULL && job->new_login ? LOGIN_TEST_MS : pool->script->spare_ms;
-    bool retires =
-        session->error[0] != '\0' || session_now_ms() - session->opened_ms >= SESSION_AGE_MAX_MS;
+    bool retires;
 
+    if (job != NULL && pool->script->leaks && job->request.changes && response->code == 1) {
+        session->has_leaked = true;
+        open_successor(pool, job);
+    }
+    retires = session->error[0] != '\0' ||
+              (is_old(session) && find_successor(pool, false) != NULL) ||
+              session_now_ms() - session->opened_ms >= (int64_t)2 * SESSION_AGE_MAX_MS;
+    if (!retires && !is_old(session)) {
+        close_old_sessions(pool);
+    }
     operation_update_clock(
         &session->clock, response->uptime_ms, session->sent_ms, session_now_ms());
     session->used = session->state == SESSION_BUSY;
     if (job != NULL) {
-        retires = retires || (pool->script->leaks && job->request.changes && response->code == 1);
         unlink_job(job);
         job->login = session->channel.login;
         if (operation_sync_number(
@@ -439,25 +479,40 @@ static bool needs_new_session(
            (waited_ms >= script->patience_ms || waited_ms >= job->timeout_ms / 3);
 }
 
+/* Opens a session with the job's login. Returns false if a reload has changed that login. */
+static bool open_job_session(struct session_pool *pool, const struct session_job *job)
+{
+    struct config_node copy;
+    const struct config_node *node =
+        apply_job_user(live_find_node(pool->all->live, job->group, job->node), job, &copy);
+
+    if (!pool_matches(pool, node)) {
+        return false;
+    }
+    open_session(pool, node, job->new_login);
+    return true;
+}
+
+/* Opens a session if all are old, unless a login has just failed. */
+static void open_successor(struct session_pool *pool, const struct session_job *job)
+{
+    if (find_successor(pool, true) == NULL &&
+        session_now_ms() - pool->start_failed_ms >= START_MS) {
+        open_job_session(pool, job);
+    }
+}
+
 /* Sends the job to an idle session, or opens one. Returns false if the job must keep waiting. */
 static bool assign_job(struct session_pool *pool, struct session_job *job, int ahead)
 {
     for (struct session *one = pool->sessions; one != NULL; one = one->next) {
         if (one->state == SESSION_IDLE && can_run_job(one, job)) {
+            open_successor(pool, job);
             send_job(one, job);
             return true;
         }
     }
-    if (needs_new_session(pool, job, ahead)) {
-        struct config_node copy;
-        const struct config_node *node =
-            apply_job_user(live_find_node(pool->all->live, job->group, job->node), job, &copy);
-
-        job->failed = !pool_matches(pool, node);
-        if (!job->failed) {
-            open_session(pool, node, job->new_login);
-        }
-    }
+    job->failed = needs_new_session(pool, job, ahead) && !open_job_session(pool, job);
     return false;
 }
 

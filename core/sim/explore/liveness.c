@@ -87,10 +87,10 @@ static bool has_working_fence(const struct sim *sim, const struct group_rules *r
         n->watcher.was_seen && (n->system != SIM_WINDOWS || can_control_resources(n, false));
 
     for (int i = 0; i < rules->n_fences; i++) {
-        found = found || (i + 1 != rules->self_fence && !rules->fence[i].clients_only &&
-                          is_silent_enough(sim, &rules->fence[i], node) &&
-                          !(strcmp(rules->fence[i].name, "hook fence") == 0 &&
-                            sim_lacks_hook(&sim->hooks, "fence")));
+        found =
+            found || (i + 1 != rules->self_fence && is_silent_enough(sim, &rules->fence[i], node) &&
+                      !(strcmp(rules->fence[i].name, "hook fence") == 0 &&
+                        sim_lacks_hook(&sim->hooks, "fence")));
     }
     return found && sim->fence == SIM_FENCE_WORKS;
 }

@@ -1,4 +1,4 @@
-# Prints the HTTP bindings of the sites of the application pool $args[0]. IIS's default site and others are ignored.
+# Prints the HTTP bindings of the sites of the application pool $args[0], each with its certificate's thumbprint.
 Import-Module WebAdministration
 $pool = $args[0]
 foreach ($site in Get-Website) {
@@ -8,6 +8,6 @@ foreach ($site in Get-Website) {
     foreach ($one in Get-WebBinding -Name $site.name) {
         if ($null -eq $one.protocol) { throw 'Windows reports no protocol of a binding' }
         if ($null -eq $one.bindingInformation) { throw 'Windows reports no bindingInformation of a binding' }
-        if ($one.protocol -like 'http*') { Write-Output "binding $($one.bindingInformation)" }
+        if ($one.protocol -like 'http*') { Write-Output "binding $($one.bindingInformation) $($one.certificateHash)" }
     }
 }

@@ -1,3 +1,3 @@
-# Exits with 3 if the NLB node may start at boot. Follows node.ps1.
-if ($null -eq $node.InitialHostState) { throw 'Windows reports no InitialHostState of an NLB node' }
-if ("$($node.InitialHostState)" -eq 'Started') { exit 3 }
+# Exits with 3 if the NLB node starts at boot. Follows node.ps1.
+if ($null -eq $cluster.Setting.ClusterModeOnStart) { throw 'Windows reports no ClusterModeOnStart of an NLB node' }
+if ($cluster.Setting.ClusterModeOnStart) { exit 3 }

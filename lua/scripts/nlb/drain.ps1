@@ -1,3 +1,3 @@
-# Makes this computer's NLB node refuse new connections. The cmdlet may wait for the open ones, or return at once.
+# Makes this computer's NLB node refuse new connections. The method may wait for the open ones, or return at once.
 # Follows node.ps1.
-Stop-NlbClusterNode @cluster -Drain | Out-Null
+Invoke-CimMethod -InputObject $node -MethodName DrainStop | Assert-Done

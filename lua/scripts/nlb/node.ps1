@@ -1,25 +1,16 @@
-# Sets $node: the NLB node of the computer $args[1], or of this computer if $args[1] is empty. $args[0] is the cluster's
-# interface; it may be empty if the computer is in one cluster. Sets $cluster to the parameters that select that cluster.
-#
-# Without -NodeName the cmdlet asks every node, and waits for one that is off. A node has the name under which it was
-# added: short, full, or rarely with another domain.
-Import-Module NetworkLoadBalancingClusters
-$cluster = @{ HostName = [Net.Dns]::GetHostName() }; $interface = $args[0]; $short = $args[1]
-if (-not $short) { $short = $cluster.HostName.Split('.')[0] }
-if ($interface) { $cluster.InterfaceName = $interface }
-$domain = [Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().DomainName
-foreach ($which in @{ NodeName = $short }, @{ NodeName = "$short.$domain" }, @{}) {
-    try {
-        $found = @(Get-NlbClusterNode @cluster @which -ErrorAction SilentlyContinue -ErrorVariable trouble |
-                Where-Object { "$($_.Name)".Split('.')[0] -eq $short })
-    } catch { $found = @(); $trouble = @($_) }
-    if ($found) { break }
+# Sets $cluster, and $node to this computer's MicrosoftNLB_Node. $args[0] is the cluster's interface; it may be empty if
+# the computer is in one cluster. Follows clusters.ps1.
+$interface = $args[0]
+try { $all = @(Get-LocalCluster) } catch { throw "NLB does not answer: $($_.Exception.GetBaseException().Message)" }
+$found = @($all | Where-Object { (-not $interface) -or ($_.Interface -eq $interface) })
+if (-not $all) { throw 'NLB is not bound to any interface' }
+if (-not $found) { throw "NLB is bound to the interface '$($all[0].Interface)', not to '$interface'" }
+if ($found.Count -gt 1) { throw "NLB is bound to several interfaces: '$($found.Interface -join "', '")'" }
+$cluster = $found[0]; $node = $cluster.Node
+
+# Throws if a method of the node has failed. 1000 is done, 1001 already so, 1002 the end of a drain, 1005 stopped and
+# 1013 suspended.
+filter Assert-Done {
+    if ($_.ReturnValue -eq 1003) { throw 'the NLB node is misconfigured: correct its Host Properties; then nlb.exe reload' }
+    if (@(0, 1000, 1001, 1002, 1005, 1013) -notcontains $_.ReturnValue) { throw "NLB returns the error $($_.ReturnValue)" }
 }
-if (-not $found -and $interface) {
-    $bound = try { @(Get-NlbClusterNode -HostName $cluster.HostName -ErrorAction SilentlyContinue).InterfaceName } catch { $null }
-    if ($bound -and $bound -notcontains $interface) { throw "NLB is bound to the interface '$(@($bound)[0])', not to '$interface'" }
-}
-if (-not $found -and $trouble) { throw "$($trouble[0])" }
-if (-not $found) { throw "the cluster has no node for the computer $short" }
-if ($found.Count -gt 1) { throw "NLB is bound to several interfaces: '$($found.InterfaceName -join "', '")'" }
-$node = $found[0]

@@ -1,4 +1,3 @@
-# Starts this computer's NLB node. A suspended node ignores a start; Resume-NlbClusterNode leaves it stopped.
-# Follows node.ps1 and state.ps1.
-if ($state -eq 'Suspended') { Resume-NlbClusterNode @cluster | Out-Null }
-Start-NlbClusterNode @cluster | Out-Null
+# Starts this computer's NLB node. A suspended node ignores a start, and is stopped after Resume. Follows node.ps1.
+if ($node.StatusCode -eq 1013) { Invoke-CimMethod -InputObject $node -MethodName Resume | Assert-Done }
+Invoke-CimMethod -InputObject $node -MethodName Start | Assert-Done

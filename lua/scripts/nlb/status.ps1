@@ -1,8 +1,10 @@
-# Prints the status line of an NLB node.
-# Follows node.ps1 and state.ps1.
-if ($state -eq 'Converged') { "running: $state" }
-elseif (@('Stopped', 'Suspended') -contains $state) { "stopped: $state" }
-elseif ($state -eq 'Converging') { "starting: $state" }
-elseif ($state -eq 'Draining') { "stopping: $state" }
-elseif ($state -eq 'Misconfigured') { "failed: $state" }
-else { throw "Windows reports an unknown NodeStatusCode of an NLB node: $state" }
+# Prints the status line of an NLB node. Follows node.ps1.
+switch ($node.StatusCode) {
+    $null { throw 'Windows reports no StatusCode of an NLB node' }
+    1005 { 'stopped: Stopped' }
+    1006 { 'starting: Converging' }
+    { @(1007, 1008) -contains $_ } { 'running: Converged' }
+    1009 { 'stopping: Draining' }
+    1013 { 'stopped: Suspended' }
+    default { "failed: NLB reports the status code $_" }
+}

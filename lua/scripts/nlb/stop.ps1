@@ -1,3 +1,2 @@
-# Stops the NLB node. Follows node.ps1.
-if ($args[1]) { $cluster = @{ HostName = $node.Name; InterfaceName = $node.InterfaceName } }
-Stop-NlbClusterNode @cluster | Out-Null
+# Stops this computer's NLB node. Follows node.ps1.
+Invoke-CimMethod -InputObject $node -MethodName Stop | Assert-Done

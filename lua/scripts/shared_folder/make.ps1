@@ -3,7 +3,7 @@ $folder = $args[0]
 [IO.Directory]::CreateDirectory($folder) | Out-Null
 foreach ($account in ($args[1]).Split(',')) {
     if ($account.Trim() -ne '') {
-        icacls.exe $folder /grant ($account.Trim() + ':(OI)(CI)M') | Out-Null
-        if ($LASTEXITCODE -ne 0) { throw "icacls ended with $LASTEXITCODE for $account" }
+        $printed = @(icacls.exe $folder /grant ($account.Trim() + ':(OI)(CI)M') 2>&1)
+        if ($LASTEXITCODE -ne 0) { throw "icacls ended with $LASTEXITCODE for ${account}: $($printed[0])" }
     }
 }

@@ -1,5 +1,6 @@
 # Defines Invoke-Line, which runs an administrator's PowerShell and returns its exit code and output. The code is that
-# of `exit`, of the last program or script, or 3 if the last output is $false. `exit` ends only the line.
+# of `exit`, of the last program or script, or 3 if the last output is $false. `exit` ends only the line. Errors
+# are handled as in node.ps1.
 function Invoke-Line($BatonLine) {
     $global:LASTEXITCODE = 0
     $batonOutput = New-Object Collections.Generic.List[psobject]
@@ -9,8 +10,15 @@ function Invoke-Line($BatonLine) {
     try {
         $null = $batonShell.AddScript({
             param($BatonLine, $BatonOutput)
-            $ErrorActionPreference = 'Stop'
-            & ([ScriptBlock]::Create($BatonLine)) | ForEach-Object { $BatonOutput.Add($_) }
+            $ErrorActionPreference = 'Continue'
+            $PSDefaultParameterValues = @{ '*:ErrorAction' = 'Stop' }
+            try {
+                & ([ScriptBlock]::Create($BatonLine)) 2>&1 | ForEach-Object {
+                    if ($_ -isnot [Management.Automation.ErrorRecord]) { $BatonOutput.Add($_) }
+                    elseif ($_.FullyQualifiedErrorId -like 'NativeCommandError*') { $BatonOutput.Add($_.Exception.Message) }
+                    else { throw $_ }
+                }
+            } catch { throw }
         }.ToString(), $true).AddArgument($BatonLine).AddArgument($batonOutput).Invoke($null, $batonSettings)
         $code = $global:LASTEXITCODE
         $last = $batonOutput | Select-Object -Last 1

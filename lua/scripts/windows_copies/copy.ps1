@@ -13,6 +13,10 @@ if (-not [IO.Directory]::Exists("$source\")) { $source = $from }
 if (-not [IO.Directory]::Exists("$target\")) { $target = $to }
 $share = $to; $kept = $target; $other = $source
 if ($is_back) { $share = $from; $kept = $source; $other = $target }
+trap {
+    foreach ($open in $lines, $list, $before, $theirs) { if ($open) { try { $open.Close() } catch { } } }
+    break
+}
 
 # ---- Verify that the source is the folder of the first copy ----
 $mark = ''

@@ -12,8 +12,7 @@ if ((Get-FileHash -LiteralPath $new -Algorithm SHA256).Hash -ne $sum) {
     throw 'the written file has a wrong checksum'
 }
 $stream = [IO.File]::Open($new, 'Open', 'ReadWrite', 'None')
-$stream.Flush($true)
-$stream.Close()
+try { $stream.Flush($true) } finally { $stream.Close() }
 $is_there = $true
 try {
     if (([int][IO.File]::GetAttributes($path) -band 1) -ne 0) { throw 'the file is read-only' }

@@ -2,9 +2,10 @@
 # elsewhere. File.Exists is not used, because it also returns false for an unreachable share or denied access.
 try { $stream = [IO.File]::Open($args[0], 'Open', 'Read', 'ReadWrite, Delete') }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
-Write-Output $stream.Length
-$stream.Position = [int64]$args[1]
-$bytes = New-Object byte[] ([int]$args[2])
-$count = $stream.Read($bytes, 0, $bytes.Length)
-$stream.Close()
+try {
+    Write-Output $stream.Length
+    $stream.Position = [int64]$args[1]
+    $bytes = New-Object byte[] ([int]$args[2])
+    $count = $stream.Read($bytes, 0, $bytes.Length)
+} finally { $stream.Close() }
 Write-Output ([Convert]::ToBase64String($bytes, 0, $count))

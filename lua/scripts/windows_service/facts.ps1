@@ -1,4 +1,4 @@
-# Prints the start mode, account, version and recovery actions of a service. Follows find.ps1.
+# Prints the start mode, account, version, arguments and recovery actions of a service. Follows find.ps1.
 if (-not $service) { exit 0 }
 if ($null -eq $service.Name) { throw 'Windows reports no Name of a service' }
 "name $($service.Name)"
@@ -9,7 +9,8 @@ try {
     $account = New-Object Security.Principal.NTAccount $service.StartName
     "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
 } catch { }
-if ($service.PathName -match '^"?(.*?\.exe)') {
+if ($service.PathName -match '^"?(.*?\.exe)"?\s*(.*)') {
+    "arguments $($Matches[2])"
     try { "version $((Get-Item -LiteralPath $Matches[1]).VersionInfo.FileVersion)" } catch { }
 }
 

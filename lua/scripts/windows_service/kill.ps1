@@ -8,6 +8,7 @@ if ($null -eq $id) { throw 'Windows reports no ProcessId of a service' }
 if ($id -gt 0) {
     $tenants = @(Get-CimInstance -ClassName Win32_Service -Filter "ProcessId=$id")
     if ($tenants.Count -gt 1) { throw "process $id is not killed, because it runs several services: $($tenants.Name)" }
-    $ids += $id
+    $ids = @($id) + $ids
 }
-foreach ($id in $ids) { taskkill.exe '/F' '/T' '/PID' $id | Out-Null }
+# taskkill fails for a process that has just ended. The status check that follows decides.
+foreach ($id in $ids) { try { taskkill.exe '/F' '/T' '/PID' $id | Out-Null } catch { } }

@@ -11,7 +11,9 @@ function Start-Script($job, $phase, $script) {
     $job.Shell.Commands.Clear()
     $job.Shell.Streams.ClearStreams()
     $job.Phase = $phase
-    $job.Call = $job.Shell.AddScript(('$ErrorActionPreference = ''Stop''; ' + $script), $true).BeginInvoke()
+    # As in node.ps1, the error of a cmdlet ends the script, and a program's stderr does not.
+    $text = "`$PSDefaultParameterValues = @{ '*:ErrorAction' = 'Stop' }; try {`n$script`n} catch { throw }"
+    $job.Call = $job.Shell.AddScript($text, $true).BeginInvoke()
 }
 
 function Step-Job($job) {

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
-in_parts existing_mail finished_pair any_service
+in_parts existing_mail finished_pair any_service new_cluster
 hosts_start && hosts_as_documented && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
 # Keep only the test's directory settings, and add a disabled group.
 sed -i '/<group/,/<\/group>/d; /<secret/d' "$work/baton.xml"
@@ -92,11 +92,9 @@ finished_pair() {
     ok "the refused account is tried only once" is 'return #lab.refusals' 1
     change 'lab.server02.nlb.state = "Started"'
     ok "two started NLB nodes are refused" refuses "On the standby, run: Stop-NlbClusterNode"
-    change 'lab.server02.nlb.state, lab.server02.nlb.address = "Stopped", nil'
-    ok "a server outside the cluster is refused" refuses "server02 is not in the NLB cluster 127.0.0.100"
-    change 'lab.server02.nlb.address, lab.server02.nlb.initial = "127.0.0.100", "Started"
+    change 'lab.server02.nlb.state, lab.server02.nlb.initial = "Stopped", "Started"
         lab.server02.services.MailService.start = "Automatic"'
-    ok "a failed check aborts baton new" refuses "Set-NlbClusterNode -InitialHostState Stopped" --take-over "${share_login[@]}"
+    ok "a failed check aborts baton new" refuses "-InitialHostState Stopped" --take-over "${share_login[@]}"
     ok "the configuration is rolled back" left_nothing
     ok "the changes on the server are rolled back" is 'return lab.server02.services.MailService.start' Automatic
     change 'lab.server02.nlb.initial = "Stopped"'
@@ -127,6 +125,47 @@ any_service() {
     change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
     ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
         "server01: address 127.0.0.100 removed.*server02: address 127.0.0.100/8 added; server02: service MSSQL.ERP Running"
+}
+
+# Runs the commands that baton new has printed last, as an administrator at the server's console.
+paste_on() { # SERVER
+    local commands
+    commands=$(sed -n '/paste this/,$ s/^      //p' "$work/last" | sed 's/^Start-Sleep.*/Start-Sleep 1/' | paste -sd ';')
+    change "lab.$1.at_console = true"
+    run_on "$1" "powershell -Command \"\$ErrorActionPreference = 'Stop'; $commands\"" && change "lab.$1.at_console = nil"
+}
+nlb_is() { is "local n = lab.$1.nlb return table.concat({ n.address, n.mode, n.rule, n.initial, n.priority, n.state }, ' ')" "$2"; }
+
+new_cluster() {
+    local options=(--address 127.0.0.100 --take-over "${share_login[@]}")
+    change 'for _, host in ipairs(lab.list) do host.nlb.address, host.nlb.state, host.nlb.feature = nil, "Stopped", "Available" end
+        lab.server02.nlb.interface, lab.server02.nlb.needs_reboot = "LAN 2", true
+        lab.server01.delays.nlb_binding, lab.server01.delays.convergence, lab.server02.dhcp = 6, 2, true'
+    ok "the cluster is offered, and --yes is not enough" refuses "Answer with --nlb yes or --nlb no" "${options[@]}"
+    options+=(--nlb yes)
+    ok "DHCP is not turned off" refuses "on server02: LAN 2 uses DHCP" "${options[@]}"
+    change 'lab.server02.dhcp = nil'
+    ok "a dry run" new "${options[@]}" --dry-run
+    ok "the plan has the commands" printed "New-NlbCluster -InterfaceName 'WAN' -ClusterPrimaryIP 127.0.0.100 -SubnetMask 255.0.0.0"
+    ok "and the warning" printed "NETWORK IS INTERRUPTED"
+    ok "nothing was touched" changes_are ""
+
+    ok "a reboot is left to the administrator" refuses "Restart-Computer" "${options[@]}"
+    change 'lab.power_off(lab.server02) lab.power_on(lab.server02) lab.server01.faults["set-nlbclusternode"] = "denied"'
+    ok "a command fails" refuses "can't create the cluster on server01: Access is denied" "${options[@]}"
+    ok "no half-made cluster is left" is 'return lab.server01.nlb.address' nil
+    change 'lab.server01.faults = {}'
+    ok "the second hop is left to the administrator" refuses "-NewNodeName server02 -NewNodeInterface 'LAN 2'" "${options[@]}"
+    ok "the cluster is as in the document" nlb_is server01 "127.0.0.100 MULTICAST Single Stopped 1 Started"
+    ok "no task is left" is 'return next(lab.server01.tasks) or next(lab.server02.tasks)' nil
+    change 'lab.log = {}'
+    ok "a repetition asks again" refuses "Add-NlbClusterNode -HostName server01 -InterfaceName 'WAN'" "${options[@]}"
+    ok "and leaves the cluster alone" changes_are ""
+    require "the printed commands work" paste_on server02
+    ok "server02 has joined" nlb_is server02 "127.0.0.100 MULTICAST Single Stopped 2 Stopped"
+    start_batond
+    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    ok "the pair is guarded" new "${options[@]}"
 }
 
 $part

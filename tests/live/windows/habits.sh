@@ -4,7 +4,7 @@
 # shellcheck disable=SC2317  # The parts are called by their names.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
-in_parts stop_pending ports_open_late host_name recovery_action reboot slow_stop dead_peer
+in_parts stop_pending ports_open_late host_name recovery_action reboot slow_stop dead_peer cold_powershell web_mail
 hosts_start && hosts_as_documented && change 'lab.open_ports()' || exit 1
 
 guard() {
@@ -93,6 +93,26 @@ dead_peer() {
     ok "no NLB cmdlet on server02 waits for the dead server" wait_for 120 serves server02
     while_no_part_begins preflight
     ok "no NLB cmdlet of preflight waits for the dead server" found ok nlb-rules server02
+}
+
+# Three modules together need longer than a status check may take.
+cold_powershell() {
+    guard
+    change 'lab.server02.delays.module, lab.server02.started = 4.5, 0 lab.kill_powershells(lab.server02)'
+    require "the loss is noticed" wait_for 60 not is 'return lab.server02.started' 0
+    change 'lab.server01.services.MailService.exit_code = 1067 lab.crash(lab.server01, "MailService")'
+    ok "server02 takes over" wait_for 90 serves server02
+    ok "no PowerShell was killed while it loaded its modules" not has_event 'server02.*ended during the command'
+}
+
+web_mail() {
+    guard
+    change 'lab.server01.bindings = {}'
+    require "a failure of web mail is repaired" wait_for 60 has_changed "pool SmarterMail"
+    ok "the headline names the part" eval 'run_baton status | grep "works only in part.* web does not work"'
+    change 'lab.server01.bindings = nil'
+    ok "web mail is back at once" wait_for 30 is_guarded server01
+    ok "nothing was stopped" changes_are "server01: pool SmarterMail recycled"
 }
 
 $part

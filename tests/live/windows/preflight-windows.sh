@@ -13,11 +13,11 @@ red() { # NAME NODE DETAIL: the check fails, and has advice
 # ---- A correct setup -----------------------------------------------------------------------
 preflight
 for name in login reached clock share nlb-state nlb-mode nlb-address nlb-rules nlb-initial nlb-priority autostart account \
-    remoting iis ports failover-config nlb-mask nlb-ports recovery edition probes; do
+    remoting iis ports failover-config nlb-mask nlb-ports recovery edition probes version same-settings; do
     ok "$name on server01" found ok $name server01
     ok "$name on server02" found ok $name server02
 done
-for name in servers addresses share-same fence licence failover-same paths version; do
+for name in servers addresses share-same fence licence failover-same paths; do
     ok "$name" found ok $name ""
 done
 ok "the login check comes first" [ "$(jq -r '.groups[0].checks[0].name' "$work/result.json")" = login ]
@@ -39,11 +39,11 @@ lacks() { # CLASS:PROPERTY:CHECK…
     done
     change 'for key in pairs(lab.lacks) do lab.lacks[key] = nil end'
 }
-lacks "an NLB node:InitialHostState:nlb-initial" "an NLB node:HostPriority:nlb-priority" "a service:StartMode:autostart" \
-    "an NLB cluster:OperationMode:nlb-mode" "an address of the cluster:SubnetMask:nlb-mask" "a service:StartName:account" \
-    "an NLB port rule:FilteringMode:nlb-rules" "a binding:bindingInformation:iis" "a listener:LocalAddress:ports"
-lacks "an NLB node:State:nlb-state" "an NLB port rule:StartPort:nlb-ports" "an access rule:FileSystemRights:account" \
-    "a web site:applicationPool:iis" "a service:State:ports"
+lacks "an NLB node:ClusterModeOnStart:nlb-initial" "an NLB node:HostPriority:nlb-priority" "a service:StartMode:autostart" \
+    "an NLB cluster:MulticastSupportEnabled:nlb-mode" "an NLB port rule:FilteringMode:nlb-rules" \
+    "a binding:bindingInformation:iis" "a listener:LocalAddress:ports"
+lacks "an NLB node:StatusCode:nlb-state" "an NLB port rule:StartPort:nlb-ports" "a web site:applicationPool:iis" \
+    "a service:State:ports"
 
 # ---- Custom node and interface names -----------------------------------------------------------
 cp "$work/baton.xml" "$work/own.xml"
@@ -57,28 +57,54 @@ ok "a wrong interface is corrected" red nlb-state server02 '<set name="interface
 change 'lab.server01.nlb.interface, lab.server02.nlb.interface = "WAN", "WAN"'
 mv "$work/own.xml" "$work/baton.xml"
 
-# ---- NLB node states, in any language and with any numeric values ----------------------------
-for host in 'language = "de"' 'nlb.own_numbers = true'; do
-    lua "lab.server02.$host" >/dev/null
-    for state in 'Stopped ok is stopped' 'Started ok is started' 'Suspended ok Resume-NlbClusterNode' \
-        'Converging fail nlb.exe query' 'Draining fail Stop-NlbClusterNode ends the drain' 'Misconfigured fail Host Properties'; do
-        read -r name outcome words <<<"$state"
-        lua "lab.server02.nlb.state = '$name'" >/dev/null
-        preflight
-        ok "$name with $host" found "$outcome" nlb-state server02 "$words"
-    done
+# ---- NLB node states -------------------------------------------------------------------------
+for state in 'Started ok is started' 'Suspended ok Baton resumes it' 'Converging fail nlb.exe query' \
+    'Draining fail Stop-NlbClusterNode ends the drain' 'Misconfigured fail Host Properties'; do
+    read -r name outcome words <<<"$state"
+    change "lab.server02.nlb.state = '$name'"
+    preflight
+    ok "$name" found "$outcome" nlb-state server02 "$words"
 done
-lua 'lab.server02.language, lab.server02.nlb.own_numbers, lab.server02.nlb.state = nil, nil, "Stopped"
-    lab.server02.nlb.name = "SERVER02.Example.org"' >/dev/null
+change 'lab.server02.nlb.state = "Stopped"'
+
+# ---- The standby is compared with the active node ----------------------------------------------
+change 'local one, two = lab.server01, lab.server02
+    two.services.MailService.account, two.services.MailService.version = "LocalSystem", "17.0"
+    one.bindings, one.certificate = { "127.0.0.100:80:", "127.0.0.100:443:" }, "AB12"
+    two.bindings = one.bindings'
+preflight
+ok "an update has reset the account" red account server02 'of MailService is LocalSystem here, but EXAMPLE\smartermail on server01'
+ok "another version" red version server02 "is 17.0 here, but 16.3.6989.16341 on server01"
+ok "only the active node has the certificate" red same-settings server02 "*:443: is present without a certificate here"
+change 'local one, two = lab.server01, lab.server02
+    one.services.MailService.account, two.services.MailService.account = [[.\Mail]], [[SERVER02\mail]]
+    two.services.MailService.version, two.certificate = one.services.MailService.version, "AB12"'
+preflight
+ok "a local account has the same name" all_pass
+change 'lab.server02.pool_user, lab.server02.nlb.ranges = [[EXAMPLE\web]], { { 0, 1000 } }'
+preflight
+ok "another pool identity" red account server02 'the pool SmarterMail is EXAMPLE\web here, but NetworkService'
+ok "other port rules" red same-settings server02 "0-1000 Single Both here, but 0-65535"
+change 'for _, host in ipairs(lab.list) do
+    host.services.MailService.account, host.bindings, host.pool_user, host.nlb.ranges = nil end'
+
+# ---- A share user without a domain -------------------------------------------------------------
+sed -i 's/user="NAS01\\mail"/user="mail"/' "$work/baton.xml"
+preflight
+ok "it is an account of the file server" all_pass
+change 'local share = select(2, next(lab.shares)) share.user, share.takes_bare_names = "mail", true'
+preflight
+ok "or one that the file server finds by itself" all_pass
+change 'select(2, next(lab.shares)).user, lab.refusals = [[NAS01\mail]], {}'
+hosts_configure
 
 # ---- The anonymised support report -------------------------------------------------------------
 ok "a report is written" "$build/tools/baton/baton" preflight --report "$work/report.txt" --config "$work/baton.xml"
-for words in 'baton 1.' 'PowerShell 7.' "Get-NlbClusterNode @cluster" 'computer node2.zone1.example' 'mode MULTICAST' 'rule 0-65535 Single'; do
+for words in 'baton 1.' 'PowerShell 7.' "Get-NlbInstance Node" 'computer node2' 'mode Multicast' 'rule 0-65535 Single'; do
     ok "the report has $words" grep -qF "$words" "$work/report.txt"
 done
 ok "and no name, address, secret or content of a file" \
     bash -c '! grep -iE "server0|nas01|example[\\.][a-z]|127\.0|d\.test|ss.w|are \\$|PD94bWw|PGQ\+" "$0"' "$work/report.txt"
-lua 'lab.server02.nlb.name = "server02.example.org"' >/dev/null
 
 # The same group, configured from SmarterMail's failoverConfig.xml.
 cp "$work/baton.xml" "$work/own.xml"
@@ -141,10 +167,10 @@ mv "$work/own.xml" "$work/baton.xml"
 # ---- An incorrect setup on server02 --------------------------------------------------------
 ok "server02 is misconfigured" lua 'local two = lab.server02
     two.nlb.mode, two.nlb.address, two.nlb.rule, two.nlb.initial, two.nlb.priority = "UNICAST", "127.0.0.99", "Multiple", "Started", 1
-    two.services.MailService.start, two.services.MailService.account = "Automatic", "NT AUTHORITY\\LocalService"
+    two.services.MailService.start = "Automatic"
     two.policy, two.bindings, two.clock = "Restricted", { "127.0.0.100:80:", "*:443:mail.example.org" }, 100.5
     two.nlb.mask, two.nlb.ranges = "255.255.255.0", { { 0, 464 }, { 587, 993 }, { 995, 995, mode = "Disabled" } }
-    two.services.MailService.version, two.services.MailService.recovery_s, two.services.MailService.recovery = "17.0", 60, 2
+    two.services.MailService.recovery_s, two.services.MailService.recovery = 60, 2
     lab.server01.services.MailService.recovery_s = 60
     two.settings[ [[SOFTWARE\Microsoft\Windows NT\CurrentVersion\InstallationType]] ] = "Server Core"
     two.ports = { { address = "127.0.0.3", port = 25 }, { address = "127.0.0.100", port = 110 }, { address = "0.0.0.0", port = 993 } }'
@@ -158,21 +184,19 @@ ok "failoverConfig.xml has another address" red failover-config server02 "Failov
 ok "the two failoverConfig.xml differ" red failover-same "" "not as on server01: server02"
 ok "a path is the old one" red paths "" "domainlist.xml 1"
 ok "the clock is off" red clock server02 "+100."
-ok "unicast" red nlb-mode server02 UNICAST
+ok "unicast" red nlb-mode server02 Unicast
 ok "another address" red nlb-address server02 "127.0.0.99, not 127.0.0.100"
 ok "multiple hosts" red nlb-rules server02 "0-464: Multiple"
 ok "another mask" red nlb-mask server02 "127.0.0.99 has the subnet mask 255.255.255.0, but the server has 255.0.0.0"
 ok "ports without a rule" red nlb-ports server02 "no rule passes TCP port 465, 995"
-ok "another version" red version "" "server01 has 16.3.6989.16341, server02 has 17.0"
 ok "Server Core" red edition server02 "Server Core"
 ok "a recovery action that reboots" red recovery server02 'sc.exe failure "MailService" reset= 0'
 ok "a recovery action that restarts the service is named" found ok recovery server01 "Baton disables it"
 ok "started after a boot" red nlb-initial server02 Started
 ok "two of one priority" red nlb-priority server02 "1, not 2"
 ok "the advised command changes no other node" found fail nlb-priority server02 \
-    "1, not 2 on server02: Get-NlbClusterNode -NodeName server02.example.org | Set-NlbClusterNode -HostPriority 2"
+    "1, not 2 on server02: Set-NlbClusterNode -InterfaceName 'WAN' -HostPriority 2"
 ok "the service starts at boot" red autostart server02 Auto
-ok "an account without network access" red account server02 "LocalService can't access a network share"
 ok "scripts are forbidden" red remoting server02 "Restricted"
 ok "bound to all addresses" red iis server02 "bound to *:443:mail.example.org"
 ok "a port on the server's own address" red ports server02 "bound to another address: 0.0.0.0:993, 127.0.0.3:25"
@@ -190,30 +214,11 @@ ok "a duplicate setting fails" red failover-config server02 IsEnabled
 ok "the share is another one" lua 'local two = lab.server02
     two.faults.no_share = true
     lab.server01.ports[1].address = "0.0.0.0"
-    lab.server01.services.MailService.account = "EXAMPLE\\other"
     lab.server02.ports = {}'
 preflight
 ok "no share" red share server02 "network path"
 ok "not the same share" found unknown share-same "" server02
 ok "listens everywhere" red ports server01 "0.0.0.0:25"
-ok "an account that is not in the share's ACL" found unknown account server01 "is not listed with write access"
-
-ok "the machine's own account" lua 'lab.server01.services.MailService.account = "LocalSystem"
-    lab.shares["\\\\NAS01\\SmarterMail"].access = { { "EXAMPLE\\SERVER01$", "FullControl" }, { "EXAMPLE\\smartermail", "Read" } }
-    lab.server02.faults, lab.server02.services.MailService.account = {}, ".\\smartermail"'
-preflight
-ok "the machine account has write access" found ok account server01 'LocalSystem, by EXAMPLE\SERVER01$'
-ok "read access is not write access" found unknown account server02
-ok "the share allows Everyone" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify, Synchronize" } }'
-preflight
-ok "Everyone includes the machine account" found ok account server01 "by Everyone"
-ok "Everyone includes any other account" found ok account server02 "by Everyone"
-ok "a German server" lua 'lab.server01.language = "de"'
-preflight
-ok "Everyone is recognised by its German name" found ok account server01 "by Jeder"
-ok "the share denies Everyone" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify", "Deny" } }'
-preflight
-ok "a Deny entry grants no access" found unknown account server01
 
 ok "server02 goes down" lua 'lab.server02.faults = { down = true }
     table.remove(lab.server01.ports, 2)
@@ -229,7 +234,7 @@ ok "no site" red iis server01 "no IIS site in the application pool SmarterMail h
 sed -i 's,<set name="licence_until",<set name="share_every" value="0"/>&,' "$work/baton.xml"
 preflight
 ok "no check accesses the share" [ "$(jq '[.groups[0].checks[].name] | map(select(. == "share" or . == "share-same" or
-    . == "account" or . == "paths")) | length' "$work/result.json")" = 0 ]
+    . == "paths")) | length' "$work/result.json")" = 0 ]
 ok "the other checks still run" found ok nlb-mode server01
 
 with_probes() { # LUA: fields of a policy

@@ -76,7 +76,7 @@ check("a pool that is about to stop can't be started", b"0x80070425" in result.s
 lua("lab.server01.stops_at = 0")
 result = powershell("Stop-WebAppPool SmarterMail")
 check("a pool that is stopped complains", b"already in the stopped state" in result.std_err, result.std_err)
-result = powershell("Stop-NlbClusterNode; if ([string](Get-NlbClusterNode -NodeName server01).State -eq 'Stopped') { exit 4 }")
+result = powershell("Stop-NlbClusterNode; if ([string](Get-NlbClusterNode).State -eq 'Stopped') { exit 4 }")
 check("an NLB node stops, and a script's exit code is returned", result.status_code == 4, result.std_err)
 check("the changes are logged", "service MailService Stopped" in lua("return table.concat(lab.log, ';')"))
 for password, wanted in (("wrong", InvalidCredentialsError),):

@@ -1,6 +1,6 @@
 #!/bin/bash
 # An NLB pair has <fence kind="hook"/>, but no hook program. The simulator must not assume a power switch, so the
-# service of an unreachable server does not move. The same holds if the only fence level stops the NLB node.
+# service of an unreachable server does not move.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 HOOKS=$work configure smartermail-nlb.lua windows
@@ -13,18 +13,3 @@ return scenario "a silent server, and no power switch" {
 }
 END
 grep -q "there is no hook to run" timeline || fail "the timeline does not say that the hook is missing"
-
-HOOKS=$work configure - windows <<'END'
-return policy {
-    resources = { require("nlb").node(), require("windows").service { "MailService", port = 25 } },
-}
-END
-simulate <<'END'
-return scenario "a silent server, and only its NLB node could be stopped" {
-    set { fence = "hook" },
-    at(60, cut("controller", "server01"), cut("server01", "server02")),
-    expect.logged "is not seen stopped, and may still write",
-    expect.never "a move",
-    ends(600),
-}
-END

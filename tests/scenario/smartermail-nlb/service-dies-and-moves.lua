@@ -13,7 +13,7 @@ return scenario "the service dies, and moves in the document's order" {
     },
     expect.logged {
         "stop MailService on server01: ok",
-        "server02: powershell.exe … { Start-NlbClusterNode",
+        "server02: powershell.exe … { Invoke-CimMethod -InputObject $node -MethodName Start",
         "server02: powershell.exe … { if (@('Running', 'Start Pending')",
         "Start-WebAppPool",
     },

@@ -3,19 +3,20 @@
 using System;
 using System.Collections;
 using System.Management.Automation;
+using System.Reflection;
 
 namespace StandIn;
 
 public abstract class Command : PSCmdlet
 {
-    protected virtual object Wrap(object item) => item;
+    protected virtual void Write(object item) => WriteObject(item);
 
     protected override void ProcessRecord()
     {
         try
         {
             var parameters = new Hashtable(MyInvocation.BoundParameters);
-            object result = Model.Stream(item => WriteObject(Wrap(item)), "cmdlet", MyInvocation.InvocationName, parameters);
+            object result = Model.Stream(Write, "cmdlet", MyInvocation.InvocationName, parameters);
             if (result is int code) { SessionState.PSVariable.Set("global:LASTEXITCODE", code); }
         }
         catch (Exception error) when (error is not RuntimeException)
@@ -28,8 +29,21 @@ public abstract class Command : PSCmdlet
 public abstract class Named : Command { [Parameter(Position = 0)] public string Name; }
 public abstract class OfPath : Command { [Parameter(Mandatory = true)] public string LiteralPath; }
 
+// As in PowerShell 5.1, each line on stderr is an error record, to which $ErrorActionPreference applies. A program
+// has no -ErrorAction, so a default value of that parameter is undone.
 [Cmdlet("Invoke", "Program"), Alias("robocopy.exe", "taskkill.exe", "icacls.exe")]
-public class Program : Command { [Parameter(ValueFromRemainingArguments = true)] public object[] Words; }
+public class Program : Command
+{
+    [Parameter(ValueFromRemainingArguments = true)] public object[] Words;
+
+    protected override void Write(object item)
+    {
+        if ((item as PSObject)?.Properties["NativeCommandError"] is not { } line) { WriteObject(item); return; }
+        CommandRuntime.GetType().GetProperty("ErrorAction", BindingFlags.NonPublic | BindingFlags.Instance).SetValue(
+            CommandRuntime, LanguagePrimitives.ConvertTo<ActionPreference>(GetVariableValue("ErrorActionPreference")));
+        WriteError(new ErrorRecord(new RemoteException((string)line.Value), "NativeCommandError", ErrorCategory.NotSpecified, null));
+    }
+}
 
 // ---- PowerShell's own ----
 
@@ -38,7 +52,6 @@ public class Program : Command { [Parameter(ValueFromRemainingArguments = true)]
 [Cmdlet("Get", "WindowsItem"), Alias("Get-Item")] public class GetItem : OfPath { }
 [Cmdlet("Get", "WindowsHash"), Alias("Get-FileHash")]
 public class GetFileHash : OfPath { [Parameter, ValidateSet("SHA256")] public string Algorithm; }
-[Cmdlet("Get", "Acl")] public class GetAcl : OfPath { }
 [Cmdlet("Test", "WindowsConnection"), Alias("Test-Connection")]
 public class TestConnection : Command
 {
@@ -64,12 +77,14 @@ public class ServiceController(PSObject service)
 }
 
 [Cmdlet("Get", "Service")]
-public class GetService : Named { protected override object Wrap(object item) => new ServiceController((PSObject)item); }
+public class GetService : Named { protected override void Write(object item) => WriteObject(new ServiceController((PSObject)item)); }
 [Cmdlet("Start", "Service")] public class StartService : Named { }
 [Cmdlet("Stop", "Service")] public class StopService : Named { }
 [Cmdlet("Set", "Service")]
 public class SetService : Named { [Parameter, ValidateSet("Automatic", "Manual", "Disabled")] public string StartupType; }
-[Cmdlet("Get", "CimInstance")] public class GetCimInstance : Command { [Parameter] public string ClassName, Filter; }
+[Cmdlet("Get", "CimInstance")] public class GetCimInstance : Command { [Parameter] public string Namespace, ClassName, Filter; }
+[Cmdlet("Invoke", "CimMethod")]
+public class InvokeCimMethod : Command { [Parameter(Mandatory = true)] public PSObject InputObject; [Parameter] public string MethodName; }
 [Cmdlet("Get", "WinEvent")] public class GetWinEvent : Command { [Parameter] public string LogName, FilterXPath; }
 
 // ---- NetTCPIP ----
@@ -92,19 +107,47 @@ public class RemoveNetIPAddress : Command { [Parameter] public string IPAddress;
 
 public abstract class Nlb : Command { [Parameter, ValidateNotNullOrEmpty] public string HostName, InterfaceName; }
 
-[Cmdlet("Get", "NlbCluster")] public class GetNlbCluster : Nlb { }
-[Cmdlet("Get", "NlbClusterVip")] public class GetNlbClusterVip : Nlb { }
-[Cmdlet("Get", "NlbClusterPortRule")] public class GetNlbClusterPortRule : Nlb { [Parameter] public string NodeName; }
+[Cmdlet("Get", "NlbClusterDriverInfo")] public class GetNlbDriver : Command { [Parameter] public string InterfaceName; }
 [Cmdlet("Get", "NlbClusterNode")] public class GetNlbClusterNode : Nlb { [Parameter(Position = 0)] public string NodeName; }
 [Cmdlet("Start", "NlbClusterNode")] public class StartNlbClusterNode : Nlb { }
 [Cmdlet("Resume", "NlbClusterNode")] public class ResumeNlbClusterNode : Nlb { }
 [Cmdlet("Stop", "NlbClusterNode")] public class StopNlbClusterNode : Nlb { [Parameter] public SwitchParameter Drain; }
+[Cmdlet("Remove", "NlbCluster")] public class RemoveNlbCluster : Nlb { [Parameter] public SwitchParameter Force; }
+[Cmdlet("New", "NlbCluster")]
+public class NewNlbCluster : Nlb
+{
+    [Parameter] public System.Net.IPAddress ClusterPrimaryIP, SubnetMask;
+    [Parameter, ValidateSet("Unicast", "Multicast", "IgmpMulticast")] public string OperationMode;
+}
+[Cmdlet("Add", "NlbClusterNode")]
+public class AddNlbClusterNode : Nlb { [Parameter(Mandatory = true)] public string NewNodeName, NewNodeInterface; }
+[Cmdlet("Set", "NlbClusterPortRule")]
+public class SetNlbClusterPortRule : Nlb
+{
+    [Parameter] public uint Port;
+    [Parameter, ValidateSet("Single", "Multiple", "Disabled")] public string NewMode;
+}
+[Cmdlet("Set", "NlbClusterNode")]
+public class SetNlbClusterNode : Nlb
+{
+    [Parameter] public int HostPriority;
+    [Parameter, ValidateSet("Started", "Stopped", "Suspended")] public string InitialHostState;
+    [Parameter] public SwitchParameter Force;
+}
+
+// ---- ServerManager ----
+
+public abstract class OfFeatures : Command { [Parameter(Position = 0)] public string[] Name; }
+
+[Cmdlet("Get", "WindowsFeature")] public class GetWindowsFeature : OfFeatures { }
+[Cmdlet("Install", "WindowsFeature")] public class InstallWindowsFeature : OfFeatures { }
 
 // ---- WebAdministration ----
 
 [Cmdlet("Get", "WebAppPoolState")] public class GetWebAppPoolState : Named { }
 [Cmdlet("Start", "WebAppPool")] public class StartWebAppPool : Named { }
 [Cmdlet("Stop", "WebAppPool")] public class StopWebAppPool : Named { }
+[Cmdlet("Restart", "WebAppPool")] public class RestartWebAppPool : Named { }
 [Cmdlet("Get", "Website")] public class GetWebsite : Command { }
 [Cmdlet("Get", "WebBinding")] public class GetWebBinding : Named { }
 

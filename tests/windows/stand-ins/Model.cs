@@ -125,7 +125,6 @@ public static class Model
             case 'i': return number == (int)number ? (int)number : (object)number;
             case 't': return new System.DateTime(number, DateTimeKind.Utc);
             case 'e': return Enumerated((string)Decode(from), (int)number);
-            case 'a': return new NTAccount((string)Decode(from));
             case 's' or 'b':
                 var bytes = new byte[number];
                 from.ReadExactly(bytes);

@@ -16,7 +16,7 @@ class StartupHook
         foreach (string name in new[] {
             "DateTime", "PowerShell", "ComponentModel.Win32Exception", "Diagnostics.Process", "Diagnostics.Stopwatch",
             "IO.Directory", "IO.DirectoryInfo", "IO.File", "IO.FileInfo", "IO.Path", "IO.StreamWriter",
-            "Microsoft.Win32.Registry", "Net.Dns", "Net.NetworkInformation.IPGlobalProperties",
+            "Microsoft.Win32.Registry", "Net.Dns", "Net.NetworkInformation.NetworkInterface",
             "Security.AccessControl.DirectorySecurity", "Security.AccessControl.RegistrySecurity",
             "Security.Principal.NTAccount", "Security.Principal.WindowsIdentity", "Security.Principal.WindowsPrincipal" })
         {
@@ -101,10 +101,11 @@ namespace StandIn
         public static System.Net.IPAddress[] GetHostAddresses(string name) => [System.Net.IPAddress.Parse("192.0.2.9")];
     }
 
-    public class IPGlobalProperties
+    public record NetworkInterface(string Id, string Name)
     {
-        public static IPGlobalProperties GetIPGlobalProperties() => new();
-        public string DomainName => (string)Model.Call("domain_name");
+        public static NetworkInterface[] GetAllNetworkInterfaces() => Array.ConvertAll((object[])Model.Call("adapters"),
+            pair => new NetworkInterface((string)((object[])pair)[0], (string)((object[])pair)[1]));
+        public object GetIPProperties() => null;
     }
 
     // ---- Accounts ----

@@ -36,7 +36,7 @@ struct args {
     bool cancel, really, decisions, end, test_fence;
     bool verbose, help, why, list_servers;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
-    const char *junit, *html, *out, *role, *expires;
+    const char *junit, *html, *out, *script, *nlb, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_s;

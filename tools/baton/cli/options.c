@@ -109,6 +109,9 @@ const struct option_row option_rows[] = {
     {"preflight", "report", TEXT(out, "FILE"),
      "write each request to a Windows server and its response,\n"
      "without names or secrets. Nothing is sent anywhere"},
+    {"preflight", "script", TEXT(script, "FILE"),
+     "only write a read-only PowerShell script that tries Baton's\n"
+     "assumptions on a Windows server. Needs no configuration"},
     {"hooks test", "really", FLAG(really), "run for real: a fence hook switches NODE off"},
 
     {"new", "servers", TEXT(servers, "HOST,HOST"), "servers for the service, preferred first"},
@@ -131,6 +134,7 @@ const struct option_row option_rows[] = {
     {"new", "device", TEXT(device, "DEVICE"), "the disk, logical volume or DRBD device"},
     {"new", "directory", TEXT(directory, "DIRECTORY"), "the mount point of --device"},
     {"new", "fence", TEXT(fence, "self|arp|none"), "a fence without hardware (default: none)"},
+    {"new", "nlb", TEXT(nlb, "yes|no"), "Windows: set up an NLB cluster for the address"},
     {"new", "notify", TEXT(notify, "ADDRESS|URL"), "where to send messages (default: none)"},
     {"new", "mail-server", TEXT(mail_server, "HOST"),
      "the relay for that mail (default: localhost)"},

@@ -125,7 +125,9 @@ static void print_plan(const struct wizard *wizard)
     FILE *out = wizard->out;
 
     if (wizard->on_windows) {
-        fprintf(out, "\nBaton will:\n  - keep the password in a file that only batond can read\n");
+        fprintf(out, "\nBaton will:\n");
+        new_print_nlb_plan(wizard);
+        fprintf(out, "  - keep the password in a file that only batond can read\n");
     } else if (!new_needs_key(wizard)) {
         fprintf(out, "\nBaton will:\n  - use the ssh key that the servers already know\n");
     } else {
@@ -223,8 +225,8 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
-    static const char *const warnings[] = {
-        "announced", "source-address", "clock", "same-software", NULL};
+    static const char *const warnings[] = {"announced",     "source-address", "clock",
+                                           "same-software", "same-settings",  NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -234,9 +236,7 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     {
         const char *name = json_text_at(check, "name"), *node = json_text_at(check, "node");
         const char *outcome = json_text_at(check, "outcome");
-        /* Preflight can't see rights that the service's account has through a Windows group. */
-        bool warns = is_name_listed(name, warnings) ||
-                     (strcmp(name, "account") == 0 && strcmp(outcome, "fail") != 0);
+        bool warns = is_name_listed(name, warnings);
 
         if (strcmp(outcome, "ok") == 0 || is_name_listed(name, later) ||
             (wizard->needs_setup && is_name_listed(name, by_set_up)) ||
@@ -480,10 +480,15 @@ static int run_wizard(struct wizard *wizard)
     if (!confirm_plan(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
+    if (!new_set_up_nlb(wizard)) {
+        return new_report_failure(wizard, "The steps so far are kept, and are not repeated.");
+    }
     if (!apply_plan(wizard)) {
         return new_report_failure(
-            wizard,
-            undo_changes(wizard) ? "All changes were undone." : "Some changes remain; see above.");
+            wizard, !undo_changes(wizard) ? "Some changes remain; see above."
+                    : wizard->server[wizard->n_servers - 1].joins_nlb
+                        ? "All changes but NLB were undone."
+                        : "All changes were undone.");
     }
     if (wizard->needs_setup) {
         test_notification(wizard);

@@ -11,7 +11,8 @@
  *   new_server.c     inspects and changes a server
  *   new_ssh.c        host keys, logins and sudo, using the OpenSSH programs
  *   new_winrm.c      runs scripts on a Windows server, using WinRM
- *   new_windows.c    NLB clusters and SmarterMail
+ *   new_windows.c    detects NLB clusters and SmarterMail
+ *   new_nlb.c        sets up an NLB cluster
  *   new_config.c     writes the files on this machine
  *
  * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
@@ -44,6 +45,8 @@ struct new_server {
     char *password;                  /* The sudo password; NULL if none is needed. */
     json_t *facts; /* Properties found by inspecting the server: name -> list of strings. */
     char boot_units[4 * NEW_WORD_SIZE]; /* the units whose start at boot is changed */
+    char interface[NEW_WORD_SIZE];      /* the one for the floating address */
+    bool joins_nlb;                     /* it is not in the NLB cluster yet */
     bool runs, enabled, has_address, has_disk, stopped;
     bool key_added, boot_changed; /* An ssh key was added; autostart was changed. */
 };
@@ -146,6 +149,8 @@ bool new_server_has_ip(const struct new_server *server, const char *ip);
 /* Returns the name of the configured group that has this floating address, or NULL. */
 const char *new_find_address_group(const struct wizard *wizard, const char *address);
 bool new_set_address(struct wizard *wizard, const char *answer);
+/* Fails unless a plain floating address has the same interface on all servers. */
+bool new_check_interfaces(struct wizard *wizard);
 
 /* ---- new_disk.c ---- */
 
@@ -235,7 +240,7 @@ void new_print_winrm(
 /* ---- new_windows.c ---- */
 
 /* Sets `has_nlb` if the floating address belongs to a Windows Network Load Balancing cluster. */
-bool new_detect_nlb(struct wizard *wizard);
+void new_detect_nlb(struct wizard *wizard);
 void new_print_nlb(const struct wizard *wizard, FILE *out);
 bool new_is_smartermail(const struct wizard *wizard);
 /* Returns whether the group uses the policy smartermail-nlb.lua instead of a resource list. */
@@ -246,6 +251,14 @@ void new_report_smartermail(const struct wizard *wizard);
 void new_print_smartermail(const struct wizard *wizard, FILE *out);
 /* Prints that the next step is `baton init` or `baton migrate`. */
 void new_suggest_setup(const struct wizard *wizard);
+
+/* ---- new_nlb.c ---- */
+
+/* Offers a cluster for the floating address, or plans to complete one. Sets `joins_nlb`. */
+bool new_prompt_nlb(struct wizard *wizard);
+void new_print_nlb_plan(const struct wizard *wizard);
+/* Carries out that plan. A failure leaves what was done, and the next `baton new` continues. */
+bool new_set_up_nlb(struct wizard *wizard);
 
 /* ---- new_config.c ---- */
 

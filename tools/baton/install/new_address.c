@@ -103,16 +103,25 @@ static bool choose_interface(
             wizard, BATON_INVALID, "%s is in no network of %s. Choose one in the subnet of %s",
             wizard->floating, server->name, server->address);
     }
-    if (server != wizard->server && strcmp(own.interface, wizard->interface) != 0) {
-        return new_fail(
-            wizard, BATON_REFUSED,
-            "the floating address's network is on interface %s on %s, but on %s on %s. Give both "
-            "interfaces the same name",
-            wizard->interface, wizard->server[0].name, own.interface, server->name);
-    }
-    text_copy(wizard->interface, sizeof wizard->interface, own.interface);
+    text_copy(server->interface, sizeof server->interface, own.interface);
     wizard->prefix = floating->prefix > 0 ? floating->prefix : own.prefix;
     server->has_address = new_server_has_ip(server, wizard->floating);
+    return true;
+}
+
+bool new_check_interfaces(struct wizard *wizard)
+{
+    text_copy(wizard->interface, sizeof wizard->interface, wizard->server->interface);
+    for (int i = 1; i < wizard->n_servers; i++) {
+        if (strcmp(wizard->server[i].interface, wizard->interface) != 0) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "the floating address's network is on interface %s on %s, but on %s on %s. Give "
+                "both interfaces the same name",
+                wizard->interface, wizard->server->name, wizard->server[i].interface,
+                wizard->server[i].name);
+        }
+    }
     return true;
 }
 
@@ -142,20 +151,22 @@ bool new_set_address(struct wizard *wizard, const char *answer)
             answer, new_find_address_group(wizard, answer));
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
-    if (!new_detect_nlb(wizard)) {
-        return false;
-    }
-    for (i = 0; !wizard->has_nlb && i < wizard->n_servers; i++) {
-        if (!choose_interface(wizard, &wizard->server[i], &floating)) {
+    new_detect_nlb(wizard);
+    for (i = 0; i < wizard->n_servers; i++) {
+        if (new_find_property(&wizard->server[i], "cluster", wizard->floating, '/') == NULL &&
+            !choose_interface(wizard, &wizard->server[i], &floating)) {
             return false;
         }
         used = used || wizard->server[i].has_address;
+    }
+    if (!wizard->on_windows && !new_check_interfaces(wizard)) {
+        return false;
     }
     json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
            (new_inspect_server(
                 wizard, wizard->server, "probe the address", "print_address_use", wizard->floating,
-                wizard->interface) &&
+                wizard->server->interface) &&
             (!new_has_property(wizard->server, "answers", "yes") ||
              new_fail(
                  wizard, BATON_REFUSED, "another machine answers at %s. Choose a free address",

@@ -416,9 +416,12 @@ static bool prompt_address(struct wizard *wizard)
 static bool prompt_resources(struct wizard *wizard)
 {
     if (wizard->on_windows) {
-        return prompt_address(wizard) &&
+        return prompt_address(wizard) && new_prompt_nlb(wizard) &&
                (new_uses_nlb_policy(wizard) || prompt_probe_port(wizard)) &&
                prompt_windows_share(wizard);
+    }
+    if (wizard->args->nlb != NULL) {
+        return new_fail(wizard, BATON_INVALID, "--nlb is only for Windows servers");
     }
     return prompt_probe_port(wizard) && prompt_address(wizard) &&
            (wizard->shape != NEW_SHARE || prompt_share_path(wizard)) &&

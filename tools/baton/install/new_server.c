@@ -134,6 +134,7 @@ bool new_revoke_key(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
 
+    new_ssh_run(wizard, server, "clean up", "remove_check_files", "", "", &output);
     return edit_authorized_keys(wizard, server, "remove_authorized_key", &output);
 }
 

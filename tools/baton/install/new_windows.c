@@ -14,9 +14,9 @@ static const char *find_nlb_interface(const struct new_server *server, const cha
     return rest != NULL && strchr(rest, ' ') != NULL ? strchr(rest, ' ') + 1 : NULL;
 }
 
-bool new_detect_nlb(struct wizard *wizard)
+void new_detect_nlb(struct wizard *wizard)
 {
-    struct new_server *server, *end = wizard->server + wizard->n_servers, *outside = NULL;
+    struct new_server *server, *end = wizard->server + wizard->n_servers;
     bool is_one_name = true;
 
     wizard->has_nlb = false;
@@ -24,23 +24,17 @@ bool new_detect_nlb(struct wizard *wizard)
         const char *interface = find_nlb_interface(server, wizard->floating);
 
         if (interface == NULL) {
-            outside = server;
             continue;
         }
         is_one_name = is_one_name && (!wizard->has_nlb || !strcmp(wizard->interface, interface));
         text_copy(wizard->interface, sizeof wizard->interface, interface);
+        text_copy(server->interface, sizeof server->interface, interface);
         server->has_address = new_has_property(server, "started", wizard->floating);
         wizard->has_nlb = true;
     }
     if (!is_one_name) {
         wizard->interface[0] = '\0';
     }
-    return !wizard->has_nlb || outside == NULL ||
-           new_fail(
-               wizard, BATON_REFUSED,
-               "%s is not in the NLB cluster %s. Add it in Network Load Balancing Manager: Add "
-               "Host to Cluster",
-               outside->name, wizard->floating);
 }
 
 /* Prints an <address> for each address of the NLB cluster, the clients' address first. */

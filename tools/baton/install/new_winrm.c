@@ -12,6 +12,7 @@
 #define DETECT_S  1
 #define SCRIPT_MS 120000
 
+EMBED_TEXT(nlb_clusters_ps1, BATON_NLB_CLUSTERS_PS1);
 EMBED_TEXT(new_server_ps1, BATON_NEW_SERVER_PS1);
 
 bool new_detect_winrm(const struct wizard *wizard)
@@ -86,7 +87,8 @@ static void on_result(void *arg, uint64_t request, const struct world_result *re
 static bool run_script(
     struct context *context, const struct world_pair *env, int n_env, struct new_output *output)
 {
-    const char *const argv[] = {"powershell.exe", "-Command", new_server_ps1, NULL};
+    char *script = text_format_alloc("%s%s", nlb_clusters_ps1, new_server_ps1);
+    const char *const argv[] = {"powershell.exe", "-Command", script, NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = SCRIPT_MS, .group = "new"};
     struct answer answer = {.output = output};
     uint64_t id;
@@ -104,6 +106,7 @@ static bool run_script(
         world_cancel(context->world, id);
         new_interrupted = 1;
     }
+    free(script);
     return answer.is_ok;
 }
 

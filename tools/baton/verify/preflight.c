@@ -288,6 +288,9 @@ int command_preflight(const struct args *args)
     struct baton_error error = {0};
     int code;
 
+    if (args->script != NULL) {
+        return preflight_write_script(args);
+    }
     if (args->out != NULL) {
         return command_support(args);
     }

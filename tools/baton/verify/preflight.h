@@ -13,4 +13,7 @@ struct context;
 json_t *preflight_run(const struct args *args, struct context *context);
 void preflight_print_tables(const json_t *result);
 
+/* Implements --script. Returns the exit code. */
+int preflight_write_script(const struct args *args);
+
 #endif

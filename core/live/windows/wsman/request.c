@@ -76,7 +76,6 @@ static void write_options(xmlTextWriter *w, const struct wsman_message *message)
     open_element(w, "w:OptionSet");
     write_attribute(w, "s:mustUnderstand", "true");
     if (action == WSMAN_CREATE) {
-        write_attributed_element(w, "w:Option", "Name", "WINRS_NOPROFILE", "TRUE");
         write_attributed_element(w, "w:Option", "Name", "WINRS_CODEPAGE", "65001"); /* UTF-8 */
     } else if (action == WSMAN_COMMAND) {
         write_attributed_element(w, "w:Option", "Name", "WINRS_CONSOLEMODE_STDIN", "FALSE");

@@ -20,6 +20,15 @@ static struct sshd sshd;
 static struct config_group group;
 static struct world_request request;
 
+static int64_t skipped_us;
+
+int64_t __real_util_read_clock_us(clockid_t clock);
+int64_t __wrap_util_read_clock_us(clockid_t clock);
+int64_t __wrap_util_read_clock_us(clockid_t clock)
+{
+    return __real_util_read_clock_us(clock) + skipped_us;
+}
+
 static void set_up(void)
 {
     fixture_prepare(&f);
@@ -141,6 +150,24 @@ TEST(the_end_of_long_errors_is_kept)
     run_script("seq 20000 >&2; echo the reason >&2; exit 1");
     ck_assert_str_eq(a.detail, "exit 1: the reason");
     ck_assert(a.truncated);
+}
+
+TEST(an_old_session_works_until_its_successor_is_ready)
+{
+    char first[32];
+
+    set_login_script("[ ! -p gate ] || cat gate; export LOGIN=$$" THEN_RUN);
+    run_script("mkfifo gate; echo $LOGIN");
+    snprintf(first, sizeof first, "%s", a.out);
+    skipped_us = INT64_C(3601000000);
+    run_script("echo $LOGIN");
+    ck_assert_str_eq(a.out, first);
+    run_script(": >gate; echo $LOGIN"); /* This waits until the successor logs in. */
+    ck_assert_str_eq(a.out, first);
+    while (strcmp(a.out, first) == 0) {
+        run_script("echo $LOGIN");
+    }
+    ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
 static const char *const places[] = {"server01", "here", NULL};

@@ -212,26 +212,6 @@ TEST(fence_hook_needs_an_enabled_program)
                "the server is fenced, then the service moves: hook fence\n");
 }
 
-TEST(a_level_that_ends_no_writes_is_no_fence)
-{
-    cli_write_file(
-        "fence_clients.lua", "return { from_xml = function() return action { name = 'no clients', "
-                             "clients_only = true, run = function() end } end }");
-    write_config_with("", "<fence kind=\"clients\"/>");
-    cli_run(cli_add_config("preflight mail"));
-    cli_expect(" NO                        the handling of an unreachable server is configured\n"
-               "                           no automatic failover: \"no clients\" only redirects "
-               "the clients");
-    write_config_with("", "<fence kind=\"clients\"/><fence kind=\"hook\"/>");
-    cli_run(cli_add_config("preflight mail"));
-    cli_expect("the fence would fail: no program can be run in ");
-    ck_assert_int_eq(mkdir(cli_path("hooks/fence.d"), 0700), 0);
-    cli_write_file("hooks/fence.d/10-off", "");
-    chmod(cli_path("hooks/fence.d/10-off"), 0755);
-    cli_run(cli_add_config("preflight mail"));
-    cli_expect("the server is fenced, then the service moves: hook fence\n");
-}
-
 TEST(old_drill_fails_the_check)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
