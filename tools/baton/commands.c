@@ -33,7 +33,7 @@ const struct command commands[] = {
      "  baton remove server03\n"
      "  baton remove mail\n"},
     {"reload", "", 0, 0, command_reload,
-     "reload the configuration and policies; an error changes nothing", NULL,
+     "reload configuration and policies; an error changes nothing", NULL,
      "  baton reload --dry-run\n  baton reload\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
      "check on every server that a failover would work",
@@ -111,7 +111,7 @@ const struct command commands[] = {
      "  baton alert mail down --node server01 --reason \"port 25 does not answer\"\n"
      "  baton alert mail clear --node server01\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--fence [--yes]] [--reason TEXT]", 1, 1,
-     command_drill, "move the service to the standby and back, and measure the outage",
+     command_drill, "move to the standby and back, and measure the outage",
      "During a drill, batond connects to the floating address like a client, 40 times\n"
      "a second. A drill is refused if a move would be refused, or if a check of\n"
      "`baton preflight` fails.\n"

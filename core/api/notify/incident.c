@@ -207,6 +207,9 @@ void incident_add_record(
     if (!is_notice && record->kind != GROUP_REC_STEP_END) {
         return;
     }
+    if (is_notice && record->notice == GROUP_NOTICE_FAILBACK) {
+        cause = g->move.by_operator ? g->move.why : "failback";
+    }
     incident = find_incident(incidents, FAILURE, g->name, NULL);
     if (incident == NULL) {
         incident = kind == FAILURE
@@ -278,8 +281,12 @@ static void update_failure(
 static void update_risks(json_t *incidents, const json_t *status, int64_t wall_ms)
 {
     json_t *risks = verdict_list_risks(status), *text;
-    const char *server;
+    json_t *failure = find_incident(incidents, FAILURE, json_text_at(status, "name"), NULL);
+    const char *server = json_text_at(failure, "server");
 
+    json_object_set_new(
+        failure, "unrepaired",
+        json_boolean(server[0] != '\0' && json_object_get(risks, server) != NULL));
     json_object_foreach(risks, server, text)
     {
         json_t *incident = join_incident(

@@ -67,7 +67,7 @@ static char *format_subject(const json_t *incident, const char *phase, const cha
     }
     server = strcmp(server, names) != 0 ? server : "";
     return text_format_alloc(
-        "%s: %s%s%s%s", names,
+        "%s: %s%s%s%s%s", names,
         strcmp(phase, "end") == 0              ? "resolved: "
         : json_int_at(incident, "urgency") > 0 ? "ACTION NEEDED: "
                                                : "",
@@ -75,7 +75,10 @@ static char *format_subject(const json_t *incident, const char *phase, const cha
         server[0] == '\0' ? ""
         : is_risk         ? " because of "
                           : " on ",
-        server);
+        server,
+        strcmp(phase, "end") == 0 && json_bool_at(incident, "unrepaired")
+            ? ", but that server can't take over yet"
+            : "");
 }
 
 json_t *message_describe(const json_t *incident, const char *phase, int64_t wall_ms)

@@ -156,6 +156,7 @@ static void describe_awaited_step(const json_t *group, struct verdict *verdict)
         get_string(wait, "what"), get_string(wait, "node"));
 }
 
+/* Ignores a result from before the node's status last changed, such as one from its downtime. */
 static const json_t *find_unknown_probe(const json_t *node)
 {
     const json_t *probe;
@@ -164,6 +165,7 @@ static const json_t *find_unknown_probe(const json_t *node)
     json_array_foreach(json_object_get(node, "probes"), i, probe)
     {
         if (member_equals(probe, "last", "unknown") && get_integer(probe, "run") > 0 &&
+            get_integer(probe, "age_ms") <= get_integer(node, "status_for_ms") &&
             !member_is_true(probe, "resting")) {
             return probe;
         }

@@ -27,6 +27,7 @@ enum verdict_topic {
     VERDICT_PAUSE,
     VERDICT_MAINTENANCE,
     VERDICT_READINESS,
+    VERDICT_FAILED_START,
 };
 
 struct verdict {

@@ -96,6 +96,8 @@ void verdict_add_failback(const json_t *group, struct verdict *verdict)
     int64_t at_ms;
 
     if (verdict->level <= VERDICT_WARNING && !verdict->busy &&
+        !member_equals(
+            find_item(group, "nodes", "name", get_string(failback, "node")), "status", "unknown") &&
         datetime_parse_rfc3339(get_string(failback, "at"), &at_ms)) {
         strftime(at, sizeof at, "%H:%M:%S %Z", localtime_r(&(time_t){at_ms / 1000}, &local));
         APPEND(

@@ -142,6 +142,7 @@ static bool warn_failed_start(const json_t *group, struct verdict *verdict)
 
         if (json_is_object(failure) && get_integer(failure, "age_ms") < RECENT_MS) {
             warn_about(get_string(node, "name"), verdict);
+            verdict->topic = VERDICT_FAILED_START;
             APPEND(verdict->text, "A failover may fail.");
             verdict_add_start_failure(node, verdict);
             APPEND(

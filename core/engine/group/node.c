@@ -502,6 +502,7 @@ void node_update_health(struct group *g, int node)
     enum group_answer healthy = n->health.verdict;
     const char *barred = n->maintenance.why[0] != '\0' ? n->maintenance.why
                          : n->identity.stranger        ? fencing_token_missing_text
+                         : n->status.shutting_down     ? "it is shutting down"
                                                        : n->member.barred;
     char why[GROUP_TEXT_MAX];
 

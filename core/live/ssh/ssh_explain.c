@@ -30,7 +30,7 @@ void ssh_explain_error(
     child_last_line(err, err_len, line, sizeof line);
     if (strstr(err, "REMOTE HOST IDENTIFICATION HAS CHANGED") != NULL) {
         snprintf(
-            text, size, "host key of %s has changed. If it was reinstalled: baton replace %s", name,
+            text, size, "host key of %s has changed. If you expected that: baton replace %s", name,
             name);
     } else if (
         strstr(err, "Host key verification failed") != NULL && endpoint->known_hosts != NULL &&

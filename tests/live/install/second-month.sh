@@ -97,6 +97,11 @@ require "a restart" baton restart redis
 check "the service stays on its server" said 'runs on server02'
 check "one mail" messages_expect 'planned work: restart'
 count "restart a service"
+pid_of_redis=$(on server02 'systemctl show -p MainPID redis-server')
+on server02 'rm /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl reload ssh'
+check "the active server's new host key is accepted" with_login replace server02
+check "the service keeps running" test "$pid_of_redis" = "$(on server02 'systemctl show -p MainPID redis-server')"
+count "accept a new host key"
 
 # ---- An incident, while mail does not work ----
 : >"$MAILBOX/closed"
@@ -111,7 +116,7 @@ rm "$MAILBOX/closed"
 check "the first mail comes late" messages_expect 'a failure on server02'
 output_has 'ACTION NEEDED' >/dev/null || check "one mail asks for the person" messages_expect 'ACTION NEEDED.*confirm-stopped'
 check "the last has cause, actions and the outage of $outage s" messages_expect \
-    "resolved.*redis runs on server01[^%]*Cause: .*failover to server01 done.*Outage: about ($(seq -s '|' $((outage - 1)) $((outage + 2)))) s"
+    "resolved: a failure on server02, but that server can.t take over.*redis runs on server01[^%]*Cause: .*failover to server01 done.*Outage: about ($(seq -s '|' $((outage - 1)) $((outage + 2)))) s"
 count "a server of two groups dies, no fence"
 
 # ---- Servers come and go ----
@@ -149,6 +154,7 @@ require "batond is back" wait_for 60 lab_all_well server04
 require "a stop" baton stop redis --reason "new storage"
 check "it has used the upgraded script" on server04 '[ -e /run/corrected ]'
 check "one mail" messages_expect 'planned work: stop'
+check "a pause does not end the stop" not lab_baton pause redis
 on server03 'systemctl restart batond'
 check "it stays stopped" eval 'wait_for 30 lab_is_in_state server04 Standby && lab_headline_has "^redis is stopped" && not lab_served'
 require "a start" baton start redis

@@ -81,15 +81,30 @@ static bool select_groups(struct change *change, const char *name)
            new_fail(
                wizard, BATON_NOT_FOUND, "%s has no group%s%s%s%s; see: baton status", wizard->file,
                name != NULL ? " " : "", name != NULL ? name : "",
-               change->old != NULL ? " with a server " : "",
+               change->old == NULL ? ""
+               : name != NULL      ? " with a server "
+                                   : " or server ",
                change->old != NULL ? change->old : "");
+}
+
+bool change_is_serving(const struct change *change, int group)
+{
+    const json_t *node = get_node(change, group, change->old);
+
+    return json_bool_at(node, "owns_group") &&
+           (strcmp(json_text_at(node, "status"), "running") == 0 ||
+            (change->is_reinstalled &&
+             strcmp(json_text_at(get_status(change, group), "serves"), "yes") == 0));
+}
+
+static bool is_staying(const struct change *change, int group)
+{
+    return json_bool_at(change->staying, change->group[group]->name);
 }
 
 static bool must_move(const struct change *change, int group)
 {
-    const json_t *node = get_node(change, group, change->old);
-
-    return json_bool_at(node, "owns_group") && strcmp(json_text_at(node, "status"), "running") == 0;
+    return change_is_serving(change, group) && !is_staying(change, group);
 }
 
 /* Sends a command for the group, with the keys of `more`, which it takes. */
@@ -131,7 +146,7 @@ static bool check_group(struct change *change, int index)
                    "%s runs on %s, and can't move away now; see: baton status %s", name,
                    change->old, name);
     }
-    return old == NULL || json_bool_at(old, "clear") ||
+    return old == NULL || json_bool_at(old, "clear") || is_staying(change, index) ||
            new_fail(
                &change->wizard, BATON_REFUSED,
                "%s may still run on %s. If it does not: baton confirm-stopped %s %s --reason \"how "
@@ -180,8 +195,8 @@ static void print_plan(const struct change *change)
             fprintf(wizard->out, "  - remove the group %s from %s\n", group->name, group->file);
         } else if (change->is_reinstalled) {
             fprintf(
-                wizard->out, "  - accept the new installation of %s for %s\n", change->old,
-                group->name);
+                wizard->out, "  - accept the %s of %s for %s\n",
+                is_staying(change, i) ? "host key" : "new installation", change->old, group->name);
         } else if (change->old == NULL) {
             fprintf(
                 wizard->out, "  - add %s (%s) to %s in %s\n", wizard->server->name,
@@ -345,7 +360,9 @@ static int run_change(struct change *change, const char *group, bool adds, const
     for (int i = 0; adds && change->old != NULL && strcmp(change->old, wizard->server->name) == 0 &&
                     i < change->n_groups;
          i++) {
-        send_command(change, i, "confirm-stopped", json_pack("{s:s}", "node", change->old));
+        if (!is_staying(change, i)) {
+            send_command(change, i, "confirm-stopped", json_pack("{s:s}", "node", change->old));
+        }
     }
     change_clean_servers(change);
     report_result(change);
@@ -368,6 +385,7 @@ static int run_command(
         .added_keys = json_array(),
         .enabled = json_array(),
         .running = json_array(),
+        .staying = json_object(),
         .left = json_object()};
     int code = new_wizard_init(&change.wizard, args)
                    ? run_change(&change, group, adds, host)
@@ -384,6 +402,7 @@ static int run_command(
     json_decref(change.added_keys);
     json_decref(change.enabled);
     json_decref(change.running);
+    json_decref(change.staying);
     json_decref(change.left);
     free(change.xml);
     free(change.old_xml);

@@ -30,6 +30,7 @@ struct change {
     json_t *saved;             /* by path: the text that a file had before it was written */
     json_t *added_keys;        /* pairs of a line of authorized_keys and its user */
     json_t *enabled, *running; /* names of units on the new server */
+    json_t *staying;           /* by name: groups that keep running on a "reinstalled" server */
     json_t *left;              /* by server: why it could not be cleaned */
     bool has_paused, has_moved;
 };
@@ -37,6 +38,9 @@ struct change {
 /* Returns the node whose login and fence settings the new server gets in that group. */
 const struct config_node *change_find_model(
     const struct change *change, const struct config_group *group);
+
+/* Returns true if the old server runs that group's service. */
+bool change_is_serving(const struct change *change, int group);
 
 /* ---- change_config.c ---- */
 

@@ -20,7 +20,7 @@ static bool inspect_units(struct change *change, const struct config_group *grou
             if (ok && wizard->server->enabled) {
                 json_array_append_new(change->enabled, text_to_json(wizard->server->boot_units));
             }
-            if (ok && wizard->server->runs) {
+            if (ok && wizard->server->runs && !json_bool_at(change->staying, group->name)) {
                 json_array_append_new(change->running, text_to_json(rules->resource[i].name));
             }
         }
@@ -81,6 +81,11 @@ bool change_inspect_server(struct change *change, const char *host)
         text_copy(server->name, sizeof server->name, change->old);
     }
     for (int i = 0; i < change->n_groups; i++) {
+        /* A server that still serves has only a new host key. If it is another machine after all,
+         * batond misses its fencing token. */
+        json_object_set_new(
+            change->staying, change->group[i]->name,
+            json_boolean(change->is_reinstalled && change_is_serving(change, i)));
         if (!check_is_new(change, change->group[i]) || !inspect_units(change, change->group[i])) {
             return false;
         }

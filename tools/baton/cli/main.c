@@ -69,7 +69,7 @@ static void print_usage(FILE *out, const char *word)
         }
         if (word == NULL ? !is_name_listed(commands[i].name, unlisted)
                          : has_first_word(&commands[i], word)) {
-            fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
+            fprintf(out, "  %-15s  %s\n", commands[i].name, commands[i].about);
         }
     }
     fputs("\nOptions of every command:\n", out);

@@ -26,7 +26,24 @@ static enum progress judge_stop(const json_t *group, int64_t waited_ms)
     if (strcmp(json_text_at(headline, "state"), "is stopped") == 0) {
         return json_is_null(json_object_get(group, "active_node")) ? DONE : IDLE;
     }
-    return json_bool_at(headline, "busy") ? RUNNING : FAILED;
+    return strcmp(json_text_at(headline, "state"), "is being stopped") == 0 ? RUNNING : FAILED;
+}
+
+/* Returns the node whose start has failed within the last `waited_ms`, or NULL. */
+static const json_t *find_failed_start(const json_t *group, int64_t waited_ms)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(group, "nodes"), i, node)
+    {
+        const json_t *failure = json_object_get(node, "start_failure");
+
+        if (json_is_object(failure) && json_int_at(failure, "age_ms") <= waited_ms) {
+            return node;
+        }
+    }
+    return NULL;
 }
 
 static enum progress judge_start(const json_t *group, int64_t waited_ms)
@@ -36,16 +53,16 @@ static enum progress judge_start(const json_t *group, int64_t waited_ms)
 
     json_array_foreach(nodes, i, node)
     {
-        const json_t *failure = json_object_get(node, "start_failure");
-
-        if ((json_is_object(failure) && json_int_at(failure, "age_ms") <= waited_ms) ||
-            json_text_at(node, "stop_error")[0] != '\0') {
+        if (json_text_at(node, "stop_error")[0] != '\0') {
             return FAILED;
         }
     }
     if (json_is_object(json_object_get(group, "move")) ||
         json_is_object(json_object_get(group, "waiting"))) {
         return RUNNING;
+    }
+    if (find_failed_start(group, waited_ms) != NULL) {
+        return FAILED;
     }
     return strcmp(json_text_at(group, "serves"), "yes") == 0 &&
                    json_find_item(nodes, "state", "Active") != NULL
@@ -54,10 +71,20 @@ static enum progress judge_start(const json_t *group, int64_t waited_ms)
 }
 
 static int print_result(
-    const struct args *args, const char *verb, const json_t *answer, bool is_done)
+    const struct args *args, const char *verb, const json_t *answer, bool is_done,
+    int64_t waited_ms)
 {
-    const json_t *headline = json_object_get(json_object_get(answer, "group"), "headline");
+    const json_t *group = json_object_get(answer, "group"),
+                 *headline = json_object_get(group, "headline");
+    const json_t *node = find_failed_start(group, waited_ms);
 
+    if (!is_done && node != NULL) {
+        return print_error(
+            args, BATON_NO, "failed", "the %s has failed on %s: %s. Now %s %s; see: baton status",
+            verb, json_text_at(node, "name"),
+            json_text_at(json_object_get(node, "start_failure"), "error"), args->arg[0],
+            json_text_at(headline, "state"));
+    }
     if (!is_done) {
         return print_error(
             args, BATON_NO, "failed", "the %s has not succeeded: %s %s. %s %s", verb, args->arg[0],
@@ -103,7 +130,9 @@ static int run_command(
         show_progress(args, json_object_get(json_object_get(answer, "group"), "waiting"));
     }
     show_progress(args, NULL);
-    code = answer != NULL ? print_result(args, verb, answer, progress == DONE) : code;
+    code = answer != NULL
+               ? print_result(args, verb, answer, progress == DONE, client_now_ms() - began_ms)
+               : code;
     json_decref(answer);
     return code;
 }

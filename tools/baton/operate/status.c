@@ -510,8 +510,10 @@ static void print_group(FILE *out, const json_t *group)
         fprintf(out, "  why the service does not move\n");
         print_reasons(out, group, "    ");
     }
-    print_readiness(
-        out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
+    if (verdict.topic != VERDICT_FAILED_START) { /* no check tries a start */
+        print_readiness(
+            out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
+    }
     if (json_is_false(json_object_get(group, "has_fence")) && !json_bool_at(group, "shadow")) {
         fputs("  no fence: a dead server will need a person to confirm that it is off\n", out);
     }

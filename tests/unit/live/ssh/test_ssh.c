@@ -208,8 +208,7 @@ TEST(changed_host_key_is_reported_with_advice)
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     ck_assert_str_eq(
-        a.detail,
-        "host key of server01 has changed. If it was reinstalled: baton replace server01");
+        a.detail, "host key of server01 has changed. If you expected that: baton replace server01");
 }
 
 TEST(an_unknown_host_key_is_refused)
