@@ -54,15 +54,26 @@ static const char *log_event_name(const struct group_record *record)
                                              : NULL;
 }
 
+static void log_record(struct controller *c, const char *event, const struct group_record *record)
+{
+    char text[CONTROLLER_RECORD_TEXT_MAX];
+    const char *message = controller_format_record(c->group, record, text);
+    const char *line = controller_find_health_line(c, record);
+    enum world_level level = controller_record_level(record);
+
+    if (line != NULL) {
+        controller_log(c, level, record->node, event, "%s (%s)", message, line);
+    } else {
+        controller_log(c, level, record->node, event, "%s", message);
+    }
+}
+
 void controller_emit(struct controller *c, const struct group_record *record)
 {
     const char *name = log_event_name(record);
-    char text[CONTROLLER_RECORD_TEXT_MAX];
 
     if (name != NULL) {
-        controller_log(
-            c, controller_record_level(record), record->node, name, "%s",
-            controller_format_record(c->group, record, text));
+        log_record(c, name, record);
     }
     if (c->on_record != NULL) {
         c->on_record(c->record_arg, c, record);

@@ -35,6 +35,10 @@ const char *controller_format_record(
     const struct group *group, const struct group_record *record,
     char text[CONTROLLER_RECORD_TEXT_MAX]);
 enum world_level controller_record_level(const struct group_record *record);
+/* Returns the line of the policy's `health`, as "shop.lua:3", if that has caused this change of
+ * state; else NULL. The reason for a move names its line itself. */
+const char *controller_find_health_line(
+    const struct controller *controller, const struct group_record *record);
 
 struct controller_setup {
     struct group_memory memory; /* state recovered from the journal */

@@ -2,6 +2,7 @@
 #include "engine/controller/controller.h"
 
 #include <stdio.h>
+#include <string.h>
 
 const char *controller_format_record(
     const struct group *group, const struct group_record *record,
@@ -37,6 +38,19 @@ const char *controller_format_record(
     default:
         return record->text;
     }
+}
+
+const char *controller_find_health_line(
+    const struct controller *controller, const struct group_record *record)
+{
+    bool is_health = record->kind == GROUP_REC_TRANSITION &&
+                     (strcmp(record->name, fsm_event_name(FSM_HEALTHY)) == 0 ||
+                      strcmp(record->name, fsm_event_name(FSM_UNHEALTHY)) == 0 ||
+                      strcmp(record->name, fsm_event_name(FSM_RECOVERED)) == 0);
+
+    return is_health && controller_group(controller)->node[record->node].maintenance.why[0] == '\0'
+               ? policy_definition(controller_policy(controller))->health_at
+               : NULL;
 }
 
 enum world_level controller_record_level(const struct group_record *record)

@@ -44,22 +44,16 @@ static const char *find_policy_line(
     const struct controller *controller, const struct group_record *record)
 {
     const struct group *g = controller_group(controller);
+    const char *line = controller_find_health_line(controller, record);
 
-    if (strcmp(record->name, fsm_event_name(FSM_HEALTHY)) == 0 ||
-        strcmp(record->name, fsm_event_name(FSM_UNHEALTHY)) == 0 ||
-        strcmp(record->name, fsm_event_name(FSM_RECOVERED)) == 0) {
-        return g->node[record->node].maintenance.why[0] == '\0'
-                   ? policy_definition(controller_policy(controller))->health_at
-                   : NULL;
-    }
-    for (int i = 0; i < g->rules.n_transitions; i++) {
+    for (int i = 0; line == NULL && i < g->rules.n_transitions; i++) {
         const char *name = g->rules.transition[i].name, *cited = strstr(g->move.why, name);
 
         if (cited != NULL && cited[strlen(name)] == ')') {
-            return strchr(name, ',') + 2;
+            line = strchr(name, ',') + 2;
         }
     }
-    return NULL;
+    return line;
 }
 
 static void trace_step(

@@ -234,7 +234,8 @@ TEST(the_service_dies_and_the_standby_takes_over)
     assert_trace_equals(
         "  10.05 down: On server01, service is stopped\n"
         "  13.01 probe: smtp ok → fail: connection refused\n"
-        "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n"
+        "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused "
+        "(mail.lua:18)\n"
         "  15.01 transition: server02 Standby → FailingOver: server01 unhealthy for 2 s: smtp "
         "failed 3/3: connection refused (Standby → FailingOver, mail.lua:28)\n"
         "  15.01 failover: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
@@ -247,7 +248,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
         "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
         "  15.26 grant: epoch 2 to server02\n"
         "  15.26 transition: server01 Degraded → Degraded: confirmed stopped\n"
-        "  15.26 transition: server01 Degraded → Standby: all probes ok\n"
+        "  15.26 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
         "  15.26 step: start service on server02\n"
         "  15.36 step: start service on server02: ok: service is running\n"
         "  15.36 step: start address on server02\n"
@@ -289,9 +290,9 @@ TEST(closed_tripwire_repeats_the_probe_at_once_until_it_is_conclusive)
     start_with_tripwire();
     bring_down_resource("service", true);
     sim_run_until(sim, 10600);
-    assert_trace_equals(
-        "  10.52 probe: smtp ok → fail: connection refused\n"
-        "  10.52 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n");
+    assert_trace_equals("  10.52 probe: smtp ok → fail: connection refused\n"
+                        "  10.52 transition: server01 Active → Degraded: smtp failed 3/3: "
+                        "connection refused (mail.lua:18)\n");
     ck_assert_int_le(captured.observations, 4);
     sim_run_until(sim, 11900); /* from now on, one probe per interval */
     ck_assert_int_le(captured.observations, 4 + 2 * 3);
@@ -443,7 +444,7 @@ TEST(only_a_start_waits_for_the_disk)
     sim_run_until(sim, 25000);
     assert_traced("  15.01 grant: epoch 2 to server02\n"
                   "  15.01 transition: server01 Degraded → Degraded: confirmed stopped\n"
-                  "  15.01 transition: server01 Degraded → Standby: all probes ok\n"
+                  "  15.01 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
                   "  16.01 step: start service on server02\n"
                   "  16.01 step: start service on server02: ok: service is running\n"
                   "  16.51 step: start address on server02\n");
