@@ -20,7 +20,7 @@ add_custom_target(demo DEPENDS batond baton loopback_init)
 add_custom_target(demo-smartermail DEPENDS batond baton windows_lab)
 
 # The targets of the column NEEDS.
-add_custom_target(programs DEPENDS demo baton-guardian baton-runner step_clock kill_at_write)
+add_custom_target(programs DEPENDS demo baton-migrate baton-guardian baton-runner step_clock kill_at_write)
 add_custom_target(windows DEPENDS programs windows_lab)
 add_custom_target(decisions DEPENDS baton baton_situation)
 add_custom_target(mutants DEPENDS mutant_test_fsm mutant_test_group mutant_test_group_lease)

@@ -69,6 +69,7 @@ foreach(file ${tests})
   endif()
 endforeach()
 
+add_dependencies(test_setup baton-migrate)
 target_sources(test_loader PRIVATE ${PROJECT_SOURCE_DIR}/core/programs/batond/notify.c)
 
 # Tickets expire at once in this test, so each login renews the ticket.

@@ -28,5 +28,4 @@ target_link_libraries(baton PRIVATE baton_commands)
 install(TARGETS baton RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # baton runs the baton-migrate in its own directory, so the build tree needs a link.
-add_dependencies(baton baton-migrate)
 file(CREATE_LINK ../migrate/baton-migrate ${CMAKE_CURRENT_BINARY_DIR}/baton-migrate SYMBOLIC)

@@ -1,7 +1,15 @@
 #!/bin/bash
 # Runs the demo as a test: real mail servers, two kills and two failbacks. Fails if a move does not happen or an
-# accepted mail is missing. The measured times are not checked.
+# accepted mail is missing, or if a pipe does not get the story. Times are not checked.
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" root postfix dovecot sshd jq
-DEMO_BUILT=$(realpath "$1") exec "$(dirname "$0")/../../../tools/demo" </dev/null
+story=$(DEMO_BUILT=$(realpath "$1") "$(dirname "$0")/../../../tools/demo" </dev/null)
+status=$?
+echo "$story"
+for line in 'kill -9' 'Active → Degraded: .*(default.lua:' 'Standby → FailingOver: .*(default.lua:' 'FailingBack → Active' \
+    'hook fence' '10-announce: mail now runs on server02' 'all of them' 'Try next'; do
+    grep -q -- "$line" <<<"$story" || { echo "the story lacks: $line" && status=1; }
+done
+[[ $story != *$'\e'* ]] || { echo "a pipe gets escape sequences" && status=1; }
+exit $status
