@@ -1,6 +1,6 @@
 /* The state machine of a node: its states, and the only legal transitions between them.
  *
- * The machine is one table (fsm.c), from which `baton fsm`, the diagram in README and the tests are
+ * The machine is one table (fsm.c), from which `baton fsm`, the picture in README and the tests are
  * also derived. Probes, time and other nodes enter only as facts, one bit each.
  *
  * The functions are pure: no I/O, no allocation, no clock and no internal state. */
