@@ -86,7 +86,8 @@ fi
 # An upgrade restarts the daemon and its guardian. The service stays where it is.
 %postun
 systemctl daemon-reload || :
-if [ "$1" -ge 1 ]; then
+# A batond that does not start would leave the service unguarded, and in peer mode stop it.
+if [ "$1" -ge 1 ] && { [ ! -e /etc/baton/baton.xml ] || batond --config /etc/baton/baton.xml --check >/dev/null; }; then
     systemctl try-restart batond.service || :
     systemctl try-restart baton-guardian.service || :
 fi

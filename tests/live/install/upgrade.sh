@@ -1,0 +1,101 @@
+#!/bin/bash
+# Upgrades the Debian packages of version 1.0 under a running service, which must not be interrupted.
+#
+#   upgrade.sh BUILD [peers]    by default, server03 is the controller of the other two servers
+# shellcheck disable=SC2016  # scripts for the servers' shells
+RELEASE=b614b2159fda8e7eaaa2338a473b17f0471f9885
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" namespaces git
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+
+build_release() ( # DIRECTORY
+    mkdir -p "$1" && exec 9<"$1" && flock 9 && [ ! -e "$1/done" ] || return 0
+    tree=$(mktemp -d "${TMPDIR:-/tmp}/baton-release.XXXXXX") && trap 'rm -rf "$tree"' EXIT &&
+        git -C "$LAB_ROOT" archive $RELEASE | tar -C "$tree" -xf - && "$tree/tools/package" --out "$1" && touch "$1/done"
+)
+if [ -z "${LAB_DIR:-}" ]; then
+    git -C "$LAB_ROOT" cat-file -e $RELEASE 2>/dev/null || { echo "skipped: version 1.0 is not in git's history" && exit 77; }
+    "$LAB_HERE/debian" "$1" && build_release "$(realpath "$1")/lab/packages-1.0" || exit 1
+fi
+lab_enter systemd "$@"
+mode=${2:-controller}
+LAB_SERVERS=(server01 server02 server03)
+[ "$mode" != peers ] || lab_load peers
+lab_up records
+
+install_packages() { # SERVER DIRECTORY
+    tar -C "$LAB_BUILD/lab" -cf - "$2" | lab_on "$1" tar -C /opt -xf - &&
+        lab_on "$1" sh -c 'dpkg -i /opt/$0/baton_*.deb /opt/$0/batond_*.deb' "$2"
+}
+
+# write_policy SERVER LINE: writes the first policy of the tutorial of 1.0, after that line.
+write_policy() {
+    printf '%s\n' "$2" 'local address, systemd = require "address", require "systemd"' \
+        'return policy { resources = { address.floating(), systemd.unit { "records.service", port = 7000 } } }' |
+        lab_write "$1" /etc/baton/own.lua
+}
+lab_install_baton() { install_packages "$1" packages-1.0 >/dev/null && write_policy "$1" ''; }
+
+print_group() { # LOGIN NODE…
+    local host
+    echo "<group name=\"mail\"><resources><address ip=\"$LAB_FLOATING/24\" interface=\"$LAB_INTERFACE\"/></resources>"
+    echo "<share path=\"$LAB_SHARE\"/><policy file=\"own.lua\"/>"
+    for host in "${@:2}"; do echo "<node name=\"$host\" address=\"$(lab_address "$host")\">$1</node>"; done
+    echo "</group>"
+}
+
+runs_version() { LAB_AT=$1 lab_baton version --json | jq -e --arg major "$2." '.batond | startswith($major)'; }
+
+# Prints a value that changes with any move, restart or outage of the service.
+fingerprint() { echo "$(lab_on "$active" systemctl show -p InvocationID records) $(grep -c " down$" "$LAB_DIR/evidence/presence")"; }
+is_untouched() { wait_for 90 lab_all_well "$active" && diff <(echo "$before") <(fingerprint); }
+move_to() { lab_baton failover --to "$1" --wait && wait_for 90 lab_all_well "$1" && active=$1 && before=$(fingerprint); }
+
+upgrade() { # SERVER
+    check "the packages of $1 are upgraded" install_packages "$1" packages
+    check "... the new batond runs" wait_for 60 runs_version "$1" 2
+    check "... the service was not interrupted" is_untouched
+}
+
+upgrade_with_old_policy() { # SERVER
+    write_policy "$1" 'local guards = require "guards"'
+    check "$1 is upgraded with a policy that uses a removed module" install_packages "$1" packages
+    check "... the installation names the replacement" output_has "the guards are globals"
+    check "... the old batond keeps running" runs_version "$1" 1
+    [ "$mode" != peers ] || peers_outlast_lease
+    check "... the service was not interrupted" is_untouched
+    write_policy "$1" ''
+}
+
+active=server01
+if [ "$mode" = peers ]; then
+    peers_install && print_group "" "${LAB_SERVERS[@]}" | lab_configure_groups || lab_broken "can't install version 1.0"
+    require "version 1.0 starts" peers_start_batond server01
+    lab_parallel "server02 server03" peers_start_batond
+    require "... and starts the service" wait_for 90 lab_all_well server01
+    before=$(fingerprint)
+    upgrade server02
+    upgrade_with_old_policy server01
+    upgrade server01
+    check "the service moves to a peer of the old version" move_to server03
+    check "... and from there to one of the new version" move_to server02
+    upgrade server03
+else
+    LAB_AT=server03
+    lab_install_baton server03 && lab_serve_on server01 >/dev/null &&
+        lab_write server03 /var/lib/baton/.ssh/id_ed25519 600 <"$LAB_DIR/controller/id" &&
+        lab_write server03 /var/lib/baton/.ssh/known_hosts <"$LAB_DIR/controller/known_hosts" &&
+        lab_on server03 chown -R baton: /var/lib/baton || lab_broken "can't install version 1.0"
+    printf '#!/bin/sh\necho "$BATON_NEW_NODE" >/var/lib/baton-hooks/moved\n' |
+        lab_write server03 /etc/baton/hooks/completed.d/10-own 755
+    echo "<baton>$(print_group '<ssh user="root"/>' server01 server02)</baton>" | lab_write server03 /etc/baton/baton.xml
+    : >"$LAB_DIR/server03/runs-batond"
+    require "version 1.0 starts" lab_on server03 systemctl start batond
+    require "... and adopts the service" wait_for 90 lab_all_well server01
+    require "... and starts it on server02" move_to server02
+    upgrade_with_old_policy server03
+    upgrade server03
+    check "the new version moves what the old one has started" move_to server01
+    check "the own hook still runs" wait_for 30 lab_on server03 grep -x server01 /var/lib/baton-hooks/moved
+fi
