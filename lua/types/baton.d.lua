@@ -292,7 +292,8 @@ function probe.http(spec) end
 ---@field per_server? boolean  the command runs once for all groups on a server that have this probe (default: false)
 ---@field tripwire? string a pid file, as for `probe.smtp`; ignored for remote nodes
 
---- Returns a probe that runs a command. Exit code 0 is ok, any other is failed; an ssh error or a timeout is unknown.
+--- Returns a probe that runs a command. Exit code 0 is ok, any other is failed. An ssh error, a timeout and a
+--- command that can't be run (126, 127) are unknown.
 ---@param spec ExecProbe
 ---@return Probe
 function probe.exec(spec) end

@@ -2,6 +2,7 @@
 #include "api/status/verdict_internal.h"
 
 #include "base/date.h"
+#include "engine/world.h"
 
 #define STATUS_UNKNOWN_MS 3000   /* how long status checks may fail before a warning */
 #define RECENT_MS         900000 /* how long a failed start is reported; as in Prometheus' rule */
@@ -154,11 +155,38 @@ static bool warn_failed_start(const json_t *group, struct verdict *verdict)
     return false;
 }
 
+/* Reports a probe whose command is mistyped or missing. Such a probe would never notice a fault. */
+static bool warn_broken_probe(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node, *probe;
+    size_t i, k;
+
+    EACH_NODE(group, i, node)
+    {
+        json_array_foreach(json_object_get(node, "probes"), k, probe)
+        {
+            int code = (int)json_number_value(json_object_get(probe, "value"));
+
+            if (member_equals(probe, "last", "unknown") && !member_is_true(probe, "resting") &&
+                world_is_unrunnable(code)) {
+                warn_about(get_string(node, "name"), verdict);
+                APPEND(
+                    verdict->text, "On %s, the probe %s can't run, and so tests nothing: %s.",
+                    get_string(node, "name"), get_string(probe, "name"),
+                    get_string(probe, "detail"));
+                APPEND(verdict->advice, "Install the program, or correct the policy.");
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool verdict_warn_risk(const json_t *group, struct verdict *verdict)
 {
     return warn_unknown_status(group, verdict) || warn_self_fencing(group, verdict) ||
            warn_readiness(group, verdict) || warn_unknown_health(group, verdict) ||
-           warn_failed_start(group, verdict);
+           warn_failed_start(group, verdict) || warn_broken_probe(group, verdict);
 }
 
 /* The warning that the service runs on the controller's machine is appended to other warnings,

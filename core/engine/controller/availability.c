@@ -9,8 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REFUSAL_ALARM_MS 30000 /* a guard may delay a failover this long without an alarm */
-
 int controller_unsettled_resource(const struct group *group, int node)
 {
     int i = group_find_resource(group, node, GROUP_RESOURCE_FAILED);
@@ -99,7 +97,7 @@ static void report_refusal(struct controller *c)
     const struct group *g = c->group;
     char why[GROUP_TEXT_MAX], text[2 * GROUP_TEXT_MAX];
 
-    if (g->down_since_ms > g->now_ms - REFUSAL_ALARM_MS) {
+    if (g->down_since_ms > g->now_ms - CONTROLLER_REFUSAL_MS) {
         c->refusal_reported = false;
     } else if (
         !c->refusal_reported && !g->shadow && controller_explain_refusal(c, why, sizeof why)) {

@@ -300,7 +300,9 @@ int controller_get_verdicts(
     const struct controller *controller, struct controller_verdict *why, int max);
 
 /* Returns true if the service is down, and only the policy keeps a healthy node from taking over.
- * `text` then names the guard and its reason. */
+ * `text` then names the guard and its reason. A guard may delay a failover by CONTROLLER_REFUSAL_MS
+ * without counting as a refusal. */
+#define CONTROLLER_REFUSAL_MS 30000
 bool controller_explain_refusal(const struct controller *controller, char *text, size_t size);
 
 #endif

@@ -186,6 +186,10 @@ bool controller_explain_refusal(const struct controller *controller, char *text,
         const struct controller_verdict *why = &controller->why[i];
 
         if (why->node == target && why->from == FSM_STANDBY && why->to == FSM_FAILING_OVER) {
+            if (why->again_ms > g->now_ms &&
+                why->again_ms < g->down_since_ms + CONTROLLER_REFUSAL_MS) {
+                return false;
+            }
             snprintf(
                 text, size, "the guard of %s is false: %s",
                 g->rules.transition[why->transition].name, why->why);

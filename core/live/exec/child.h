@@ -53,9 +53,6 @@ struct child_setup {
     void *output_arg;
 };
 
-/* Tests for the shell's exit codes "can't execute" (126) and "not found" (127). */
-#define CHILD_CODE_NOT_RUN(code) ((code) == 126 || (code) == 127)
-
 struct children *children_new(struct event_base *base);
 
 /* Kills all process groups and waits at most `timeout_ms` for the children. Calls no `done`. */

@@ -99,9 +99,9 @@ static enum world_outcome classify_exit(struct node_call *call, int code)
     } else {
         format_detail(call, "exit %d%s%s", code, get_separator(call->last_line), call->last_line);
     }
-    return code == 0                                    ? WORLD_OK
-           : !call->windows && CHILD_CODE_NOT_RUN(code) ? WORLD_UNKNOWN
-                                                        : WORLD_FAIL;
+    return code == 0                                     ? WORLD_OK
+           : !call->windows && world_is_unrunnable(code) ? WORLD_UNKNOWN
+                                                         : WORLD_FAIL;
 }
 
 /* Converts a node's response to a floating address request, whose output is an interface or another

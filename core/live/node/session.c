@@ -584,7 +584,7 @@ const char *session_wait_reason(const struct session_job *job)
 
     return pool == NULL                                 ? NULL
            : pool->start_error[0] != '\0'               ? pool->start_error
-           : count_sessions(pool, SESSION_STARTING) > 0 ? "still logging in"
+           : count_sessions(pool, SESSION_STARTING) > 0 ? "the login gets no answer yet"
                                                         : "all sessions are busy";
 }
 

@@ -136,7 +136,11 @@ static void trace_notice(
     if (record->notice == GROUP_NOTICE_DOWN || record->notice == GROUP_NOTICE_UP) {
         return; /* the timeline already has the outage, as measured by the simulated client */
     }
-    if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
+    if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind == (int)GROUP_MOVE_START &&
+        controller_group(controller)->move.by_operator) {
+        /* `baton start` is no failover. */
+    } else if (
+        record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
         trace_record_occurrence(run, SCENARIO_NEVER_FAILOVER);
     } else if (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK) {
         trace_record_occurrence(run, SCENARIO_NEVER_FAILBACK);

@@ -354,6 +354,7 @@ local function define_operator_command(fn, name, of_node, keys)
             ends_ms = parse_optional(parse_time, given.ends, "ends") or -1 }
         if made.at and not host.peers then fail("the command option 'at' needs peer mode (a batond on each node)") end
         made.reason = parse_optional(check_string, given.reason, "reason", "the value", host.text_size)
+            or fn == "confirm_stopped" and "as the scenario says" or nil
         return new_action("command", made)
     end
 end

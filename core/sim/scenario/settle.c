@@ -69,6 +69,25 @@ static int64_t compute_detection_ms(const struct controller *controller)
     return most_ms;
 }
 
+/* Returns true if a probe of the owner has not run since a start, or has begun to fail. */
+static bool has_open_probe(const struct run *run)
+{
+    for (int i = 0; i < run->n_instances; i++) {
+        const struct controller *controller = run->instance[i].controller;
+        const struct group *g = controller != NULL ? controller_group(controller) : NULL;
+
+        for (int k = 0; g != NULL && group_manages(g, g->owner) && k < g->rules.n_probes; k++) {
+            const struct group_health *h = &g->node[g->owner].health.probe[k];
+
+            if (!h->resting && !g->rules.probe[k].external &&
+                (h->run == 0 || (h->last == GROUP_FAIL && h->status != GROUP_FAIL))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Returns true if a healthy node serves, and each action is a command that was executed, or a fault
  * of a node that has changed its state since. */
 static bool is_all_handled(const struct run *run)
@@ -76,7 +95,8 @@ static bool is_all_handled(const struct run *run)
     int owner = run->snapshot.owner;
     unsigned changed = 0;
 
-    if (!run->snapshot.client || owner < 0 || run->snapshot.healthy[owner] != GROUP_YES) {
+    if (!run->snapshot.client || owner < 0 || run->snapshot.healthy[owner] != GROUP_YES ||
+        has_open_probe(run)) {
         return false;
     }
     for (int i = run->timeline.n_entries - 1; i >= 0; i--) {

@@ -55,6 +55,7 @@ move_to() { lab_baton failover --to "$1" --wait && wait_for 90 lab_all_well "$1"
 upgrade() { # SERVER
     check "the packages of $1 are upgraded" install_packages "$1" packages
     check "... the new batond runs" wait_for 60 runs_version "$1" 2
+    : >"$LAB_DIR/$1/runs-batond" # The lab judges the status of the new version only.
     check "... the service was not interrupted" is_untouched
 }
 
@@ -71,8 +72,8 @@ upgrade_with_old_policy() { # SERVER
 active=server01
 if [ "$mode" = peers ]; then
     peers_install && print_group "" "${LAB_SERVERS[@]}" | lab_configure_groups || lab_broken "can't install version 1.0"
-    require "version 1.0 starts" peers_start_batond server01
-    lab_parallel "server02 server03" peers_start_batond
+    require "version 1.0 starts" lab_on server01 systemctl start batond
+    lab_parallel "server02 server03" lab_on systemctl start batond
     require "... and starts the service" wait_for 90 lab_all_well server01
     before=$(fingerprint)
     upgrade server02
@@ -90,7 +91,6 @@ else
     printf '#!/bin/sh\necho "$BATON_NEW_NODE" >/var/lib/baton-hooks/moved\n' |
         lab_write server03 /etc/baton/hooks/completed.d/10-own 755
     echo "<baton>$(print_group '<ssh user="root"/>' server01 server02)</baton>" | lab_write server03 /etc/baton/baton.xml
-    : >"$LAB_DIR/server03/runs-batond"
     require "version 1.0 starts" lab_on server03 systemctl start batond
     require "... and adopts the service" wait_for 90 lab_all_well server01
     require "... and starts it on server02" move_to server02

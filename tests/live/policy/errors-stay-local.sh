@@ -11,7 +11,7 @@ use_own_policy <<'END'
         while page.fault == "loop" do end
         while page.fault == "leak" do page[#page + 1] = ("x"):rep(1 << 20) sleep(0.001) end
         return page.db.length <= 500
-    end } },
+    end }, tool = probe.exec { command = "/opt/tool", on = "active" } },
 END
 set_page() { lab_write "$1" /run/page.new <<<"$2" && lab_on "$1" mv /run/page.new /run/page; }
 shows_error() { lab_baton status --json | jq -e --arg text "$1" '.groups[0].policy.error // "none" | contains($text)'; }
@@ -19,6 +19,9 @@ good='{"db": {"length": 3}}'
 lab_each set_page "$good"
 lab_guard fence=hook every=1
 check "a reload accepts the running policy" lab_baton reload
+check "a missing program is a warning" wait_for 30 lab_headline_has "the probe tool can't run.*not found"
+lab_each lab_on ln -s /bin/true /opt/tool
+check "which ends with its cause" wait_for 30 lab_headline_has "server02 is ready"
 
 set_page server02 '{}'
 check "a missing field is shown with its line" wait_for 30 shows_error own.lua:7

@@ -16,8 +16,13 @@ grep -q '^server02 serves, after an outage of ' output && [ "$(wc -l <output)" -
 ! grep ' → ' output | grep -vE '\(default.lua:[0-9]+\)$' || fail "a change of state lacks its line"
 [ "$(ls)" = $'output\nsecret.example' ] || fail "a what-if has written a file"
 
+echo 'return policy { probes = { own = probe.exec { command = "true", on = "active" } } }' >own.lua
+says '^server02 serves' simulate own.lua fail_probe server01 own
+rm own.lua
+
 mkdir hooks && HOOKS=$work/hooks configure_database
 says 'still DOWN, because server01 is not confirmed stopped, and the group has no fence' simulate baton.xml crash server01
+says '^server02 serves' simulate baton.xml crash server01 at 1m confirm-stopped server01
 says 'server dies +still DOWN +needs a person' policy check "$policy" --config baton.xml
 echo 'return scenario "dead" { at(9, crash "server01") }' >dead.lua
 says 'still DOWN' simulate baton.xml dead.lua && lacks passed

@@ -123,7 +123,8 @@ TEST(a_session_that_starts_slowly_outlives_its_request)
     for (int i = 0; i < 3; i++) {
         run_script("touch ran");
         ck_assert_str_eq(
-            a.detail, "timed out after 0.05 s, waiting for a session: still logging in");
+            a.detail,
+            "timed out after 0.05 s, waiting for a session: the login gets no answer yet");
     }
     fixture_write_file(&f, "go", 0600, "");
     request.timeout_ms = 20000;
