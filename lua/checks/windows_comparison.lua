@@ -63,7 +63,8 @@ local function read_pool_settings(node, r)
     for _, binding in ipairs(bindings or {}) do
         local thumbprint = certificates[binding]
         list[#list + 1] = { what = ("the IIS binding %s"):format((binding:gsub("^[^*].-:(%d+:[^:]*)$", "*:%1"))),
-            value = thumbprint == "" and "present without a certificate" or "present with the certificate " .. thumbprint,
+            value = thumbprint == "" and "present without a certificate"
+                or "present with the certificate " .. thumbprint,
             advice = "IIS Manager, Sites, Bindings: add the same binding, and import the same certificate" }
     end
     return bindings and list, certificates

@@ -30,7 +30,7 @@ local UNREADY = {
 }
 
 local function check_ready(r, node)
-    local state, detail = resource.status(r, node)
+    local state, detail = resource.await_status(r, node)
     if UNREADY[state] then
         return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
     elseif detail:find "^NLB is bound to" then

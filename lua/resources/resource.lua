@@ -370,6 +370,8 @@ function resource.make_status_checker(list, ports)
     end
 end
 
+local LOGIN_TIME = 45 -- seconds until a new PowerShell has loaded its modules, at most
+
 local checkers = {} -- status checker functions, by resource
 
 local function request_status(r, node)
@@ -396,13 +398,29 @@ function resource.has_status_timed_out(began)
     return now() - began >= 0.95 * resource.status_timeout
 end
 
+--- Like `resource.status`, for checks. On Windows it also waits for a slow login. Waits.
+---@param r Resource
+---@param node Node
+---@return string? state  nil: the node does not answer
+---@return string detail
+function resource.await_status(r, node)
+    local ends = now() + (remote.is_windows(node) and LOGIN_TIME or 0)
+    while true do
+        local began = now()
+        local state, detail = resource.status(r, node)
+        if state or not resource.has_status_timed_out(began) or now() >= ends then
+            return state, detail
+        end
+    end
+end
+
 --- Returns whether the resource is running or stopped, for checks and fences. Waits.
 ---@param r Resource
 ---@param node Node
 ---@return boolean? running  nil: the resource is in another state, or the node does not answer
 ---@return string detail
 function resource.is_running(r, node)
-    local state, detail = resource.status(r, node)
+    local state, detail = resource.await_status(r, node)
     if state == "running" or state == "stopped" then
         return state == "running", ("%s is %s"):format(r.name, state)
     elseif state == nil or state == "unknown" then

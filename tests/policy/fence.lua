@@ -2,7 +2,7 @@
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
-local equal, contains, refuses, test = minihost.equal, minihost.contains, minihost.refuses, minihost.test
+local equal, refuses, test = minihost.equal, minihost.refuses, minihost.test
 local observed = minihost.observed
 
 local function make_http_fence(answer, settings)

@@ -65,7 +65,8 @@ function iis.write_pool(host, name)
     pool_state(host, { name = name })
     calls.write(calls.object("an application pool", { managedRuntimeVersion = "v4.0", enable32BitAppOnWin64 = false,
         managedPipelineMode = "Integrated", processModel = calls.object("a process model",
-            { identityType = host.pool_user and "SpecificUser" or "NetworkService", userName = host.pool_user or "" }) }))
+            { identityType = host.pool_user and "SpecificUser" or "NetworkService",
+                userName = host.pool_user or "" }) }))
 end
 
 cmdlets["get-webapppoolstate"] = function(host, args)

@@ -312,10 +312,10 @@ test("a command line fails by an exit code, an error or $false", function()
 end)
 
 test("a script ends at the error of a cmdlet or a method, but not at a program's stderr", function()
-    for script, out in pairs { ["Get-Service Nothing"] = "", ["'x'.Nothing()"] = "", ["Get-Nothing"] = "",
+    for script, printed in pairs { ["Get-Service Nothing"] = "", ["'x'.Nothing()"] = "", ["Get-Nothing"] = "",
         ["taskkill.exe /F /T /PID 1"] = "after\r\n" } do
         local result = host.require "powershell".run(node, {}, script .. "; 'after'")
-        equal({ result.out, result.err ~= "" }, { out, true }, script)
+        equal({ result.out, result.err ~= "" }, { printed, true }, script)
     end
 end)
 

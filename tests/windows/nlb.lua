@@ -104,7 +104,8 @@ local function add_class(name, write)
         calls.apply_fault(host, "microsoftnlb")
         for i, interface in ipairs { host.nlb.interface, host.nlb.second_cluster } do
             local address = i == 1 and host.nlb.address or "127.0.0.200"
-            write(host, { Name = address .. ":" .. host.nlb.priority, AdapterGuid = get_guid(host, interface) }, address)
+            write(host, { Name = address .. ":" .. host.nlb.priority, AdapterGuid = get_guid(host, interface) },
+                address)
         end
     end
 end
@@ -128,7 +129,8 @@ end)
 
 add_class("NodeSetting", function(host, key)
     write_instance("an NLB node", key, { HostPriority = host.nlb.priority, DedicatedIPAddresses = { host.address },
-        ClusterModeOnStart = host.nlb.initial == "Started", ClusterModeSuspendOnStart = host.nlb.initial == "Suspended" })
+        ClusterModeOnStart = host.nlb.initial == "Started",
+        ClusterModeSuspendOnStart = host.nlb.initial == "Suspended" })
 end)
 
 add_class("ClusterSetting", function(host, key, address)
@@ -145,9 +147,11 @@ end)
 
 cmdlets["invoke-cimmethod"] = function(host, args)
     local method = args.methodname:lower()
-    assert(args.inputobject == host.nlb.address .. ":" .. host.nlb.priority, "this is another server's or cluster's node")
+    assert(args.inputobject == host.nlb.address .. ":" .. host.nlb.priority,
+        "this is another server's or cluster's node")
     calls.apply_fault(host, method:gsub("^drain", "") .. "-nlbclusternode")
-    calls.write(calls.object("a result", { ReturnValue = methods[method:gsub("^drain", "")](host, method == "drainstop") }))
+    calls.write(calls.object("a result",
+        { ReturnValue = methods[method:gsub("^drain", "")](host, method == "drainstop") }))
 end
 
 -- ---- The cmdlets -----------------------------------------------------------------------------

@@ -24,6 +24,7 @@ function script_file(name) return io.open(package.path:match "^[^?]*" .. "script
 package.loaded.commands = { new = function(lines) return lines end }
 package.loaded.remote = { quote = function(word) return word end }
 package.loaded.resource, package.loaded.systemd = package.loaded.commands, {}
+package.loaded.origin = { track = function(_, build) return build end }
 local out = io.open(arg[1], "w")
 out:write(require("postfix").instance { config = '"$1"' }.status)
 out:close()

@@ -12,6 +12,7 @@ has_line() { grep -E -- "$1" "$work/last" || { cat "$work/last" && false; }; }
 count_state() { lua 'local n = 0 for _, t in ipairs { "files", "registry", "tasks" } do
     for _ in pairs(lab.server01[t]) do n = n + 1 end end return n'; }
 
+# shellcheck disable=SC2034  # for eval
 before=$(count_state)
 ok "all assumptions hold in the model" run_check
 [ -z "${BATON_TEST_SHOW:-}" ] || cat "$work/last"
