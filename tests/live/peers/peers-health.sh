@@ -16,7 +16,7 @@ check "batond loads its own system call filter under its unit" not lab_log_has "
 code() { lab_on client curl -s -m 2 -o /dev/null -w '%{http_code}' "${@:3}" "http://$(lab_address "$1"):7401$2"; }
 codes_are() { [ "$(code server01 /mail) $(code server02 /mail) $(code server03 /mail)" = "$1" ]; }
 balanced_to() { lab_on client curl -s -m 1 telnet://127.0.0.1:"$SERVICE_PORT" </dev/null | grep "^220 $1"; }
-prints() { peers_at "$1" lab_baton "$2" | tee /dev/stderr | grep "$3"; } # SERVER COMMAND PATTERN
+prints() { peers_at "$1" lab_baton "$2" "${@:4}" | tee /dev/stderr | grep "$3"; } # SERVER COMMAND PATTERN [OPTION…]
 
 (lab_load manual && manual_example baton-peers.7 file haproxy.cfg) |
     sed "s/:25$/:$SERVICE_PORT/" >"$LAB_DIR/haproxy.cfg"
@@ -63,8 +63,8 @@ for host in "${LAB_SERVERS[@]}"; do peers_signal STOP "$host" etcd; done
 peers_signal STOP server02 batond
 check "a standby reports that the active node is unknown" wait_for 20 prints server03 check \
     "^BATON UNKNOWN .*server03 has not reached etcd for .* The last known active node is server02"
-check "the standby exports no baton_group_active" not prints server03 metrics '^baton_group_active'
+check "the standby exports no baton_group_active" not prints server03 check '^baton_group_active' --format prometheus
 peers_signal CONT server02 batond
 check "a node that wakes up after its lease answers 503 at once" test "$(code server02 /mail)" = 503
 check "baton check on that node is critical" wait_for 10 prints server02 check "^BATON CRITICAL .*has lost its lease"
-check "that node's baton_group_active is 0" prints server02 metrics '^baton_group_active.* 0$'
+check "that node's baton_group_active is 0" prints server02 check '^baton_group_active.* 0$' --format prometheus

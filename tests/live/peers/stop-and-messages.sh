@@ -7,6 +7,7 @@ LAB_SERVERS+=(server03)
 lab_load peers
 lab_load messages
 lab_up records
+peers_lease 5000 # Peers notice a death only when the lease ends, and the judge allows a headline 10 s.
 peers_guard
 messages_listen
 lab_each lab_on sh -c "sed -i 's,<peers,<notify mail=\"ops@example.com\" server=\"$MAIL_SERVER\"/>&,' /etc/baton/baton.xml && baton reload"
