@@ -98,7 +98,7 @@ function assembly.complete(spec, host)
     -- In peer mode a node with a full disk can't journal a move, so a failed disk probe must make it step down.
     spec.own = tables.join(list.own,
         { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
-    spec.needed = list.shared_requirements
+    spec.needed, spec.custom = list.shared_requirements, probe_list.find_custom(list)
     spec.checks[#spec.checks + 1] = node_hooks.make_check(set)
     return list
 end

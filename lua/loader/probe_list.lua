@@ -49,6 +49,8 @@ local function make_command_probe(r, set)
     return fields.command and probe.exec(fields)
 end
 
+local is_custom = {} -- by probe; see find_custom
+
 local function set_probe_defaults(p, set, on)
     p.on = p.on or on
     if p.kind == "share" or p.kind == "clock" then
@@ -56,6 +58,7 @@ local function set_probe_defaults(p, set, on)
     elseif p.kind ~= "alert" and p.kind ~= "ping" then
         p.timeout = p.timeout or (p.kind == "exec" or p.kind == "custom") and set.check_timeout or set.timeout
         p.every, p.fall, p.rise = p.every or set.every, p.fall or set.fall, p.rise or set.rise
+        is_custom[p] = true
     end
     return p
 end
@@ -200,6 +203,18 @@ function probe_list.fill(list, spec)
         at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil
     end
     list.address_conflict = list.conflict and at_address[1] and { probe = list.conflict, explains = at_address } or nil
+end
+
+--- Returns the names of the probes whose port, URL, command or function comes from the policy or a resource. These must
+--- have a result, whereas Baton's built-in probes have none where they don't apply.
+---@param list ResourceList
+---@return string[]
+function probe_list.find_custom(list)
+    local names = {}
+    for name, p in pairs(list.probes) do
+        names[#names + 1] = is_custom[p] and name or nil
+    end
+    return names
 end
 
 return probe_list

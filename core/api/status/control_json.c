@@ -105,6 +105,9 @@ static json_t *probe_to_json(
     if (!own) {
         return probe;
     }
+    if (rules->custom && health->last == GROUP_UNKNOWN && health->run >= rules->fall) {
+        set_boolean(probe, "inconclusive", true);
+    }
     set_integer(probe, "run", health->run);
     if (health->seen_ms != 0) {
         set_integer(probe, "age_ms", compute_age_ms(moment, health->seen_ms));

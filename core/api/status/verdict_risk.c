@@ -2,7 +2,6 @@
 #include "api/status/verdict_internal.h"
 
 #include "base/date.h"
-#include "engine/world.h"
 
 #define STATUS_UNKNOWN_MS 3000   /* how long status checks may fail before a warning */
 #define RECENT_MS         900000 /* how long a failed start is reported; as in Prometheus' rule */
@@ -155,26 +154,38 @@ static bool warn_failed_start(const json_t *group, struct verdict *verdict)
     return false;
 }
 
-/* Reports a probe whose command is mistyped or missing. Such a probe would never notice a fault. */
+/* Returns true if the probe had no result although its node answered at that time. */
+static bool is_broken(const json_t *node, const json_t *probe)
+{
+    return member_is_true(probe, "inconclusive") && !member_is_true(probe, "resting") &&
+           !member_equals(node, "status", "unknown") &&
+           get_integer(probe, "age_ms") + get_integer(probe, "latency_us") / 1000 <
+               get_integer(node, "status_for_ms");
+}
+
+/* Reports a probe that would never notice a fault, such as one with a mistyped command. A probe
+ * that raises an error is already reported as the policy's error. */
 static bool warn_broken_probe(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *probe;
     size_t i, k;
 
+    if (get_string(json_object_get(group, "policy"), "error")[0] != '\0') {
+        return false;
+    }
     EACH_NODE(group, i, node)
     {
         json_array_foreach(json_object_get(node, "probes"), k, probe)
         {
-            int code = (int)json_number_value(json_object_get(probe, "value"));
+            const char *detail = get_string(probe, "detail");
 
-            if (member_equals(probe, "last", "unknown") && !member_is_true(probe, "resting") &&
-                world_is_unrunnable(code)) {
+            if (is_broken(node, probe)) {
                 warn_about(get_string(node, "name"), verdict);
                 APPEND(
-                    verdict->text, "On %s, the probe %s can't run, and so tests nothing: %s.",
+                    verdict->text, "On %s, the probe %s has no result, and so tests nothing%s%s.",
                     get_string(node, "name"), get_string(probe, "name"),
-                    get_string(probe, "detail"));
-                APPEND(verdict->advice, "Install the program, or correct the policy.");
+                    detail[0] != '\0' ? ": " : "", detail);
+                APPEND(verdict->advice, "Correct the probe, or provide what it needs.");
                 return true;
             }
         }

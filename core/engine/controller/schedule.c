@@ -226,8 +226,7 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
 {
     struct schedule_slot *slot = arg;
     /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
-    bool has_code =
-        result->outcome == WORLD_FAIL ? result->code > 1 : world_is_unrunnable(result->code);
+    bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,

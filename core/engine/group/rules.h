@@ -50,6 +50,7 @@ struct group_probe_rules {
     bool answers;   /* the probe contacts the node; a success proves that the node is up */
     bool own;       /* the probe tests the service; a failure means that it is down */
     bool needed;    /* a requirement: the service can't be started while the probe fails */
+    bool custom;    /* not built in: its port, URL, command or function may be mistyped */
     bool seldom;    /* the probe runs so rarely that no decision waits for it */
     enum group_probe_on on;
 };

@@ -300,25 +300,32 @@ static int require_probe(lua_State *L, int index, const char *name)
     return i;
 }
 
-/* Flags the probes that assembly.lua lists in `own` (probes of the service itself) and in
- * `needed` (probes of shared prerequisites). */
+/* Returns the set of the probes that assembly.lua lists under `key`. [-0, +0] MAY_THROW */
+static uint32_t read_probe_set(lua_State *L, int index, const char *key)
+{
+    int type = lua_getfield(L, index, key), list = lua_gettop(L);
+    uint32_t set = 0;
+
+    for (int at = 1; type == LUA_TTABLE && lua_geti(L, list, at) != LUA_TNIL; at++) {
+        const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "?";
+
+        set |= 1U << require_probe(L, index, name);
+        lua_pop(L, 1);
+    }
+    lua_settop(L, list - 1);
+    return set;
+}
+
 static void flag_probe_roles(lua_State *L, int index)
 {
-    static const char *const keys[] = {"own", "needed"};
     struct group_rules *rules = &host_get_policy(L)->table.rules;
-    int key, at;
+    uint32_t own = read_probe_set(L, index, "own"), needed = read_probe_set(L, index, "needed");
+    uint32_t custom = read_probe_set(L, index, "custom");
 
-    for (key = 0; key < 2; key++) {
-        int type = lua_getfield(L, index, keys[key]), list = lua_gettop(L);
-
-        for (at = 1; type == LUA_TTABLE && lua_geti(L, list, at) != LUA_TNIL; at++) {
-            const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "?";
-            struct group_probe_rules *probe = &rules->probe[require_probe(L, index, name)];
-
-            *(key == 0 ? &probe->own : &probe->needed) = true;
-            lua_pop(L, 1);
-        }
-        lua_settop(L, list - 1);
+    for (int i = 0; i < rules->n_probes; i++) {
+        rules->probe[i].own = own >> i & 1;
+        rules->probe[i].needed = needed >> i & 1;
+        rules->probe[i].custom = custom >> i & 1;
     }
 }
 

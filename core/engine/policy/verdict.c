@@ -261,11 +261,32 @@ static void set_default_reason(
                                       : "the policy returned nil (unknown)");
 }
 
+/* Explains why a node is healthy. A probe without a result does not count against it, but has not
+ * passed either. */
+static void explain_healthy(struct policy *policy, int node, char *why, size_t size)
+{
+    const struct group_rules *rules = &policy->table.rules;
+
+    for (int i = 0; i < rules->n_probes; i++) {
+        const struct group_health *health = &policy->group->node[node].health.probe[i];
+
+        if (rules->probe[i].custom) {
+            memo_record_read(policy, READ_STATUS, node, i);
+            if (!health->resting && health->status == GROUP_UNKNOWN) {
+                snprintf(why, size, "no fault so far; %s has not passed yet", rules->probe[i].name);
+                return;
+            }
+        }
+    }
+    snprintf(why, size, "all probes ok");
+}
+
 static enum baton_err evaluate_health(
     struct policy *policy, int ref, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
     struct tally tally = {0};
+    char healthy[GROUP_TEXT_MAX];
     enum baton_err err;
 
     if (ref == LUA_NOREF) { /* without a health function, all probes must be ok */
@@ -288,8 +309,8 @@ static enum baton_err evaluate_health(
     if (verdict->answer == GROUP_NO && tally.failed == 0 && tally.unknown > 0) {
         verdict->answer = GROUP_UNSURE;
     }
-    set_default_reason(
-        policy, node, "all probes ok", "the health function returned false", verdict);
+    explain_healthy(policy, node, healthy, sizeof healthy);
+    set_default_reason(policy, node, healthy, "the health function returned false", verdict);
     return BATON_OK;
 }
 

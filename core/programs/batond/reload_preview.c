@@ -1,9 +1,12 @@
 /* The dry run of a reload: the same checks, and then what the new files change in the simulator. It
  * runs in the child process of dry_run.c. */
 #include "api/client.h"
+#include "base/text.h"
 #include "programs/batond/check.h"
 #include "programs/batond/internal.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -30,6 +33,91 @@ static json_t *compare_failures(const json_t *before, const json_t *after)
     return changes;
 }
 
+__attribute__((format(printf, 2, 3))) static void add_part(json_t *parts, const char *format, ...)
+{
+    char line[GROUP_TEXT_MAX];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    text_repair_utf8(line);
+    json_object_set_new(parts, line, json_true());
+}
+
+/* Returns an object whose keys describe the nodes of a group and the parts of its policy. */
+static json_t *list_parts(struct simulation *simulation, struct baton_error *error)
+{
+    json_t *parts = json_object();
+    const struct policy_table *table;
+    const struct group_rules *rules;
+    struct policy *policy;
+
+    if (simulation == NULL || simulation_inspect_policy(simulation, &policy, error) != BATON_OK) {
+        return parts;
+    }
+    table = policy_definition(policy);
+    rules = &table->rules;
+    for (int i = 0; i < simulation->site.n_nodes; i++) {
+        const struct site_node *node = &simulation->site.node[i];
+
+        add_part(parts, "node %s at %s", node->name, node->address);
+    }
+    for (int i = 0; i < rules->n_resources; i++) {
+        add_part(parts, "%s %s", rules->resource[i].kind, rules->resource[i].name);
+    }
+    for (int i = 0; i < rules->n_probes; i++) {
+        add_part(
+            parts, "probe %s: every %g s, timeout %g s, fall %d, rise %d", rules->probe[i].name,
+            (double)table->probe[i].every_ms / 1000, (double)table->probe[i].timeout_ms / 1000,
+            rules->probe[i].fall, rules->probe[i].rise);
+    }
+    for (int i = 0; i < rules->n_remediations; i++) {
+        add_part(
+            parts, "remediation %s: at most %d in %g s", rules->remediation[i].action.name,
+            rules->remediation[i].attempts_max, (double)rules->remediation[i].within_ms / 1000);
+    }
+    for (int i = 0; i < rules->n_transitions; i++) {
+        add_part(
+            parts, "%s → %s when %s", fsm_state_name(rules->transition[i].from),
+            fsm_state_name(rules->transition[i].to), table->transition[i].condition);
+    }
+    for (int i = 0; i < rules->n_fences; i++) {
+        add_part(parts, "fence %d: %s", i + 1, rules->fence[i].name);
+    }
+    policy_free(policy);
+    return parts;
+}
+
+/* Returns the keys of `parts` that `others` lacks, as a list. */
+static json_t *subtract_parts(json_t *parts, const json_t *others)
+{
+    json_t *rest = json_array(), *value;
+    const char *part;
+
+    json_object_foreach(parts, part, value)
+    {
+        if (json_object_get(others, part) == NULL) {
+            json_array_append_new(rest, json_string(part));
+        }
+    }
+    return rest;
+}
+
+/* Returns {"removed","added"}: the parts in which the edited group differs. */
+static json_t *compare_parts(const struct dry_run *dry_run, struct baton_error *error)
+{
+    json_t *before = list_parts(dry_run->simulation, error);
+    json_t *after = list_parts(dry_run->edited, error);
+    json_t *difference = json_pack(
+        "{s:o,s:o}", "removed", subtract_parts(before, after), "added",
+        subtract_parts(after, before));
+
+    json_decref(before);
+    json_decref(after);
+    return difference;
+}
+
 static bool has_same_addresses(const struct site *a, const struct site *b)
 {
     bool is_same = site_count_floating_ips(a) == site_count_floating_ips(b);
@@ -47,7 +135,7 @@ static json_t *preview_group(
 {
     int index = daemon_find_group(daemon, name);
     bool is_new = reload_find_group(daemon->config->config, name) == NULL;
-    json_t *before = NULL, *after = NULL, *report = NULL, *changes;
+    json_t *before = NULL, *after = NULL, *report = NULL, *parts = NULL, *changes;
 
     if (daemon_open_simulation(config, name, &dry_run.edited, error) == BATON_OK && !is_new) {
         daemon_open_simulation(
@@ -55,6 +143,7 @@ static json_t *preview_group(
             error);
     }
     if (error->code == BATON_OK && changed) {
+        parts = compare_parts(&dry_run, error);
         before = is_new ? NULL : dry_run_failures(dry_run.simulation, error);
         after = dry_run_failures(dry_run.edited, error);
     }
@@ -72,11 +161,11 @@ static json_t *preview_group(
     simulation_free(dry_run.simulation);
     simulation_free(dry_run.edited);
     return json_pack(
-        "{s:s,s:s,s:o,s:o?}", "name", name, "change",
+        "{s:s,s:s,s:o*,s:o,s:o?}", "name", name, "change",
         is_new    ? "new"
         : changed ? "changed"
                   : "unchanged",
-        "failures", changes, "dry_run", report);
+        "parts", parts, "failures", changes, "dry_run", report);
 }
 
 json_t *reload_preview(

@@ -127,6 +127,20 @@ static void trace_state_change(
     snprintf(run->state_why, sizeof run->state_why, "%s", record->text);
 }
 
+static bool is_planned_move(const struct group_record *record)
+{
+    return record->notice == GROUP_NOTICE_FAILBACK ||
+           (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind == (int)GROUP_MOVE_MANUAL);
+}
+
+/* Neither a planned move nor `baton start` is a failover, although they have its notice. */
+static bool is_failover(const struct controller *controller, const struct group_record *record)
+{
+    return record->notice == GROUP_NOTICE_FAILOVER && !is_planned_move(record) &&
+           !(record->move_kind == (int)GROUP_MOVE_START &&
+             controller_group(controller)->move.by_operator);
+}
+
 static void trace_notice(
     struct run *run, const struct controller *controller, const struct group_record *record)
 {
@@ -136,13 +150,9 @@ static void trace_notice(
     if (record->notice == GROUP_NOTICE_DOWN || record->notice == GROUP_NOTICE_UP) {
         return; /* the timeline already has the outage, as measured by the simulated client */
     }
-    if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind == (int)GROUP_MOVE_START &&
-        controller_group(controller)->move.by_operator) {
-        /* `baton start` is no failover. */
-    } else if (
-        record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
+    if (is_failover(controller, record)) {
         trace_record_occurrence(run, SCENARIO_NEVER_FAILOVER);
-    } else if (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK) {
+    } else if (is_planned_move(record)) {
         trace_record_occurrence(run, SCENARIO_NEVER_FAILBACK);
     } else if (record->notice == GROUP_NOTICE_FAILED) {
         trace_record_occurrence(run, SCENARIO_NEVER_FAILED);

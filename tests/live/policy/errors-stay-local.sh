@@ -10,7 +10,7 @@ use_own_policy <<'END'
         if page.fault == "global" then now = wall() end
         while page.fault == "loop" do end
         while page.fault == "leak" do page[#page + 1] = ("x"):rep(1 << 20) sleep(0.001) end
-        return page.db.length <= 500
+        if page.fault ~= "silence" then return page.db.length <= 500 end return nil, "no page"
     end }, tool = probe.exec { command = "/opt/tool", on = "active" } },
 END
 set_page() { lab_write "$1" /run/page.new <<<"$2" && lab_on "$1" mv /run/page.new /run/page; }
@@ -19,10 +19,12 @@ good='{"db": {"length": 3}}'
 lab_each set_page "$good"
 lab_guard fence=hook every=1
 check "a reload accepts the running policy" lab_baton reload
-check "a missing program is a warning" wait_for 30 lab_headline_has "the probe tool can't run.*not found"
+check "a missing program is a warning" wait_for 30 lab_headline_has "the probe tool has no result.*not found"
 lab_each lab_on ln -s /bin/true /opt/tool
 check "which ends with its cause" wait_for 30 lab_headline_has "server02 is ready"
 
+set_page server02 '{"fault": "silence"}'
+check "so is a function without a result" wait_for 30 lab_headline_has "On server02, the probe app has no result.*no page"
 set_page server02 '{}'
 check "a missing field is shown with its line" wait_for 30 shows_error own.lua:7
 set_page server02 "$good"

@@ -470,7 +470,7 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
         return;
     }
     fprintf(
-        out, "  %s%s%s  %d of %d checks passed",
+        out, "  %s%s%s  %d of %d periodic checks passed",
         ansi_status_colour(first == NULL ? "ok" : json_text_at(first, "outcome")),
         first == NULL ? asked == count ? "ready" : "ready so far"
         : strcmp(json_text_at(first, "outcome"), "fail") == 0 ? "NOT READY"

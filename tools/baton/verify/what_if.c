@@ -59,6 +59,26 @@ int what_if_command(const struct args *args, json_t *request)
     return ask_daemon(args, request, simulate_print_run);
 }
 
+static void print_parts(const json_t *parts)
+{
+    const json_t *removed = json_object_get(parts, "removed");
+    const json_t *added = json_object_get(parts, "added"), *part;
+    size_t i;
+
+    json_array_foreach(removed, i, part)
+    {
+        printf("  - %s\n", json_string_value(part));
+    }
+    json_array_foreach(added, i, part)
+    {
+        printf("  + %s\n", json_string_value(part));
+    }
+    if (parts != NULL && json_array_size(removed) + json_array_size(added) == 0) {
+        puts("  in a detail, such as a command or a function; no part is added or removed");
+    }
+    putchar('\n');
+}
+
 static void print_reloaded_group(const struct args *args, const json_t *group)
 {
     const json_t *failures = json_object_get(group, "failures"), *row;
@@ -67,6 +87,7 @@ static void print_reloaded_group(const struct args *args, const json_t *group)
     printf(
         "%s%s%s is %s\n", ansi_bold(), json_text_at(group, "name"), ansi_reset(),
         json_text_at(group, "change"));
+    print_parts(json_object_get(group, "parts"));
     if (json_is_object(json_object_get(group, "dry_run"))) {
         simulate_print_run(args, json_object_get(group, "dry_run"));
     } else {

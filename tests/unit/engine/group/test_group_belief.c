@@ -164,6 +164,15 @@ TEST(a_clean_shutdown_hands_over_without_a_stop_or_a_fence)
     ck_traced("server01 does not serve: it is shutting down");
 }
 
+TEST(a_standby_that_shuts_down_is_not_ready)
+{
+    ck_assert_int_eq(s.group->node[1].health.ok, GROUP_YES);
+    s.node[1].stopped_at_shutdown = true;
+    fixture_check_status(&s, 1);
+    ck_assert_int_eq(s.group->node[1].health.ok, GROUP_NO);
+    ck_traced("it is shutting down");
+}
+
 TEST(the_proof_of_a_shutdown_counts_during_an_operation)
 {
     s.node[0].stop_hangs = true;

@@ -212,13 +212,14 @@ static const struct {
     {HEALTHY ",'moves':{'count':2,'damped_ms':240000}",
      {"2 unplanned moves within a day: no automatic move away from a working node for 4 min"}},
 
-    {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks passed"}},
+    {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") "]}",
+     {"ready  1 of 1 periodic checks passed"}},
     {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
      {"ready so far", "1 not run yet"}},
     {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
      {"failover readiness unknown", "server02: the share is there: no answer, for 2 s"}},
     {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
-     {"NOT READY", "0 of 2 checks passed", "To see what to do: baton preflight mail",
+     {"NOT READY", "0 of 2 periodic checks passed", "To see what to do: baton preflight mail",
       "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
       "mounted."}},
 
