@@ -3,6 +3,9 @@
 local tables = {}
 
 --- Copies all fields of `fields` into the table `into`, and returns `into`.
+---@param into table
+---@param fields table
+---@return table
 function tables.merge(into, fields)
     for key, value in pairs(fields) do
         into[key] = value
