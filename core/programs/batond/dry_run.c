@@ -119,7 +119,7 @@ static _Noreturn void run_child(const struct dry_run_job *job, const json_t *ste
         response = json_pack("{s:i,s:o}", "code", error.code, "error", text_to_json(error.text));
     }
     out = fdopen(RESPONSE_FD, "w");
-    _exit(json_dumpf(response, out, JSON_COMPACT) != 0 || fflush(out) != 0);
+    _exit(json_dumpf(response, out, JSON_COMPACT) == 0 && fflush(out) == 0 ? 0 : 1);
 }
 
 /* ---- The daemon ---- */

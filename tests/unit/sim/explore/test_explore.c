@@ -2,6 +2,7 @@
  * the same way, and finds nothing in the shipped policies. */
 #include "check/simulation.h"
 #include "fixtures/simulated/site_resources.h"
+#include "fixtures/temporary.h"
 #include "sim/explore/explore.h"
 #include "unit.h"
 
@@ -257,7 +258,7 @@ TEST_EACH(a_policy_that_forgets_its_start_record_is_found, is_exhaustive())
         "cd %s && cp -R " SOURCE_DIR "/lua " SOURCE_DIR
         "/policies . && echo 'return { new = function() end }' >lua/old_resources.lua",
         directory);
-    ck_assert_int_eq(system(command), 0);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c): the test's own folder */
     snprintf(path, sizeof path, "%s/lua", directory);
     library = path;
     site.param = &forgets;
@@ -265,8 +266,7 @@ TEST_EACH(a_policy_that_forgets_its_start_record_is_found, is_exhaustive())
     open_simulation("tests/policy/edited.lua", &site);
     ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     library = SOURCE_DIR "/lua";
-    snprintf(command, sizeof command, "rm -r %s", directory);
-    ck_assert_int_eq(system(command), 0);
+    ck_assert(temporary_remove(directory));
     ck_assert(result.failed);
     ck_assert_msg(
         strstr(result.failure.scenario, "edit = ") != NULL, "%s", result.failure.scenario);
