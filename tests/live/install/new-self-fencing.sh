@@ -27,7 +27,7 @@ ssh-agent -a "$SSH_AUTH_SOCK" >/dev/null && ssh-add -q "$dir/id" || lab_broken "
 plans() { lab_baton new "${flags[@]}" --dry-run "$@" </dev/null >"$LAB_DIR/said" 2>&1 || { cat "$LAB_DIR/said" && false; }; }
 printed() { grep -F -- "$1" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }; }
 answers() { # ANSWER: typed at the self-fencing prompt
-    expect -f - -- "$1" "$LAB_DIR/lab" baton new records "${flags[@]}" --dry-run >"$LAB_DIR/said" 2>&1 <<'END'
+    expect -f - -- "$1" "$LAB_DIR/lab" baton new records "${flags[@]}" --notify none --dry-run >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 200
 spawn -noecho {*}[lrange $argv 1 end]
 expect -exact "Turn self-fencing on (y or n)? \[n\] " { send -- "[lindex $argv 0]\r" } default { exit 99 }

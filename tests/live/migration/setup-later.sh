@@ -146,7 +146,7 @@ echo "last year" >"$share/$users/box.grp" && set_mail_owner "$share/Domains" && 
 echo now >"$mail/$users/box.grp" && set_mail_owner "$mail/$users"
 exits 1 migrate --yes
 check "a file that root can't read is backed up before it is overwritten" grep -rqx "last year" "$share/.baton-replaced"
-check "preflight fails, because root can't write to the share" exits 1 preflight
-check "preflight names the export option" printed no_root_squash
+exits 1 preflight # the migration has not been completed
+check "preflight accepts a share that only the service can write to" printed "ok        ok      the share is available and writable"
 lab_on server01 rm /usr/local/bin/sh
 guard_result server01
