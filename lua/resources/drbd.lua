@@ -129,7 +129,7 @@ function Copy:probe_replica(node)
     elseif state.disk ~= "UpToDate" then
         return false, ("the copy is %s, not UpToDate"):format(state.disk)
     elseif not is_current then
-        return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; see baton preflight"
+        return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; preflight says why"
             or "the DRBD copy is stale: %s has written data that it lacks")
             :format(self.list:get_start_record().only_copy[self.name])
     end

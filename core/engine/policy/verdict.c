@@ -273,7 +273,7 @@ static void explain_healthy(struct policy *policy, int node, char *why, size_t s
         if (rules->probe[i].custom) {
             memo_record_read(policy, READ_STATUS, node, i);
             if (!health->resting && health->status == GROUP_UNKNOWN) {
-                snprintf(why, size, "no fault so far; %s has not passed yet", rules->probe[i].name);
+                snprintf(why, size, "no fault so far; %s has no result yet", rules->probe[i].name);
                 return;
             }
         }
