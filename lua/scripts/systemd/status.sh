@@ -13,9 +13,16 @@ was_told_to_stop() {
     journalctl -q -n 1 -o export "UNIT=$1" JOB_TYPE=start JOB_TYPE=stop 2>/dev/null | grep -qx JOB_TYPE=stop
 }
 
-each=note_unit busy='' failed='' flags='' started=0
-read_state "$1"
-case ${busy:+$(systemctl list-jobs --no-legend -- $busy)} in *' restart '*) flags="$flags restarting" ;; esac
+read_state_with_jobs() {
+    each=note_unit busy='' failed='' started=0
+    read_state "$1"
+    jobs=${busy:+$(systemctl list-jobs --no-legend -- $busy)}
+}
+
+read_state_with_jobs "$1"
+# The stop may end between the two requests. Its job is then gone or a start, and a restart would look like a failure.
+case $state:${busy:+busy}:$jobs in *' stop '* | *' restart '*) ;; stopping:busy:*) read_state_with_jobs "$1" ;; esac
+case $jobs in *' restart '*) flags=' restarting' ;; *) flags='' ;; esac
 if [ "$state" = running ]; then
     flags="$flags started=$started"
 elif [ ! -e "$BARS/$1" ] && is_upgrading; then
