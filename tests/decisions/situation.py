@@ -1,34 +1,38 @@
-"""ctypes bindings for core/engine/group/decision/situation.c. $SITUATION is the path of its library."""
+"""ctypes bindings for core/engine/group/decision/situation.c, with the types read from the C source.
+$SITUATION is the path of its library."""
 import ctypes
 import os
+import pathlib
+import re
 
 C = ctypes.CDLL(os.environ["SITUATION"])
-SERVERS_MAX = 16
-NAMES = ["", "owner", "next", "other", "hidden", "in the way", "to stop", "unproven", "to repair", "this node"]   # in the order of enum decision_server
+GROUP = pathlib.Path(__file__).resolve().parents[2] / "core/engine/group"
+SOURCE = re.sub(r"/\*.*?\*/", "", "".join((GROUP / name).read_text() for name in (
+    "../../base/site.h", "rules.h", "decision/decision.h", "decision/decision.c", "decision/situation.h")), flags=re.S)
+TYPES = {"bool": ctypes.c_bool, "int": ctypes.c_int, "unsigned": ctypes.c_uint}
 
 
-def fields(words, kind):
-    return [(word, kind) for word in words.split()]
+def find(pattern):
+    return re.search(pattern, SOURCE, re.S).group(1)
 
 
-class Server(ctypes.Structure):
-    _fields_ = (fields("seen serves in_grace unhealthy out silent backs_off maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
-                fields("stopped stop_backs_off newcomer starting upkeep lease_free lease_unused drilled forbidden", ctypes.c_bool) +
-                fields("rank", ctypes.c_int))
+def read_number(word):
+    return int(word) if word.isdigit() else read_number(find(r"#define %s +(\w+)" % word))
 
 
-class Situation(ctypes.Structure):
-    _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("owner", ctypes.c_int) +
-                fields("elsewhere recorded busy", ctypes.c_bool) + fields("busy_server", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
-                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair needs_approval", ctypes.c_bool) +
-                fields("home", ctypes.c_int))
+def read_struct(name):
+    """Returns the ctypes class of a C struct. Assigning to a member that the struct lacks is an error."""
+    members = []
+    for kind, declarators in re.findall(r"(?:struct )?(\w+) ([^;]+);", find(r"struct %s \{(.*?)\}" % name)):
+        kind = TYPES.get(kind) or read_struct(kind)
+        for member, length in re.findall(r"(\w+)(?:\[(\w+)\])?", declarators):
+            members.append((member, kind * read_number(length) if length else kind))
+    return type(name, (ctypes.Structure,), {"_fields_": members, "__slots__": ()})
 
 
-class Facts(ctypes.Structure):
-    _fields_ = [("set", ctypes.c_uint), ("server", ctypes.c_int * len(NAMES))]
-
-
-FACTS = Facts()
+NAMES = [find(r'\[%s\] = "(.*?)"' % name) for name in re.findall(r"DECISION_\w+", find(r"enum decision_server \{(.*?)\}"))]
+Situation = read_struct("situation")
+FACTS = read_struct("situation_facts")()
 
 
 def facts_of(situation):
