@@ -433,12 +433,6 @@ enum world_level {
     WORLD_ALERT
 };
 
-/* Returns true for a shell's exit codes for a command that is not executable or not found. */
-static inline bool world_is_unrunnable(int code)
-{
-    return code == 126 || code == 127;
-}
-
 struct world_log {
     enum world_level level;
     const char *group, *node; /* NULL: none */

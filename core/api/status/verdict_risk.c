@@ -163,8 +163,8 @@ static bool is_broken(const json_t *node, const json_t *probe)
                get_integer(node, "status_for_ms");
 }
 
-/* Reports a probe that would never notice a fault, such as one with a mistyped command. A probe
- * that raises an error is already reported as the policy's error. */
+/* Reports a probe that would never notice a fault, such as one with a mistyped command. An error
+ * of the policy, which may be that probe's, is reported first. */
 static bool warn_broken_probe(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *probe;

@@ -76,6 +76,12 @@ bool child_write_stdin(struct child *child, const char *data, size_t len);
 /* Fills `result` with the output that the child has produced so far. */
 void child_peek_output(const struct child *child, struct child_result *result);
 
+/* Returns true for a shell's exit codes for a command that is not executable or not found. */
+static inline bool child_is_unrunnable(int code)
+{
+    return code == 126 || code == 127;
+}
+
 /* Formats a child's result: "exit 3: <last line of stderr>", or "killed by signal 9 (Killed)". */
 void child_format_exit(const struct child_result *result, char *text, size_t size);
 

@@ -47,7 +47,7 @@ static void on_exited(void *arg, const struct child_result *child)
             (double)exec->head.timeout_ms / 1000);
     } else {
         child_format_exit(child, text, sizeof text);
-        if (child->code >= 0 && !world_is_unrunnable(child->code)) {
+        if (child->code >= 0 && !child_is_unrunnable(child->code)) {
             result.outcome = child->code == 0 ? WORLD_OK : WORLD_FAIL;
         }
     }

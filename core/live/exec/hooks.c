@@ -245,7 +245,7 @@ static void on_hook_exited(void *arg, const struct child_result *child)
     const char *name = hook->name[hook->next - 1];
     char text[256];
     struct world_hook_end end = {
-        .exited = !child->timed_out && child->code >= 0 && !world_is_unrunnable(child->code),
+        .exited = !child->timed_out && child->code >= 0 && !child_is_unrunnable(child->code),
         .code = child->code,
         .detail = child->code != 0 || child->timed_out ? text : "",
         .out = child->out,
@@ -260,7 +260,7 @@ static void on_hook_exited(void *arg, const struct child_result *child)
     child_format_exit(child, text, sizeof text);
     if (child->timed_out) {
         snprintf(text, sizeof text, "timed out after %.6g s", (double)hook->limit_ms / 1000);
-    } else if (world_is_unrunnable(child->code)) {
+    } else if (child_is_unrunnable(child->code)) {
         explain_exec_error(hook, name, text, sizeof text);
     }
     report_result(hook, name, &end);

@@ -100,7 +100,7 @@ static enum world_outcome classify_exit(struct node_call *call, int code)
         format_detail(call, "exit %d%s%s", code, get_separator(call->last_line), call->last_line);
     }
     return code == 0                                     ? WORLD_OK
-           : !call->windows && world_is_unrunnable(code) ? WORLD_UNKNOWN
+           : !call->windows && child_is_unrunnable(code) ? WORLD_UNKNOWN
                                                          : WORLD_FAIL;
 }
 
