@@ -49,6 +49,7 @@ is_active() { in_image baton status --json | jq -e --arg node "$1" '.groups[0] |
 can_move() { in_image baton status --json | jq -e '.groups[0].nodes | all(.healthy == "yes")'; }
 
 require "the image unpacks" unpack
+check "its name is the one that the page runs" grep -q '"baton:latest"' "$image/index.json"
 check "it has no compiler and no systemd" not ls "$root"/usr/bin/gcc "$root"/usr/bin/systemctl
 cat >"$root/etc/baton/baton.xml" <<END
 <baton><group name="records">
