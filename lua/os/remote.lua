@@ -40,6 +40,8 @@ function remote.command_line(line)
 end
 
 --- Quotes a value as one argument for /bin/sh.
+---@param value any
+---@return string
 function remote.quote(value)
     return "'" .. tostring(value):gsub("'", "'\\''") .. "'"
 end

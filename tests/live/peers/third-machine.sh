@@ -1,5 +1,5 @@
 #!/bin/bash
-# Tests each row of the table of "Two nodes and a third machine" in baton-peers(7), with a real etcd on server03.
+# Tests the failures of two peers and a third machine, with a real etcd on server03.
 #   third-machine.sh BUILD [1|3]     the number of etcd members; by default both are tested
 if [ $# -lt 2 ]; then
     "$0" "$1" 1 && exec "$0" "$1" 3
