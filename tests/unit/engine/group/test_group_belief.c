@@ -354,6 +354,20 @@ TEST_EACH(an_older_status_replaces_neither_a_newer_one_nor_the_result_of_a_step,
     ck_assert_int_eq(s.group->node[0].status.resource[1].status.state, GROUP_RESOURCE_STOPPED);
 }
 
+TEST(a_shutdown_note_clears_a_silent_node_only_if_it_names_the_last_boot)
+{
+    struct group_event note = {.shutdown_node = 0, .shutdown_boot = "0"};
+
+    fixture_send_event(&s, &note, NULL);
+    fixture_power_off(&s, 0);
+    fixture_advance(&s, 30000);
+    fixture_send_event(&s, &(struct group_event){.shutdown_boot = "an earlier boot"}, NULL);
+    ck_belief(0, GROUP_MAY_RUN);
+    fixture_send_event(&s, &note, NULL);
+    fixture_advance(&s, 1000);
+    ck_belief(0, GROUP_CLEAR);
+}
+
 TEST(unreachable_nodes_and_a_restart_change_no_belief)
 {
     s.node[0].up = s.node[1].up = false;

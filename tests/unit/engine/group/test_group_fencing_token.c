@@ -159,6 +159,15 @@ TEST(second_controller_is_reported_only_once)
     fixture_end(&s);
 }
 
+TEST(an_outdated_controller_refuses_a_stop)
+{
+    set_up_with_tokens();
+    report_token(1, GROUP_FAIL, 1, 9);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_STOP, GROUP_NOBODY, false, NULL, NULL), BATON_REFUSED);
+    fixture_end(&s);
+}
+
 TEST(epoch_block_outlasts_a_full_disk_and_a_reload)
 {
     set_up_with_tokens();

@@ -724,3 +724,27 @@ TEST(step_on_the_node_of_another_peer_breaks_an_invariant)
         group_of(0)->blocked_why,
         "batond must not run a step on a node that another batond manages"));
 }
+
+/* ---- Stops and dry runs ---- */
+
+TEST(a_stopped_group_starts_on_its_last_owner)
+{
+    start_with_server01_active(
+        "at(21, failover { to = 'server02' }), at(25, stop {}), at(40, start {})");
+    run_until_ms(39000);
+    ck_assert(!is_serving(0) && !is_serving(1));
+    until(is_serving(0) || is_serving(1));
+    ck_assert(is_serving(1));
+}
+
+TEST(checking_a_command_does_not_change_a_peer)
+{
+    struct group_event event = {
+        GROUP_EV_OPERATOR, .u.operator= {.command = GROUP_CMD_FAILOVER, .node = 1, .by = "root"} };
+
+    start_with_server01_active("");
+    event.now_ms = now_ms();
+    ck_assert_int_eq(group_check_command(group_of(0), &event, &error), BATON_OK);
+    run_until_ms(40000);
+    ck_assert(is_serving(0));
+}

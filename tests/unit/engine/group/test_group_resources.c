@@ -98,6 +98,17 @@ TEST(a_resource_that_is_not_exclusive_is_not_killed_and_blocks_nothing)
     ck_assert_int_eq(get_resource(0, WEB)->status.state, GROUP_RESOURCE_RUNNING);
 }
 
+TEST(a_resource_that_an_upgrade_has_left_stopped_starts_without_a_restart_of_later_ones)
+{
+    fixture_set_resource(&s, 0, DB, GROUP_RESOURCE_WAITING);
+    fixture_check_status(&s, 0);
+    fixture_set_resource(&s, 0, DB, GROUP_RESOURCE_STOPPED);
+    fixture_check_status(&s, 0);
+    fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
+    fixture_advance(&s, 10000);
+    fixture_expect_steps(&s, "start db 1");
+}
+
 /* ---- Listeners ---- */
 
 TEST(a_foreign_listener_is_named_and_blocks_a_start_but_causes_no_kill_or_fence)
