@@ -44,6 +44,14 @@ open_files() {
     done | sort -n | head -n 1
 }
 
+# Prints the descriptors that batond needs for what is open on a server: three for an ssh connection, and four for a
+# session. It keeps idle sessions for 15 minutes, so their number follows the peak load.
+ssh_files() { # SERVER
+    lab_on "$1" ps -eo pid,ppid,args | awk '/ sshd[a-z-]*: .*@/ { login[$1] } { children[$2]++ }
+        END { for (pid in login) n += 3 + 4 * children[pid]; print n + 0 }'
+}
+own_files() { echo $(($(open_files) - $(ssh_files server01) - $(ssh_files server02))); }
+
 inject_fault() {
     local victim=${LAB_SERVERS[RANDOM % 2]}
     case $((RANDOM % 4)) in
@@ -67,7 +75,7 @@ faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
 while [ $SECONDS -lt $end ]; do
     inject_fault
     require "all is well after fault $((++faults))" wait_for 120 has_recovered
-    [ $SECONDS -lt $warm ] || echo "$(size) $(open_files)" >>"$LAB_DIR/sizes"
+    [ $SECONDS -lt $warm ] || echo "$(size) $(own_files)" >>"$LAB_DIR/sizes"
     [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
 done
 check "no probe is left out at the end" check_probe_rate
@@ -75,15 +83,15 @@ check "memory and descriptor use do not grow" awk -v faults=$faults '{ kib[NR] =
     END {
         part = int(NR / 4)
         if (part < 1) { print "too few samples"; exit 1 }
-        # Leaked descriptors are always open and busy ones are not, so compare the minimums.
-        least = files[1]; later = files[NR]
+        # A session may open or close during a sample, so compare the most frequent counts.
         for (i = 1; i <= part; i++) {
-            first += kib[i] / part; last += kib[NR - part + i] / part
-            if (files[i] < least) least = files[i]
-            if (files[NR - part + i] < later) later = files[NR - part + i]
+            j = NR - part + i
+            first += kib[i] / part; last += kib[j] / part
+            if (++early[files[i]] > early[before]) before = files[i]
+            if (++late[files[j]] > late[after]) after = files[j]
         }
-        printf "%d faults; resident %d KiB, then %d KiB (%+.2f %%); descriptors at rest %d, then %d\n",
-            faults, first, last, 100 * (last - first) / first, least, later
-        exit last > first * 1.02 || later > least
+        printf "%d faults; resident %d KiB, then %d KiB (%+.2f %%); descriptors besides ssh %d, then %d\n",
+            faults, first, last, 100 * (last - first) / first, before, after
+        exit last > first * 1.02 || after > before
     }' "$LAB_DIR/sizes"
 cat "$LAB_DIR/output"
