@@ -37,7 +37,7 @@ cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exi
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf -) | tar -C "$debian/baton" -xf - || exit 2
 
 check "tools/demo" inside tools/demo
-check "the demo's servers ran systemd" grep -q "its own systemd" "$work/output.tools-demo"
+check "the demo's servers ran systemd" awk '/run on loopback addresses/ { exit 1 }' "$work/output.tools-demo"
 check "tools/test" inside tools/test
 check "tools/test has installed all that it needs" awk '/^Skipped on/ { exit 1 }' "$work/output.tools-test"
 check "baton new works with Debian 13's OpenSSH" inside "tools/install-packages debian-13 && tests/live/install/new-shapes.sh build"
