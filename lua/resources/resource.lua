@@ -240,7 +240,7 @@ local function parse_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
     if status and status.timed_out and (r.port or r.probes or r.check) then
         status.state = "running"
-    elseif status and status.crashed and node.owns_group and not node.clear then
+    elseif status and status.crashed and not status.restarts and node.owns_group and not node.clear then
         status.state, status.is_certain = "failed", status.state ~= "unknown"
     end
     return status or { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
@@ -304,7 +304,7 @@ function resource.make_status_checker(list, ports)
     local items, item_of, addresses, is_watched = {}, {}, {}, {}
     for i, r in ipairs(list) do
         if type(r.status) == "table" and r.status.command then
-            items[#items + 1] = { command = r.status.command, share = r.status.share, sim_name = r.sim_name }
+            items[#items + 1] = status_request.make_item(r)
             item_of[i] = #items
         elseif type(r.status) == "table" and r.status.address and r.status.interface then
             addresses[#addresses + 1], is_watched[i] = r.status, true

@@ -328,7 +328,7 @@ function Old:merge_status(i, configured)
     result.state, result.detail = result.state == "stopped" and leftover or result.state, table.concat(notes, "; ")
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
-    for _, flag in ipairs { "unready", "started", "restarting", "upgrading", "unclean" } do
+    for _, flag in ipairs { "unready", "started", "job", "package_lock", "stopped_by_job" } do
         result[flag] = configured[i][flag]
     end
     result.awaits_move = not has_processes(configured[i])

@@ -161,10 +161,9 @@ end
 function List:apply_deliberate_stop(node, i, status)
     local old = self.seen[node][i] or { state = "running" }
     local since, why, seconds = old.waits_since or now(), nil, 0
-    if status.upgrading and (old.was_clean or not status.unclean) then
-        status.was_clean = old.was_clean or status.state ~= "stopping" -- A crash shows only at the end of the stop.
+    if status.package_lock and status.stopped_by_job then
         why, seconds = "stopped during a package upgrade", self.settings.upgrade_wait
-    elseif status.restarting and (status.state ~= "running" or self:has_failing_probe(node, i)) then
+    elseif status.job and (status.state ~= "running" or self:has_failing_probe(node, i)) then
         why, seconds = "somebody is restarting it", self[i].stop_timeout or status.stop_timeout or RESTART_WAIT
     end
     if why and status.state ~= "starting" and (old.state == "running" or old.state == "starting") then
@@ -210,7 +209,6 @@ function List:store_status(node, i, status)
     end
     self.seen[node][i] = { state = state, since = since, began = began, count = count, detail = status.detail,
         is_queued = status.is_queued, unready = status.unready, waits_since = status.waits_since,
-        was_clean = status.was_clean,
         started = status.started or state ~= "running" and old.started or nil, awaits_probe = state == "starting"
             or state == "running" and (is_restarted or old.awaits_probe) and now() - since < timeout }
 end

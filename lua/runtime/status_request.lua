@@ -3,27 +3,11 @@
 --- The request has numbered items: status commands, ports, and the node. The response has lines "N TEXT" for item N.
 --- TEXT is a status line, unless the resource has its own parser:
 ---
----   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
----        [ started=N][ restarting][ upgrading][ unclean][ watch=PID]…[ unit=NAME]…[ up=NAME]…[ units]
----        [ expires=S][ age=S]: detail
+---   STATE[ FIELD]…: detail
 ---
---- STATE is stopped, starting, running, stopping, failed or unknown. A port is "stopped: …", "running: LISTENER", or
---- "stopping: PROCESS" if a former listener is still alive. The node is "running: BOOT_ID", or "stopped: BOOT_ID" if it
---- has stopped all resources during a shutdown; it has the flag "grant=N" while the self-fencing watcher is armed.
---- With root and systemd it also has "stamp=N" (see permit/common.sh), "permit" if it has that, "incomplete" if one of
---- Baton's files is missing, and "reloaded" if systemd has read its units since those files were installed.
----
----   unready    The resource could not be started on this node.
----   timed_out  The resource is present but did not respond in time. If it has probes, they decide.
----   crashed    The resource counts as failed on the node where Baton started it: at once, unless STATE is unknown.
----   unstarted  The check failed for a resource never started or seen here. It is stopped while an earlier one is.
----   started    A number that changes with each start, so that a restart between two checks is noticed.
----   restarting Somebody is restarting the resource.
----   upgrading  A package manager is at work on the node. That explains a stop, unless the stop was `unclean`.
----   watch      The state is valid until one of these processes ends, or systemd starts or stops any unit.
----   unit       Limits `watch` to these units, unless `units` is given too. Those in `up` are started services.
----   expires    Limits `watch` to S seconds, for a resource that can also change otherwise.
----   age        The result is from a check that began S seconds ago.
+--- STATE is stopped, starting, running, stopping, failed or unknown. A FIELD is NAME or NAME=VALUE; see ResourceStatus.
+--- A port is "stopped: …", "running: LISTENER", or "stopping: PROCESS" if a former listener is still alive. The node is
+--- "running: BOOT_ID", or "stopped: BOOT_ID" if it has stopped all resources during a shutdown.
 
 local remote   = require "remote"
 local shutdown = require "shutdown"
@@ -36,49 +20,99 @@ local LISTENERS = script_file "linux/listeners.sh"
 
 local COMMAND_FRACTION = 0.8 -- fraction of the request's timeout that a user's status command gets
 
-local FLAGS = tables.to_set { "permit", "incomplete", "reloaded",
-    "unready", "timed_out", "crashed", "unstarted", "restarting", "upgrading", "unclean",
-    "own", "other" }
-local STATES = { stopped = true, starting = true, running = true, stopping = true, failed = true, unknown = true }
+local STATES = tables.to_set { "stopped", "starting", "running", "stopping", "failed", "unknown" }
 
---- The result of a status check for one resource.
+--- The report of one resource, port or node: the facts that its status script has found.
 ---@class ResourceStatus
 ---@field state "stopped"|"starting"|"running"|"stopping"|"failed"|"unknown"
 ---@field detail string
----@field unready? boolean       the resource could not be started on this node; `detail` has the reason
----@field timed_out? boolean
----@field crashed? boolean
----@field unstarted? boolean
----@field started? number
----@field restarting? boolean
----@field upgrading? boolean
----@field unclean? boolean
----@field age? number
----@field restarts? integer      an increasing counter of automatic restarts
----@field start_timeout? number  the timeout that the resource itself reports, in seconds
+---@field job? boolean             the service manager is starting, stopping or restarting it, or has queued that
+---@field stopped_by_job? boolean  it does not run, and its last job was a stop. Without systemd: it ended cleanly
+---@field package_lock? boolean    it does not run, and root holds the package manager's lock
+---@field crashed? boolean         it has ended uncleanly, and not by a stop job. `state` tells if processes are left
+---@field lost_processes? boolean  an active forking unit had processes since its start, and has none now
+---@field unready? boolean         it could not be started on this node; `detail` has the reason
+---@field timed_out? boolean       it is present, but its status command did not end in time
+---@field unstarted? boolean       the check has failed for a resource that was never started or seen on this node
+---@field started? number          changes with each start, so that a restart between two checks is noticed
+---@field restarts? integer        an increasing counter of automatic restarts
+---@field start_timeout? number    the timeout that the resource itself declares, in seconds
 ---@field stop_timeout? number
----@field start_type? integer    of a Windows service: 2 is Automatic, 3 Manual, and 4 Disabled
+---@field start_type? integer      of a Windows service: 2 is Automatic, 3 Manual, and 4 Disabled
+---@field age? number              the facts are from a check that began this many seconds ago
+---@field watch? string[]          the report is valid until one of these PIDs exits, or any unit changes; "0" is no PID
+---@field unit? string[]           limits `watch` to changes of these units
+---@field units? boolean           lifts that limit
+---@field up? string[]             those of `unit` that are started services
+---@field expires? number          limits `watch` to this many seconds
+---@field own? boolean             a listener: it is provably the service
+---@field other? boolean           a listener: it is another program
+---@field grant? integer           the node: the lease number of its armed self-fencing watcher
+---@field stamp? integer           the node, with root and systemd: see permit/common.sh
+---@field permit? boolean          the node has the permit
+---@field incomplete? boolean      the node lacks one of Baton's files
+---@field reloaded? boolean        the node's systemd has read its units since those files were installed
+
+--- The type of each field of a status line. Other fields are ignored. The simulator must produce all of these.
+status_request.FIELDS = {
+    job = "flag", stopped_by_job = "flag", package_lock = "flag", crashed = "flag", lost_processes = "flag",
+    unready = "flag", timed_out = "flag", unstarted = "flag",
+    started = "number", restarts = "number", start_timeout = "number", stop_timeout = "number",
+    start_type = "number", age = "number",
+    watch = "list", unit = "list", units = "flag", up = "list", expires = "number",
+    own = "flag", other = "flag",
+    grant = "number", stamp = "number", permit = "flag", incomplete = "flag", reloaded = "flag",
+}
+
+local function parse_fields(status, text)
+    for name, value in text:gmatch " ([a-z_]+)=?(%S*)" do
+        local kind = status_request.FIELDS[name]
+        if kind == "flag" then
+            status[name] = true
+        elseif kind == "number" then
+            status[name] = tonumber(value:match "^[0-9.]*")
+        elseif kind == "list" and status[name] then
+            table.insert(status[name], value)
+        elseif kind == "list" then
+            status[name] = { value }
+        end
+    end
+end
 
 --- Parses the last status line in a command's output.
 ---@param text string
 ---@return ResourceStatus? status  nil if the text has no status line
 function status_request.parse_line(text)
     local status
-    for state, flags, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
+    for state, fields, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
         if STATES[state] then
             status = { state = state, detail = detail }
-            for flag in flags:gmatch " ([a-z_]+)" do
-                status[flag] = FLAGS[flag] or status[flag]
-            end
-            for name, value in flags:gmatch " ([a-z_]+)=([0-9.]+)" do
-                status[name] = status[name] or tonumber(value)
-            end
+            parse_fields(status, fields)
         end
     end
     return status
 end
 
----@alias StatusItem { command: string[], share: boolean?, sim_name: string }|{ port: integer }|{ node: true }
+---@alias CommandItem { command: string[], share: boolean?, sim_name: string, kind: string }
+---@alias StatusItem CommandItem|{ port: integer }|{ node: true }
+
+--- Returns the item that checks a resource whose status is a command.
+---@param r Resource
+---@return CommandItem
+function status_request.make_item(r)
+    local kind = r.unit and "unit" or r.kind -- An init script reports the facts of its unit.
+    return { command = r.status.command, share = r.status.share, sim_name = r.sim_name, kind = kind }
+end
+
+-- Returns the name by which the simulator knows an item.
+local function format_sim_item(item)
+    if item.port then
+        return "port:" .. item.port
+    elseif item.node then
+        return "node"
+    end
+    return item.sim_name .. "|" .. item.kind
+end
 
 -- Returns the command that prints a status line for a port of a Linux node: "running" if a process listens on it.
 local function make_port_command(port, node)
@@ -112,7 +146,7 @@ function status_request.build(items, node, timeout, login, may_reuse)
     request.timeout, request.login = timeout, login
     local sim_names = {}
     for i, item in ipairs(items) do
-        sim_names[i] = item.port and "port:" .. item.port or item.node and "node" or item.sim_name
+        sim_names[i] = format_sim_item(item)
     end
     request.query = "status:" .. table.concat(sim_names, ",")
     return request

@@ -239,8 +239,8 @@ function run_outside_unit(node, service) end
 ---@return ScenarioAction
 function end_outside_unit(node, service) end
 
---- Restarts a service by hand. Its unit is active at once, and its port opens after `seconds`. A node without the
---- permit starts nothing.
+--- Restarts a service by hand. Its unit is active after the times of `slow_stop` and `slow_start`, and its port opens
+--- `seconds` later. A node without the permit starts nothing.
 ---@param node string
 ---@param seconds number
 ---@param service? string
@@ -253,6 +253,35 @@ function restart_service(node, seconds, service) end
 ---@param service? string
 ---@return ScenarioAction
 function upgrade_service(node, seconds, service) end
+
+--- Lets a package manager hold its lock without touching a service, until `recover`.
+---@param node string
+---@return ScenarioAction
+function lock_packages(node) end
+
+--- Sends SIGTERM to a service, which exits cleanly without a stop job.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function terminate_service(node, service) end
+
+--- Kills the daemon of an init script, whose unit stays active.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function lose_daemon(node, service) end
+
+--- Makes the status command or OCF monitor of a running service hang, until it stops or `recover_service`.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function hang_status(node, service) end
+
+--- Removes a service's unit or program, until `allow_start_stop`. A running service keeps running.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function uninstall_service(node, service) end
 
 --- Makes a firewall drop the controller's connections to the services of a node, until `recover`.
 ---@param node string

@@ -35,7 +35,8 @@ static const struct fault_spec lifecycle_specs[] = {
     {SIM_FAIL_UNIT, 0},        {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},
     {SIM_SLOW_STOP, 20},       {SIM_SLOW_STOP, 90},       {SIM_QUEUE_START, 45},
     {SIM_QUEUE_START, 400},    {SIM_SURVIVE_STOP, 0},     {SIM_SURVIVE_KILL, 0},
-    {SIM_RESTART_SERVICE, 10}, {SIM_UPGRADE_SERVICE, 40},
+    {SIM_RESTART_SERVICE, 10}, {SIM_UPGRADE_SERVICE, 40}, {SIM_TERMINATE_SERVICE, 0},
+    {SIM_LOSE_DAEMON, 0},
 };
 
 #define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */

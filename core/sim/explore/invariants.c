@@ -122,6 +122,7 @@ bool invariants_is_harmless(const struct player *player, const struct scenario_a
     case SIM_RESTART_SERVICE:
     case SIM_UPGRADE_SERVICE: /* An address leaves a required service that is down, by design. */
         return liveness_start_fits_timeouts(player, fault->ms) &&
+               sim_is_restart_visible(sim, fault) &&
                names_find(NAMES_OF(group->rules.resource, group->rules.n_resources), fault->what) >=
                    0;
     case SIM_HIDE_PORTS:

@@ -96,6 +96,8 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     if (query != NULL && strncmp(query, "status:", 7) == 0) {
         memory_replace_string(&slot->items, query + 7);
         snprintf(line, sizeof line, "status");
+    } else if (query != NULL && strcmp(query, "fingerprint") == 0) {
+        snprintf(line, sizeof line, "status");
     } else {
         command_text_format(request, line, sizeof line);
     }
@@ -149,19 +151,27 @@ static bool update_query_cache(
     return true;
 }
 
-/* Formats a status check as "service:db running, address stopped"; `out` has a line per item. */
-static void format_resource_states(const char *items, const char *out, char *text, size_t size)
+/* Formats a status check as "service:db running, address stopped"; `out` has a line per item.
+ * Without `all`, omits the fields from "watch" on, which are for the status cache. */
+static void format_resource_states(
+    const char *items, const char *out, bool all, char *text, size_t size)
 {
-    size_t used = 0;
+    struct text_buffer line = {text, size, 0};
+    const char *separator = "";
 
     text[0] = '\0';
-    while (*items != '\0' && (out = strchr(out, ' ')) != NULL && used < size) {
-        int len = (int)strcspn(items, ",");
+    while (*items != '\0' && (out = strchr(out, ' ')) != NULL) {
+        const char *end = out + strcspn(out, ":"), *watch = strstr(out, " watch=");
 
-        used += (size_t)snprintf(
-            text + used, size - used, "%s%.*s%.*s", used > 0 ? ", " : "", len, items,
-            (int)strcspn(out, ":"), out);
-        items += len + (items[len] == ',');
+        if (!all && watch != NULL && watch < end) {
+            end = watch;
+        }
+        text_append(
+            &line, "%s%.*s%.*s", separator, (int)strcspn(items, "|,"), items, (int)(end - out),
+            out);
+        separator = ", ";
+        items += strcspn(items, ",");
+        items += *items == ',';
         out += strcspn(out, "\n");
     }
 }
@@ -176,10 +186,14 @@ static void trace_query_result(
     if (!update_query_cache(run, slot->query, slot->items != NULL, trace->answer)) {
         return;
     }
+    if (yes && !run->setup.all_queries && strcmp(slot->effect, "fingerprint") == 0) {
+        return; /* If the fingerprint has changed, a status check follows. */
+    }
     entry.outcome = (enum group_outcome)trace->answer->outcome;
     entry.name = slot->effect;
     if (yes && slot->items != NULL) {
-        format_resource_states(slot->items, trace->answer->out, states, sizeof states);
+        format_resource_states(
+            slot->items, trace->answer->out, run->setup.all_queries, states, sizeof states);
         trace_add_entry(run, &entry, "%s: %s", slot->text, states);
     } else {
         trace_add_entry(

@@ -59,9 +59,10 @@ static uint64_t hash_lifecycle(
             (uint64_t)resource->auto_restart << 19 | (uint64_t)resource->was_up << 20 |
             (uint64_t)resource->copy << 24 |
             (uint64_t)(resource->orphaned | resource->outside << 1 | resource->survives_stop << 2 |
-                       resource->survives_kill << 3 | resource->loops << 4));
-    if (resource->upgrade_ms > sim->now_ms) {
-        hash = digest_mix(hash, (uint64_t)(resource->upgrade_ms - sim->now_ms));
+                       resource->survives_kill << 3 | resource->loops << 4 |
+                       resource->status_hangs << 5 | resource->uninstalled << 6));
+    if (resource->restarted_ms > sim->now_ms) {
+        hash = digest_mix(hash, (uint64_t)(resource->restarted_ms - sim->now_ms));
     }
     if (resource->job != SIM_JOB_NONE) {
         hash = digest_mix(hash, resource->restarted_ms != 0);
@@ -74,6 +75,15 @@ static uint64_t hash_lifecycle(
     return hash;
 }
 
+/* An ending that no report shows must not tell two states apart. */
+static uint64_t hash_ending(const struct sim *sim, int node, const struct sim_resource *resource)
+{
+    bool is_shown =
+        sim_is_service_resource(resource->name) && report_shows_ending(sim, node, resource);
+
+    return is_shown || resource->ending == SIM_ENDING_UNNOTICED ? resource->ending : 0;
+}
+
 /* Hashes a node. The result does not depend on the order in which its resources were created. */
 static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
 {
@@ -82,16 +92,21 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
     int i;
 
     hash = digest_mix(
-        hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
-                         node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
-                         node->excused << 13 | node->stopped_at_shutdown << 14 |
-                         node->reboots << 15 | node->share_cut << 16 | node->arp_reply_lost << 17 |
-                         node->hides_ports << 18 | node->ports_occupied << 19 |
-                         node->has_permit << 20 | (node->noted_boot > node->boots) << 21) |
-                  (uint64_t)node->share << 2);
+        hash,
+        (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
+                   node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
+                   node->excused << 13 | node->stopped_at_shutdown << 14 | node->reboots << 15 |
+                   node->share_cut << 16 | node->arp_reply_lost << 17 | node->hides_ports << 18 |
+                   node->ports_occupied << 19 | node->has_permit << 20 |
+                   (node->noted_boot > node->boots) << 21 | node->packages_locked << 22 |
+                   node->reloaded << 23 | node->lacks_files << 24) |
+            (uint64_t)node->share << 2);
     if (node->shuts_down || node->reboots) {
         hash = digest_mix(
             hash, node->off_ms == GROUP_NEVER_MS ? 1 : (uint64_t)(node->off_ms - sim->now_ms) << 1);
+    }
+    if (node->upgrade_ms > sim->now_ms) {
+        hash = digest_mix(hash, (uint64_t)(node->upgrade_ms - sim->now_ms));
     }
     if (node->old.exists) {
         hash = digest_mix(hash, 2 | (uint64_t)node->old.serves);
@@ -106,7 +121,8 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
                 digest_mix_text(2 + (uint64_t)resource->version, resource->name), sim, resource),
             (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
                        resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
-                       resource->broken << 6 | resource->jammed << 7));
+                       resource->broken << 6 | resource->jammed << 7) |
+                hash_ending(sim, at, resource) << 8);
     }
     return digest_mix(hash, resources);
 }
@@ -143,6 +159,22 @@ static uint64_t hash_faults(uint64_t hash, const struct sim *sim)
     return hash;
 }
 
+/* Hashes a response without the numbers of "started=N", which only count past events. */
+static uint64_t hash_output(uint64_t hash, const char *out)
+{
+    static const char counter[] = "started=";
+    const char *found;
+
+    while ((found = strstr(out, counter)) != NULL) {
+        for (; out < found; out++) {
+            hash = digest_mix(hash, (unsigned char)*out);
+        }
+        out += sizeof counter - 1;
+        out += strspn(out, "0123456789");
+    }
+    return digest_mix_text(hash, out);
+}
+
 static uint64_t hash_event(const struct sim *sim, const struct event *event)
 {
     uint64_t hash = digest_mix(
@@ -175,7 +207,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
         hash = store_digest_mix_request(hash, sim, event);
     }
     if (event->payload != NULL && event->payload->out != NULL) {
-        hash = digest_mix_text(hash, event->payload->out);
+        hash = hash_output(hash, event->payload->out);
     }
     return event->payload != NULL ? digest_mix_text(hash, event->payload->action) : hash;
 }

@@ -304,8 +304,9 @@ static void apply_effect(struct sim *sim, struct event *event)
         apply_to_other_node(sim, event, resource, verb) || event->node == GROUP_NOBODY) {
         return;
     }
-    /* A simulated node always has Baton's files, and stops its resources at shutdown. */
+    /* A simulated node stops its resources at shutdown, even before it has Baton's files. */
     if (strcmp(event->payload->action, "shutdown.prepare") == 0 || strcmp(resource, "files") == 0) {
+        sim->node[event->node].lacks_files = sim->node[event->node].reloaded = false;
         return;
     }
     if (strcmp(resource, "permit") == 0) {
@@ -455,6 +456,8 @@ static bool query_facts(
     }
     if (strcmp(action, "status") == 0) {
         status_build_output(sim, event);
+    } else if (strcmp(action, "fingerprint") == 0 && event->payload->text != NULL) {
+        fingerprint_build_output(sim, event);
     } else if (strncmp(action, "connect:", 8) == 0) {
         sim_request_connect(sim, event);
     } else if (verb != NULL && strcmp(verb, "listener") == 0) {

@@ -14,6 +14,8 @@
  *   replica.c        disks that DRBD replicates
  *   watcher.c        self-fencing
  *   status.c         the output of a status check
+ *   report.c         the report of one resource in that output
+ *   fingerprint.c    the node's fingerprint, for the status cache
  *   exclusion.c      the invariant that each start is checked against
  *   store.c          the lease store: keys, values, leases and a watch
  *   digest.c         a hash of the state; store_digest.c adds etcd and the fencing tokens
@@ -21,6 +23,7 @@
 #ifndef BATON_SIM_WORLD_INTERNAL_H
 #define BATON_SIM_WORLD_INTERNAL_H
 
+#include "base/text.h"
 #include "sim/world/sim.h"
 
 #define SIM_ACTION_MAX          96 /* size of an action name such as "service:postfix.start" */
@@ -260,6 +263,11 @@ bool model_resource_matches(const char *name, const char *resource);
 struct sim_resource *model_ensure_resource(struct sim *sim, int node, const char *name);
 /* Sets a resource up or down, and ends its job. */
 void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up);
+/* Ends a resource's processes, and records how. Keeps the ending of a stopped resource. */
+void model_end_resource(
+    struct sim *sim, int node, struct sim_resource *resource, enum sim_ending ending);
+/* Reloads the node's systemd, as a package manager does. */
+void model_reload_units(struct sim_node *node);
 void model_power_off_node(struct sim *sim, int node);
 void model_boot_node(struct sim *sim, int node);
 /* model_replace_machine gives the node's name to a freshly booted machine; model_restore_machine
@@ -374,6 +382,21 @@ void watcher_hang(struct sim *sim, int node);
 /* Records that a response tells the controller that the node's self-fencing is not armed. */
 void watcher_mark_seen_disarmed(struct sim *sim, int node);
 uint64_t watcher_hash(uint64_t hash, const struct sim *sim, int node);
+
+/* ---- report.c, fingerprint.c ---- */
+
+/* Returns the status script of a kind of resource, such as "unit". */
+enum sim_script report_find_script(const char *kind);
+/* Appends the resource's status line, without a newline. */
+void report_append(
+    struct text_buffer *out, const struct sim *sim, int node, const struct sim_resource *resource);
+/* False for a unit without the permit, whose status script does not look up how it has ended. */
+bool report_shows_ending(const struct sim *sim, int node, const struct sim_resource *resource);
+/* Return the PID and the unit by which a report and a fingerprint refer to a resource. */
+int fingerprint_pid(const struct sim_node *node, const struct sim_resource *resource);
+const char *fingerprint_unit_name(const struct sim_resource *resource);
+/* Sets the output of a fingerprint request, and consumes the words in the payload's text. */
+void fingerprint_build_output(struct sim *sim, struct event *event);
 
 /* ---- status.c, exclusion.c --------------------------------------------------------------- */
 

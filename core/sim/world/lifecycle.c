@@ -39,8 +39,10 @@ static void finish_job(struct sim *sim, int node, struct sim_resource *resource)
 {
     if (resource->job == SIM_JOB_QUEUED) {
         run_start_job(sim, node, resource);
+    } else if (resource->job == SIM_JOB_STARTING) {
+        model_set_resource_state(sim, node, resource, true);
     } else {
-        model_set_resource_state(sim, node, resource, resource->job == SIM_JOB_STARTING);
+        model_end_resource(sim, node, resource, SIM_ENDING_STOP);
     }
     if (resource->auto_restart && resource->up) {
         resource->auto_restart = false;
@@ -65,9 +67,16 @@ bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *re
     if (resource->up || (resource->job != SIM_JOB_NONE && resource->job != SIM_JOB_STOPPING)) {
         return true;
     }
+    if (resource->uninstalled) {
+        return false;
+    }
+    if (resource->ending == SIM_ENDING_UNNOTICED) {
+        model_end_resource(sim, node, resource, SIM_ENDING_STOP); /* as systemd/start.sh does */
+    }
     if (resource->keeps_down ||
         (sim->node[node].ports_occupied && sim_is_service_resource(resource->name))) {
         resource->crashed = false;
+        resource->ending = SIM_ENDING_CRASH;
         return false;
     }
     if (resource->job == SIM_JOB_STOPPING && resource->job_ms - sim->now_ms > wait_ms) {
@@ -96,9 +105,10 @@ bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *res
     }
     if (resource->up && (resource->survives_kill || (resource->survives_stop && !kill))) {
         resource->orphaned = true;
+        resource->ending = SIM_ENDING_STOP;
         return true;
     }
-    model_set_resource_state(sim, node, resource, false);
+    model_end_resource(sim, node, resource, SIM_ENDING_STOP);
     if (has_processes && !kill && resource->stop_ms > 0) {
         begin_job(sim, resource, SIM_JOB_STOPPING, resource->stop_ms);
     }
@@ -120,14 +130,15 @@ static void restart_by_hand(struct sim *sim, int node, struct sim_resource *reso
 {
     enum sim_manual_start manual = resource->up ? resource->manual : SIM_MANUAL_UNSEEN;
     int version = resource->version;
+    int64_t job_ms = (resource->up ? resource->stop_ms : 0) + resource->start_ms;
 
     if ((!sim->node[node].has_permit && model_is_resource_movable(sim, resource->name)) ||
         sim->node[node].shuts_down || resource->outside || resource->orphaned) {
         return;
     }
     model_set_resource_state(sim, node, resource, false);
-    begin_job(sim, resource, SIM_JOB_STARTING, ms);
-    resource->restarted_ms = sim->now_ms;
+    begin_job(sim, resource, SIM_JOB_STARTING, job_ms + ms);
+    resource->restarted_ms = sim->now_ms + job_ms;
     resource->auto_restart = true;
     resource->manual = manual;
     resource->version = version;
@@ -157,10 +168,12 @@ void lifecycle_apply_fault(
         break;
     case SIM_UPGRADE_SERVICE:
         lifecycle_stop_resource(sim, node, resource, false);
-        resource->upgrade_ms = sim->now_ms + fault->ms;
+        sim->node[node].upgrade_ms = sim->now_ms + fault->ms;
+        model_reload_units(&sim->node[node]);
         break;
     case SIM_FAIL_UNIT:
         resource->orphaned = resource->up && !resource->outside;
+        resource->ending = resource->orphaned ? SIM_ENDING_CRASH : resource->ending;
         break;
     case SIM_CRASH_LOOP:
         resource->loops = true;

@@ -265,8 +265,10 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
     resource->hung = up && resource->jammed;
     resource->crashed = false;
     resource->job = SIM_JOB_NONE;
+    resource->ending = SIM_ENDING_NONE;
     if (!up) {
-        resource->orphaned = resource->outside = false;
+        resource->invocation++;
+        resource->orphaned = resource->outside = resource->status_hangs = false;
         resource->restarted_ms = 0;
         resource->manual = SIM_MANUAL_NONE;
         resource->version = sim->inside->edited ? SIM_ANY_VERSION : 0;
@@ -290,6 +292,31 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
     if (closes_connections && sim->node[node].on && sim_is_service_resource(resource->name)) {
         sim_request_close_connections(sim, node);
     }
+}
+
+void model_end_resource(
+    struct sim *sim, int node, struct sim_resource *resource, enum sim_ending ending)
+{
+    bool stops_empty_unit = resource->ending == SIM_ENDING_UNNOTICED && ending == SIM_ENDING_STOP;
+    /* Only systemd remembers a crash beyond a later stop. */
+    bool erases_crash = resource->script != SIM_SCRIPT_UNIT && ending == SIM_ENDING_STOP;
+    bool had_ended = sim_is_resource_stopped(resource) || resource->outside;
+    int invocation = resource->invocation;
+
+    if (had_ended && !stops_empty_unit && !erases_crash) {
+        ending = resource->ending;
+    }
+    model_set_resource_state(sim, node, resource, false);
+    resource->ending = ending;
+    if (ending == SIM_ENDING_UNNOTICED) {
+        resource->invocation = invocation;
+    }
+}
+
+void model_reload_units(struct sim_node *node)
+{
+    node->reloads++;
+    node->reloaded = true;
 }
 
 /* Discards the commands that are running or waiting on a node that loses power. */
@@ -317,7 +344,8 @@ void model_power_off_node(struct sim *sim, int node)
     at->on = at->hung = false;
     at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
     at->arp_reply_lost = at->has_permit = false;
-    at->newest_operation_ms = 0;
+    at->packages_locked = at->reloaded = false;
+    at->newest_operation_ms = at->upgrade_ms = 0;
     at->watcher.stopping = false;
     watcher_disarm(&at->watcher);
     sim->inside->starts[node] = false;
@@ -343,12 +371,14 @@ void model_boot_node(struct sim *sim, int node)
     at->on = true;
     at->hung = at->reboots = false;
     at->boots++;
+    at->lacks_files = at->system != SIM_WINDOWS;
     for (i = 0; i < at->n_resources; i++) {
         struct sim_resource *resource = &at->resource[i];
 
         model_set_resource_state(
             sim, node, resource,
-            !model_is_resource_movable(sim, resource->name) && !resource->keeps_down);
+            !model_is_resource_movable(sim, resource->name) && !resource->keeps_down &&
+                !resource->uninstalled);
     }
 }
 

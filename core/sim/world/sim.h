@@ -89,21 +89,26 @@ enum sim_fault_kind {
     SIM_HANG_WATCHER,   /* the self-fencing watcher hangs, so systemd resets the node */
     SIM_HIDE_PORTS,     /* a firewall drops the controller's connections to the services */
     SIM_OCCUPY_PORTS,   /* another program takes the ports of stopped services */
+    SIM_LOCK_PACKAGES,  /* a package manager holds its lock, and touches no service */
     SIM_RECOVER,        /* a node boots or resumes; its disk and login work again */
     SIM_CRASH_SERVICE,
-    SIM_HANG_SERVICE,  /* a service accepts connections, but never responds */
-    SIM_SLOW_SERVICE,  /* a service responds SIM_SLOW_SERVICE_MS late, even after a restart */
-    SIM_JAM_SERVICE,   /* like SIM_HANG_SERVICE, but a restart does not help */
-    SIM_BREAK_SERVICE, /* a service responds with errors, even after a restart */
-    SIM_CRASH_LOOP,    /* a service crashes after each start, and systemd restarts it */
+    SIM_HANG_SERVICE,      /* a service accepts connections, but never responds */
+    SIM_SLOW_SERVICE,      /* a service responds SIM_SLOW_SERVICE_MS late, even after a restart */
+    SIM_JAM_SERVICE,       /* like SIM_HANG_SERVICE, but a restart does not help */
+    SIM_BREAK_SERVICE,     /* a service responds with errors, even after a restart */
+    SIM_CRASH_LOOP,        /* a service crashes after each start, and systemd restarts it */
+    SIM_TERMINATE_SERVICE, /* a service gets SIGTERM, and exits cleanly without a stop job */
+    SIM_LOSE_DAEMON,       /* the daemon of an init script dies, and its unit stays active */
+    SIM_HANG_STATUS,       /* a service's own status command hangs, until the service stops */
     SIM_RECOVER_SERVICE,
-    SIM_RESTART_SERVICE,  /* by a person; the unit is active at once, its port after `ms` */
+    SIM_RESTART_SERVICE,  /* by a person; the port opens `ms` after the unit is active */
     SIM_UPGRADE_SERVICE,  /* a package manager stops a service, and runs for `ms` */
     SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
     SIM_RUN_OUTSIDE_UNIT, /* a service is started outside systemd; only its open port reveals it */
     SIM_END_OUTSIDE_UNIT,
     SIM_REFUSE_STOP, /* the stop command fails, and the service keeps running */
     SIM_REFUSE_START,
+    SIM_UNINSTALL_SERVICE, /* a start fails, and the status shows that beforehand */
     SIM_SLOW_START,
     SIM_SLOW_STOP,
     SIM_QUEUE_START,  /* a service's start waits in systemd's job queue */
@@ -147,7 +152,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          66
+#define SIM_FAULTS          71
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -207,6 +212,25 @@ enum sim_manual_start {
     SIM_MANUAL_SEEN,
 };
 
+/* How a resource has last ended. A start and a boot erase that. */
+enum sim_ending {
+    SIM_ENDING_NONE = 0,
+    SIM_ENDING_STOP,  /* by a stop job */
+    SIM_ENDING_CLEAN, /* with exit code 0, without a job */
+    SIM_ENDING_CRASH,
+    SIM_ENDING_UNNOTICED, /* its processes are gone, but its unit is still active */
+};
+
+/* The status script of a resource, which determines the fields of its report. */
+enum sim_script {
+    SIM_SCRIPT_UNIT = 0,
+    SIM_SCRIPT_CONTAINER,
+    SIM_SCRIPT_WINDOWS,
+    SIM_SCRIPT_OCF,
+    SIM_SCRIPT_COMMANDS,
+    SIM_SCRIPT_OTHER,
+};
+
 #define SIM_ANY_VERSION (-1)
 
 struct sim_resource {
@@ -227,11 +251,13 @@ struct sim_resource {
     bool optional;        /* a configuration edit has added or removed the resource */
     bool was_up;          /* the resource ran on the node's old machine, before SIM_REPLACE */
     uint8_t copy;         /* state flags of a replicated disk; see replica.c */
-    int64_t restarted_ms; /* when a person restarted the service; 0: it was started otherwise */
-    int64_t upgrade_ms;   /* a package manager runs until this time */
+    int64_t restarted_ms; /* when a person's restart makes the unit active; 0: no such restart */
+    int invocation;       /* differs between any two starts */
+    enum sim_ending ending;
+    enum sim_script script; /* as the last status check has named it */
     /* Injected life cycle faults: */
     int64_t start_ms, stop_ms, queue_ms;
-    bool survives_stop, survives_kill, loops;
+    bool survives_stop, survives_kill, loops, status_hangs, uninstalled;
 };
 /* True if the resource has neither a process nor a job. */
 bool sim_is_resource_stopped(const struct sim_resource *resource);
@@ -294,6 +320,10 @@ struct sim_node {
     int boots;
     bool disk_hangs, disk_full, locked; /* node faults until SIM_RECOVER; locked: refuses logins */
     bool hides_ports, ports_occupied;   /* likewise */
+    bool packages_locked;               /* likewise */
+    int64_t upgrade_ms;                 /* a package upgrade runs until this time */
+    int reloads;                        /* number of times that systemd has reloaded its units */
+    bool reloaded, lacks_files;         /* since Baton installed its files: a reload; a boot */
     bool has_permit;                    /* people can start a unit of the group */
     int noted_boot; /* 1 + the boot whose clean shutdown is noted on the share; 0: none */
     enum sim_share share;
@@ -519,6 +549,8 @@ const char *sim_host_name(const struct sim *sim, int place);
  * that lists the valid choices. */
 enum baton_err sim_inject_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error);
+/* True if the reports of the fault's service tell a restart or an upgrade from a crash. */
+bool sim_is_restart_visible(const struct sim *sim, const struct sim_fault *fault);
 /* Formats a fault in scenario syntax: `cut("controller", "server01", { one_way = true })`. */
 void sim_fault_format(
     const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);

@@ -1,5 +1,5 @@
 /* Builds the output of a status check: one numbered line for each item of "status:ITEM,ITEM", as
- * the scripts of resource.lua print them. An item is a resource, "port:25" or "node". */
+ * the scripts of resource.lua print them. An item is "RESOURCE|KIND", "port:25" or "node". */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -7,9 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINE_MAX_BYTES (SIM_NAME_MAX + 96)
-/* period of a crash loop; the service runs for a third of each period */
-#define LOOP_MS 3000
+#define LINE_MAX_BYTES (2 * SIM_NAME_MAX + 160)
 
 static void format_port_status(struct sim *sim, int node, int port, char *text, size_t size)
 {
@@ -31,47 +29,12 @@ static void format_port_status(struct sim *sim, int node, int port, char *text, 
     }
 }
 
-static void format_resource_status(
-    const struct sim *sim, const struct sim_resource *resource, char *text, size_t size)
-{
-    static const char *const jobs[] = {
-        [SIM_JOB_QUEUED] = "starting: a start job is queued",
-        [SIM_JOB_STARTING] = "starting: activating",
-        [SIM_JOB_STOPPING] = "stopping: deactivating",
-    };
-    int64_t loop_ms = sim->now_ms - resource->job_ms;
-    bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
-
-    if (resource->job == SIM_JOB_LOOPING) {
-        snprintf(
-            text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
-            (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");
-    } else if (resource->restarted_ms != 0 && !resource->orphaned) {
-        snprintf(text, size, "running started=%lld: active", (long long)resource->restarted_ms);
-    } else if (
-        resource->upgrade_ms > sim->now_ms && !resource->up && !resource->crashed &&
-        (resource->job == SIM_JOB_NONE || resource->job == SIM_JOB_STOPPING)) {
-        snprintf(
-            text, size, "%s",
-            resource->job == SIM_JOB_NONE ? "stopped upgrading: inactive"
-                                          : "stopping upgrading: deactivating");
-    } else if (resource->job != SIM_JOB_NONE) {
-        snprintf(text, size, "%s", jobs[resource->job]);
-    } else if (resource->orphaned) {
-        snprintf(text, size, "failed: processes remain without an active unit");
-    } else if (resource->up && !resource->outside) {
-        snprintf(text, size, "running started=0: active");
-    } else {
-        snprintf(text, size, "stopped: inactive");
-    }
-}
-
 /* Returns the resource that a status check names. If the name matches several, as "address" may,
  * the first one that is not stopped represents all. */
-static const struct sim_resource *find_resource(struct sim *sim, int node, const char *item)
+static struct sim_resource *find_resource(struct sim *sim, int node, const char *item)
 {
-    const struct sim_node *at = &sim->node[node];
-    const struct sim_resource *found = NULL;
+    struct sim_node *at = &sim->node[node];
+    struct sim_resource *found = NULL;
 
     for (int i = 0; i < at->n_resources; i++) {
         if (model_resource_matches(item, at->resource[i].name) &&
@@ -86,12 +49,27 @@ static const struct sim_resource *find_resource(struct sim *sim, int node, const
     return found;
 }
 
+/* Removes the suffix "|KIND" from `item`, and returns that kind's script. */
+static enum sim_script strip_kind(char *item)
+{
+    char *bar = strrchr(item, '|');
+
+    if (bar == NULL) {
+        return SIM_SCRIPT_OTHER;
+    }
+    *bar = '\0';
+    return report_find_script(bar + 1);
+}
+
 static void format_line(struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     struct sim_node *at = &sim->node[event->node];
+    enum sim_script script = strip_kind(item);
     int version = edit_model_strip_version(item);
-    const struct sim_resource *resource, *seen = NULL;
+    const struct sim_resource *seen = NULL;
+    struct sim_resource *resource;
 
+    item[SIM_NAME_MAX - 1] = '\0'; /* The model truncates longer names. */
     if (strncmp(item, "port:", 5) == 0) {
         int port = (int)strtol(item + 5, NULL, 10);
 
@@ -106,15 +84,17 @@ static void format_line(struct sim *sim, struct event *event, char *item, char *
             watcher_mark_seen_disarmed(sim, event->node);
         }
         snprintf(
-            text, size, "%s%s stamp=0%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running",
-            grant, at->has_permit ? " permit" : "", at->boots);
+            text, size, "%s%s stamp=0%s%s%s: boot-%d",
+            at->stopped_at_shutdown ? "stopped" : "running", grant, at->has_permit ? " permit" : "",
+            at->lacks_files ? " incomplete" : "", at->reloaded ? " reloaded" : "", at->boots);
         lifecycle_shorten_shutdown(sim, event->node);
     } else if ((resource = find_resource(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many resources");
     } else if (edit_model_version_differs(resource, version)) {
         snprintf(text, size, "stopped: inactive");
     } else {
-        format_resource_status(sim, resource, text, size);
+        resource->script = script;
+        report_append(&(struct text_buffer){text, size, 0}, sim, event->node, resource);
         /* Only a port check reveals a service that runs outside its systemd unit. */
         seen = resource->outside ? NULL : resource;
     }
@@ -159,7 +139,7 @@ void status_build_output(struct sim *sim, struct event *event)
     out = event->payload->out = memory_calloc(1, size);
     for (int number = 1; *items != '\0'; number++) {
         size_t len = strcspn(items, ",");
-        char item[SIM_NAME_MAX], line[LINE_MAX_BYTES - 16];
+        char item[2 * SIM_NAME_MAX], line[LINE_MAX_BYTES - 16];
 
         snprintf(item, sizeof item, "%.*s", (int)len, items);
         format_line(sim, event, item, line, sizeof line);

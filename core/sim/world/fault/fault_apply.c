@@ -31,7 +31,7 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     }
     if (fault->kind == SIM_RECOVER) {
         sim->node[node].disk_hangs = sim->node[node].disk_full = sim->node[node].locked = false;
-        sim->node[node].delays_writes = false;
+        sim->node[node].delays_writes = sim->node[node].packages_locked = false;
         sim->node[node].hides_ports = sim->node[node].ports_occupied = false;
         sim->node[node].reboots = sim->node[node].shuts_down;
     }
@@ -49,6 +49,8 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].hides_ports = true;
     } else if (fault->kind == SIM_OCCUPY_PORTS) {
         sim->node[node].ports_occupied = true;
+    } else if (fault->kind == SIM_LOCK_PACKAGES) {
+        sim->node[node].packages_locked = true;
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -80,6 +82,23 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
 
 /* ---- Resources ---- */
 
+static void end_by_fault(
+    struct sim *sim, int node, struct sim_resource *resource, enum sim_ending ending)
+{
+    bool returns_when_lifted = resource->up || resource->crashed;
+
+    model_end_resource(sim, node, resource, ending);
+    resource->crashed = returns_when_lifted;
+}
+
+static void set_uninstalled(struct sim_node *at, struct sim_resource *resource, bool uninstalled)
+{
+    if (resource->uninstalled != uninstalled) {
+        resource->uninstalled = uninstalled;
+        model_reload_units(at);
+    }
+}
+
 static void apply_resource_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
@@ -87,8 +106,16 @@ static void apply_resource_fault(
 
     switch (fault->kind) {
     case SIM_CRASH_SERVICE:
-        model_set_resource_state(sim, node, resource, false);
-        resource->crashed = was_up || crashed;
+        end_by_fault(sim, node, resource, SIM_ENDING_CRASH);
+        break;
+    case SIM_TERMINATE_SERVICE:
+        end_by_fault(sim, node, resource, SIM_ENDING_CLEAN);
+        break;
+    case SIM_LOSE_DAEMON:
+        end_by_fault(sim, node, resource, SIM_ENDING_UNNOTICED);
+        break;
+    case SIM_HANG_STATUS:
+        resource->status_hangs = resource->up;
         break;
     case SIM_HANG_SERVICE:
         resource->hung = resource->up;
@@ -105,6 +132,7 @@ static void apply_resource_fault(
         break;
     case SIM_RECOVER_SERVICE:
         resource->hung = resource->slow = resource->broken = resource->jammed = false;
+        resource->status_hangs = false;
         sim_request_close_connections(sim, node);
         if (crashed && sim->node[node].on) {
             model_set_resource_state(sim, node, resource, true);
@@ -118,7 +146,11 @@ static void apply_resource_fault(
     case SIM_REFUSE_START:
         resource->keeps_down = true;
         break;
+    case SIM_UNINSTALL_SERVICE:
+        set_uninstalled(&sim->node[node], resource, true);
+        break;
     case SIM_ALLOW_START_STOP:
+        set_uninstalled(&sim->node[node], resource, false);
         resource->keeps_up = resource->keeps_down = false;
         lifecycle_apply_fault(sim, node, resource, fault);
         break;
@@ -129,7 +161,7 @@ static void apply_resource_fault(
         }
         break;
     case SIM_BRING_DOWN:
-        model_set_resource_state(sim, node, resource, false);
+        model_end_resource(sim, node, resource, SIM_ENDING_STOP);
         break;
     default:
         lifecycle_apply_fault(sim, node, resource, fault);

@@ -163,6 +163,11 @@ static const struct {
     [SIM_JAM_SERVICE] = {"hangs, also after a restart", "", "hang, also after a restart"},
     [SIM_BREAK_SERVICE] = {"responds with errors", "", "respond with errors"},
     [SIM_CRASH_LOOP] = {"crashes after each start", "", "crash after each start"},
+    [SIM_LOCK_PACKAGES] = {"", " runs a package manager for something else", NULL},
+    [SIM_TERMINATE_SERVICE] = {"gets SIGTERM", "", "get SIGTERM"},
+    [SIM_LOSE_DAEMON] = {"dies, but its unit stays active", "", "die, but their units stay active"},
+    [SIM_HANG_STATUS] = {"has a status command that hangs", "", "have status commands that hang"},
+    [SIM_UNINSTALL_SERVICE] = {"is uninstalled", "", "are uninstalled"},
     [SIM_RECOVER_SERVICE] = {"recovers", "", "recover"},
     [SIM_FAIL_UNIT] =
         {"keeps running, but its unit has failed", "", "keep running, but their units have failed"},

@@ -1,6 +1,7 @@
 /* Tests the simulated world: the results of requests, the effect and repair of each fault, the
  * accounting of split brain and outages, and determinism for a given seed. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "sim/world/sim.h"
 #include "unit.h"
 
@@ -20,7 +21,7 @@ static struct {
     int count, code;
     enum world_outcome outcome;
     int64_t at_ms;
-    char detail[128], out[128];
+    char detail[128], out[512];
     int64_t seq; /* sequence number of a journal record */
     char failed[128];
 } end;
@@ -185,6 +186,15 @@ static const char *run_query(const char *node, const char *query)
     struct world_request request = exec_request(node, NULL, query);
 
     return run_request(&request);
+}
+
+static const char *request_report(const char *node, const char *resource, const char *kind)
+{
+    char query[128];
+
+    snprintf(query, sizeof query, "status:%s|%s", resource, kind);
+    run_query(node, query);
+    return end.out;
 }
 
 static const char *run_hook(const char *event, const char *node)
@@ -708,6 +718,8 @@ static const char *run_text_request(const char *question)
     } else if (strcmp(verb, "status") == 0) {
         run_query(a, "status:service:postfix,port:25");
         return end.out;
+    } else if (strcmp(verb, "unit") == 0 || strcmp(verb, "commands") == 0) {
+        return request_report(a, "service:postfix", verb);
     } else if (strcmp(verb, "dirty") == 0) {
         sim->has_share = true;
         run_action(a, "service:postfix.stop");
@@ -739,10 +751,11 @@ static const char *run_text_request(const char *question)
     return end.failed[0] != '\0' ? end.failed : "written";
 }
 
-#define RUNNING  "1 running started=0: active\n2 running: service:postfix\n"
-#define ORPHANED "1 failed: processes remain without an active unit\n2 running: service:postfix\n"
-#define CLOSED   "\n2 stopped: nobody listens\n"
-#define STOPPED  "1 stopped: inactive" CLOSED
+#define RUNNING   "1 running: active\n2 running: service:postfix\n"
+#define ORPHANED  "1 failed: processes remain without an active unit\n2 running: service:postfix\n"
+#define RESTARTED "1 running restarts=0 started=1 watch=1000 unit=postfix up=postfix: active\n"
+#define CLOSED    "\n2 stopped: nobody listens\n"
+#define STOPPED   "1 stopped: inactive" CLOSED
 
 static const struct fault_case {
     struct sim_fault fault;
@@ -812,15 +825,15 @@ static const struct fault_case {
      NULL},
     {{.kind = SIM_SLOW_START, .place = NODE(1), .ms = 120},
      "start server02",
-     "1 starting: activating" CLOSED,
+     "1 starting job: activating" CLOSED,
      RUNNING},
     {{.kind = SIM_QUEUE_START, .place = NODE(1), .ms = 120},
      "start server02",
-     "1 starting: a start job is queued" CLOSED,
+     "1 starting job: a start job is queued" CLOSED,
      RUNNING},
     {{.kind = SIM_SLOW_STOP, .place = NODE(0), .ms = 120},
      "stop server01",
-     "1 stopping: deactivating" CLOSED,
+     "1 stopping job: deactivating" CLOSED,
      STOPPED},
     {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "stop server01", ORPHANED, ORPHANED},
     {{.kind = SIM_SURVIVE_STOP, .place = NODE(0)}, "kill server01", STOPPED, STOPPED},
@@ -829,10 +842,18 @@ static const struct fault_case {
      "ask server01 service.running",
      "service.running: no",
      NULL},
-    {{.kind = SIM_UPGRADE_SERVICE, .place = NODE(0), .ms = 9000},
-     "status server01",
-     "1 stopped upgrading: inactive" CLOSED,
-     NULL},
+    {{.kind = SIM_UPGRADE_SERVICE, .place = NODE(0), .ms = 9000}, "status server01", STOPPED, NULL},
+    {{.kind = SIM_TERMINATE_SERVICE, .place = NODE(0)},
+     "unit server01",
+     "1 stopped restarts=0 watch=0 unit=postfix: inactive\n",
+     RESTARTED},
+    {{.kind = SIM_LOSE_DAEMON, .place = NODE(0)}, "status server01", STOPPED, RUNNING},
+    {{.kind = SIM_UNINSTALL_SERVICE, .place = NODE(1)}, "start server02", STOPPED, RUNNING},
+    {{.kind = SIM_LOCK_PACKAGES, .place = NODE(0)}, "status server01", RUNNING, RUNNING},
+    {{.kind = SIM_HANG_STATUS, .place = NODE(0)},
+     "commands server01",
+     "1 failed timed_out: the status command does not answer\n",
+     "1 running: active\n"},
     {{.kind = SIM_OCCUPY_PORTS, .place = NODE(1)},
      "status server02",
      "1 stopped: inactive\n2 running: a process\n",
@@ -845,7 +866,7 @@ static const struct fault_case {
     {{.kind = SIM_FAIL_UNIT, .place = NODE(0)}, "kill server01", STOPPED, NULL},
     {{.kind = SIM_CRASH_LOOP, .place = NODE(0)},
      "status server01",
-     "1 starting restarts=0: activating (auto-restart)" CLOSED,
+     "1 starting job: activating (auto-restart)" CLOSED,
      RUNNING},
     {{.kind = SIM_RUN_OUTSIDE_UNIT, .place = NODE(0)},
      "kill server01",
@@ -978,6 +999,62 @@ TEST(every_fault_has_a_case)
         }
         ck_assert_msg(
             seen[i], "no case for %s", sim_fault_definition((enum sim_fault_kind)i)->name);
+    }
+}
+
+/* Appends the state and the fields of a status line as words, without their values. */
+static void collect_fields(struct text_buffer *fields, const char *line)
+{
+    for (; *line != ':' && *line != '\0'; line++) {
+        text_append(fields, "%c", *line == '=' ? ' ' : *line);
+    }
+    text_append(fields, " ");
+}
+
+static void collect_reports(struct text_buffer *fields)
+{
+    static const char *const kinds[] = {"ocf", "service", "unit"};
+
+    for (int i = 0; i < COUNT(kinds); i++) {
+        collect_fields(fields, request_report("server01", "service:postfix", kinds[i]));
+    }
+    collect_fields(fields, request_report("server01", "service:with:colon", "unit"));
+    run_query("server01", "status:node");
+    collect_fields(fields, end.out);
+    run_query("server01", "service:postfix.listener");
+    collect_fields(fields, end.out);
+}
+
+TEST(every_field_that_the_parser_knows_is_produced)
+{
+    static const enum sim_fault_kind story[] = {
+        SIM_HANG_STATUS,     SIM_CRASH_SERVICE,    SIM_RECOVER_SERVICE, SIM_LOSE_DAEMON,
+        SIM_RECOVER_SERVICE, SIM_CRASH_LOOP,       SIM_UPGRADE_SERVICE, SIM_UNINSTALL_SERVICE,
+        SIM_OCCUPY_PORTS,    SIM_RUN_OUTSIDE_UNIT, SIM_CRASH,           SIM_RECOVER,
+    };
+    char text[16384], parser[16384] = "", name[32], word[40];
+    struct text_buffer fields = {text, sizeof text, 0};
+    FILE *file = fopen(SOURCE_DIR "/lua/runtime/status_request.lua", "r");
+    const char *entry;
+    int len = 0;
+
+    for (int i = 0; i < COUNT(story); i++) {
+        inject((struct sim_fault){.kind = story[i], .place = NODE(0), .ms = 9000});
+        collect_reports(&fields);
+    }
+    sim->node[0].watcher.grant = 1;
+    run_query("server01", "status:node");
+    collect_fields(&fields, end.out);
+
+    ck_assert_ptr_nonnull(file);
+    ck_assert_uint_gt(fread(parser, 1, sizeof parser - 1, file), 0);
+    fclose(file);
+    entry = strstr(parser, "status_request.FIELDS = {");
+    ck_assert_ptr_nonnull(entry);
+    for (entry = strchr(entry, '\n'); strncmp(entry, "\n}", 2) != 0; entry += len) {
+        ck_assert_int_eq(sscanf(entry, " %31s = %*s%n", name, &len), 1);
+        snprintf(word, sizeof word, " %s ", name);
+        ck_assert_msg(strstr(text, word) != NULL, "the simulator never produces %s", name);
     }
 }
 
@@ -1644,6 +1721,9 @@ static const struct text_case {
     {{.kind = SIM_OCCUPY_PORTS, .place = NODE(0)},
      "occupy_ports \"server01\"",
      "server01 runs another program on its services' ports"},
+    {{.kind = SIM_LOCK_PACKAGES, .place = NODE(0)},
+     "lock_packages \"server01\"",
+     "server01 runs a package manager for something else"},
     {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 resumes"},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service:postfix"},
      "crash_service(\"server01\", \"postfix\")",
@@ -1663,6 +1743,15 @@ static const struct text_case {
     {{.kind = SIM_CRASH_LOOP, .place = NODE(0), .what = "db"},
      "crash_loop(\"server01\", \"db\")",
      "db on server01 crashes after each start"},
+    {{.kind = SIM_TERMINATE_SERVICE, .place = NODE(0), .what = "db"},
+     "terminate_service(\"server01\", \"db\")",
+     "db on server01 gets SIGTERM"},
+    {{.kind = SIM_LOSE_DAEMON, .place = NODE(0), .what = "db"},
+     "lose_daemon(\"server01\", \"db\")",
+     "db on server01 dies, but its unit stays active"},
+    {{.kind = SIM_HANG_STATUS, .place = NODE(0), .what = "db"},
+     "hang_status(\"server01\", \"db\")",
+     "db on server01 has a status command that hangs"},
     {{.kind = SIM_RECOVER_SERVICE, .place = NODE(1), .what = "postfix"},
      "recover_service(\"server02\", \"postfix\")",
      "postfix on server02 recovers"},
@@ -1687,6 +1776,9 @@ static const struct text_case {
     {{.kind = SIM_REFUSE_START, .place = NODE(0), .what = "postfix"},
      "refuse_start(\"server01\", \"postfix\")",
      "postfix on server01 refuses to start"},
+    {{.kind = SIM_UNINSTALL_SERVICE, .place = NODE(0), .what = "db"},
+     "uninstall_service(\"server01\", \"db\")",
+     "db on server01 is uninstalled"},
     {{.kind = SIM_SLOW_START, .place = NODE(0), .what = "db", .ms = 45000},
      "slow_start(\"server01\", 45, \"db\")",
      "db on server01 starts slowly: 45 s"},
