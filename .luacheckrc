@@ -51,7 +51,7 @@ files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
 files["tests/live/simulator/scenarios/*.lua"] = closed(seen_by_scenarios)
 files["policies/examples/scenarios/*.lua"] = closed(seen_by_scenarios)
 -- The prelude makes these names, and takes math.random from the world.
-files["lua/runtime/prelude.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "122/math" } }
+files["lua/loader/prelude.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "122/math" } }
 -- The stubs define what they describe.
 files["lua/types/baton.d.lua"] = { std = "lua54", globals = seen_by_policies, ignore = { "212", "241", "631" } }
 files["lua/types/scenario.d.lua"] = { std = "lua54", globals = seen_by_scenarios, ignore = { "212", "241", "631" } }

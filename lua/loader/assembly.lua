@@ -1,5 +1,6 @@
 --- Assembles a policy and the configuration into the table that the policy host reads (core/engine/policy/table.c).
 
+local assembled      = require "assembled"
 local default_health = require "default_health"
 local fence_levels   = require "fence_levels"
 local guard_text     = require "guard_text"
@@ -85,7 +86,7 @@ function assembly.complete(spec, host)
     add_fences(list, spec)
     probe_list.fill(list, spec)
     reject_share_mount(list)
-    assembly.default_health = default_health.make(list)
+    assembled.default_health = default_health.make(list)
     spec.remediation = repairs.build(list, spec.remediation)
     complete_transitions(list, spec.transitions)
     apply_settings(spec, set)

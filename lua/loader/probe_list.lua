@@ -193,7 +193,9 @@ function probe_list.fill(list, spec)
     add_resource_probes(list, probes, set)
     add_requirement_probes(list, tables.merge(configured, spec.requires), set)
     for _, r in ipairs(list) do
-        add_requirement_probes(list, requirements.of[r] and requirements.of[r](list) or {}, set)
+        if r.make_requirements then
+            add_requirement_probes(list, r.make_requirements(list), set)
+        end
     end
     add_node_probes(list, probes, set)
     list.login = list.login or list.probes.winrm and "winrm" or list.probes.ssh and "ssh" or nil

@@ -2,7 +2,8 @@
 ---
 --- All probes are evaluated, so that the reason lists every problem, and an unknown probe never hides a failed one.
 
-local tables = require "tables"
+local assembled = require "assembled"
+local tables    = require "tables"
 
 local health = {}
 
@@ -92,7 +93,7 @@ end
 ---@return boolean? healthy
 ---@return string? why
 function health.default(node)
-    return require("assembly").default_health(node)
+    return assembled.default_health(node)
 end
 
 --- Returns a `health` function that is true if all listed probes are ok, false if any has failed, and otherwise nil.

@@ -175,7 +175,7 @@ function drbd.primary(options)
         kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
         checks = { make_settings_check(name) },
     }, options)
-    require("requirements").of[r] = function(list) return make_replica_probe(list, name) end
+    r.make_requirements = function(list) return make_replica_probe(list, name) end
     return r
 end
 drbd.primary = require("origin").track("drbd.primary", drbd.primary)

@@ -9,9 +9,6 @@ local resource = require "resource"
 
 local requirements = {}
 
---- By resource: a function of the ResourceList that returns the requirements which the resource brings along.
-requirements.of = {}
-
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 
 local COMMAND = script_file "requirement/command.sh"

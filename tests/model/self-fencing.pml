@@ -1,4 +1,4 @@
-/* Self-fencing, as lua/runtime/self_fence.lua and lua/scripts/watcher implement it: a model for spin.
+/* Self-fencing, as lua/fences/self_fence.lua and lua/scripts/watcher implement it: a model for spin.
  *
  * The parties are the active node A, the standby B, the controller C and the file server F. Time passes in ticks. Any
  * step may be put off for ever and any request may be lost, which covers every cut and restored link. C may suspect

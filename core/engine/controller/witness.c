@@ -1,4 +1,4 @@
-/* If the controller gets no connection to the service, the nodes try too (lua/os/witness.lua). They
+/* If the controller gets no connection to the service, the nodes try too (lua/runtime/witness.lua). They
  * do so beside the regular probes, so that a real failure is not delayed. While they succeed, their
  * result counts. */
 #include "internal.h"

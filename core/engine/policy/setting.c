@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Indexes into the error table that lua/loader/setting_values.lua throws for an invalid setting.
+/* Indexes into the error table that lua/policy/setting_values.lua throws for an invalid setting.
  */
 enum {
     REFUSAL_NAME = 1,
