@@ -467,15 +467,15 @@ local function find_active_node(list)
 end
 
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
--- effects: a fence's probe renews a lease, and `announced` sends ARP.
+-- effects: a fence's probe renews a lease, and probe.announce sends ARP.
 local function should_run_probe(list, name, p, running)
-    if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or name == "announced"
+    if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or p.role == "announce"
         or (list.fence_probes or {})[name] then
         return false
     elseif p.on ~= "active" then
         return p.on ~= "others" or not running.service
     end
-    local needs_address = p.via == "floating" or p.kind == "address" or name:find "^address%d+$"
+    local needs_address = p.via == "floating" or p.kind == "address" or p.role == "address"
     return running.service and (running.address or not needs_address)
 end
 
@@ -500,7 +500,8 @@ end
 
 -- Returns true for probes that the daemon ignores if they have never passed. For example, many networks drop pings.
 local function is_optional_probe(list, name)
-    return list.probes[name].warn_only or tables.contains({ "alive", "clients", "gateway", "uplink" }, name)
+    local p = list.probes[name]
+    return p.warn_only or tables.contains({ "heartbeat", "clients", "gateway", "uplink" }, p.role)
 end
 
 local function run_probes(list, node, names)

@@ -112,16 +112,18 @@ end
 
 function fence_self.from_xml(element, list)
     local fence = self_fence.new(list, read_lease_seconds(element, list))
-    local function make_lease_task(method, timeout)
-        return probe.custom { every = math.min(fence.seconds / 10, 1), timeout = timeout, fall = 1, rise = 1,
+    local function make_lease_task(role, method, timeout)
+        local p = probe.custom { every = math.min(fence.seconds / 10, 1), timeout = timeout, fall = 1, rise = 1,
             pure = true, run = function(node) return method(fence, node) end }
+        p.role = role
+        return p
     end
     list.self_fence = fence
     fence.level = action { name = "self-fencing", deadline = 2 * self_fence.get_expiry_seconds(fence) + 60,
         run = function(node) return fence:fence_node(node) end }
     return { fence.level, checks = { make_check(fence) },
-        tasks = { watcher = make_lease_task(fence.update_arming, 40),
-            watcher_lease = make_lease_task(fence.maintain_lease, fence.seconds) } }
+        tasks = { watcher = make_lease_task("watcher", fence.update_arming, 40),
+            watcher_lease = make_lease_task("lease", fence.maintain_lease, fence.seconds) } }
 end
 
 return fence_self

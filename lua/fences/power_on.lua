@@ -109,6 +109,7 @@ function power_on.enable(list, switch)
         end
         self.probe = probe.custom { every = 2, timeout = autostart.TIMEOUT + 1, fall = 1, rise = 1, pure = true,
             run = function(node) return self:advance(node) end }
+        self.probe.role = "power"
         list.power_on = self
     end
     self.count, self.probe.timeout = self.count + 1, math.max(self.probe.timeout, switch.timeout + 1)

@@ -324,7 +324,7 @@ local function run_custom_probe(p, node)
 end
 
 local function make_probe_keys(...)
-    return { "kind", "every", "timeout", "fall", "rise", "on", "via", "warn_only", ... }
+    return { "kind", "role", "tests", "every", "timeout", "fall", "rise", "on", "via", "warn_only", ... }
 end
 
 local function define_mail_probe(proto, greeting)
@@ -351,13 +351,14 @@ end
 --   patient    a service that has accepted the connection may answer late
 --   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
 --   warning    an exit code that is only a warning. A full share, for example, is full for all nodes
---   heartbeat  the probe shows whether the server is up at all
---   external   a monitoring system reports the result; Baton does not run the probe
+--   frequent   the probe runs ten times a second by default
+--   role       what the probe means to the runtime and the engine; see enum group_probe_role
 local kinds = {
     tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire"),
                 request = build_tcp_request, patient = true },
-    ping    = { keys = make_probe_keys "host", request = build_ping_request, heartbeat = true },
-    ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true },
+    ping    = { keys = make_probe_keys "host", request = build_ping_request, frequent = true, role = "heartbeat" },
+    ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true,
+                role = "login" },
     smtp    = define_mail_probe("smtp", "220"),
     imap    = define_mail_probe("imap", "* "),
     pop3    = define_mail_probe("pop3", "+OK"),
@@ -367,10 +368,11 @@ local kinds = {
                 request = build_exec_request, run = run_exec_probe },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, warning = remote.NO_SPACE },
-    clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe },
+    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, warning = remote.NO_SPACE,
+                role = "share" },
+    clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe, role = "clock" },
     custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
-    alert   = { keys = { "kind", "expires", "on", "warn_only" }, external = true },
+    alert   = { keys = { "kind", "role", "expires", "on", "warn_only" }, role = "alert" },
 }
 
 -- Seconds to wait for a slow answer. Mail clients and browsers wait at least as long, so the service still works.
@@ -384,7 +386,15 @@ for name, kind in pairs(kinds) do
         if kind.patient and type(fields) == "table" then
             fields.response_timeout = fields.response_timeout or RESPONSE_TIMEOUT
         end
-        return core.make("probe", name, fields)
+        local p = core.make("probe", name, fields)
+        if p.role ~= nil and fields.kind == nil then
+            core.raise_here(("probe.%s has no key 'role': a probe's constructor gives it its role"):format(name))
+        end
+        p.role = kind.role
+        if p.host or p.via == "floating" then
+            p.role = nil -- The probe does not test the node itself.
+        end
+        return p
     end
 end
 for name in pairs(require "probes") do

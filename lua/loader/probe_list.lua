@@ -10,6 +10,9 @@ local probe_list = {}
 
 local on_windows = remote.on_windows()
 
+-- The roles of the probes that a network may block. They count only after they have passed once.
+local MAY_NEVER_PASS = tables.to_set { "clients", "heartbeat", "neighbour" }
+
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
 
@@ -66,7 +69,11 @@ end
 -- Returns the ordinary probe for one of the kinds in probes.lua, or nil.
 local function resolve_probe(list, fields)
     local p = probe_makers[fields.kind](fields, list)
-    for _, key in ipairs(p and { "every", "timeout", "fall", "rise", "on", "warn_only" } or {}) do
+    if not p then
+        return nil
+    end
+    p.role = fields.kind
+    for _, key in ipairs { "every", "timeout", "fall", "rise", "on", "warn_only" } do
         p[key] = fields[key] or p[key]
     end
     return p
@@ -92,6 +99,11 @@ local function has_port_probe(r)
     return false
 end
 
+-- Returns true for a probe that can only test a node. It gives way to a resource's probe or requirement of its name.
+local function is_node_probe(p)
+    return type(p) == "table" and (probe_makers[p.kind] ~= nil or p.role == "clock")
+end
+
 local function add_resource_probes(list, overrides, set)
     for i, r in ipairs(list) do
         local own, suffix = tables.merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
@@ -103,7 +115,7 @@ local function add_resource_probes(list, overrides, set)
         list.probes_of[i] = {}
         for name, p in pairs(own) do
             local override = overrides[name]
-            if override == false or type(override) == "table" and not probe_makers[override.kind] then
+            if override == false or type(override) == "table" and not is_node_probe(override) then
                 p, overrides[name] = override, nil
             end
             if p and type(p) ~= "table" or list.probes[name] then
@@ -167,16 +179,27 @@ local function add_node_probes(list, probes, set)
     local has_home = tables.merge({}, list.probes)
     for name, p in pairs(probes) do
         local is_derived = type(p) == "table" and probe_makers[p.kind]
-        if has_home[name] and p and not is_derived then
+        if has_home[name] and p and not is_node_probe(p) then
             error(("the probe %s is also a requirement: keep one of the two"):format(name), 0)
         elseif is_derived and not has_home[name] then
             list.probes[name] = resolve_probe(list, p)
+            list.unproven[name] = MAY_NEVER_PASS[p.kind]
             list.login = p.kind == "login" and list.probes[name] and name or list.login
         elseif p and not has_home[name] then
             list.probes[name] = type(p) == "table" and set_probe_defaults(p, set) or p
             list.unproven[name] = type(p) == "table" and p.kind ~= "alert"
         end
     end
+end
+
+-- Returns the name of a node's probe with this role, or nil.
+local function find_role(list, role)
+    for name, p in pairs(list.probes) do
+        if type(p) == "table" and p.role == role and not list.resource_probes[name] then
+            return name
+        end
+    end
+    return nil
 end
 
 --- Adds all probes to the list, and records their roles. Raises an error for an invalid one.
@@ -198,8 +221,11 @@ function probe_list.fill(list, spec)
         end
     end
     add_node_probes(list, probes, set)
-    list.login = list.login or list.probes.winrm and "winrm" or list.probes.ssh and "ssh" or nil
-    list.conflict = list.probes.announced and "announced" or list.probes.neighbour and "neighbour" or nil
+    list.login = list.login or find_role(list, "login")
+    list.heartbeat = find_role(list, "heartbeat")
+    list.uplink = find_role(list, "uplink")
+    list.clients = find_role(list, "clients")
+    list.conflict = find_role(list, "announce") or find_role(list, "neighbour")
     local at_address = {}
     for _, name in ipairs(list.own) do
         at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil

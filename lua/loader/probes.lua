@@ -1,7 +1,7 @@
 --- The kinds of probe that adapt to the group, such as `probe.login`. They are fields of the global `probe`.
 ---
 --- Each function gets the probe's keys and the ResourceList when the policy is complete. It returns an ordinary probe,
---- or nil if the probe does not apply to the group.
+--- or nil if the probe does not apply to the group. The function's name is the role of that probe.
 
 local floating_ip = require "floating_ip"
 local isolation   = require "isolation"
@@ -91,10 +91,11 @@ function probes.neighbour(fields, list)
     local nlb, set = require "nlb", list.settings
     floating_ip.add_address_probes(list.probes,
         { every = set.every, timeout = set.timeout, port = fields.port, find_conflict = nlb.find_conflict })
-    for name in pairs(list.probes) do
-        list.unproven[name] = list.unproven[name] or floating_ip.is_address_probe(name)
+    for name, p in pairs(list.probes) do
+        if p.role == "address" then
+            list.unproven[name] = true
+        end
     end
-    list.unproven.neighbour = true
     return group.floating and nlb.address_probe { every = set.every }
 end
 

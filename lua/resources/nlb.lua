@@ -130,7 +130,7 @@ end
 ---@return Probe
 function nlb.address_probe(spec)
     local entry = group.addresses[1]
-    return probe.custom {
+    local p = probe.custom {
         every = spec.every, timeout = 4, fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
             local mac, is_cluster = nlb.find_conflict(node, entry)
@@ -141,6 +141,8 @@ function nlb.address_probe(spec)
                 .. entry.ip
         end,
     }
+    p.role = "neighbour"
+    return p
 end
 
 ---@class NlbFacts  the settings of an NLB node and its cluster; fields that are not reported are nil

@@ -10,22 +10,23 @@ local default_health = {}
 
 -- Returns the tolerated probes: those that count against a node only if they have failed, and not on all nodes.
 local function list_tolerated_probes(list)
-    local other, tolerated = { uplink = true, [list.login or ""] = true }, {}
+    local other, tolerated = { [list.login or ""] = true }, {}
     for _, name in ipairs(tables.join(list.own, list.required)) do
         other[name] = true
     end
     for name, p in pairs(list.probes) do
-        tolerated[#tolerated + 1] = not other[name] and not p.warn_only and name or nil
+        tolerated[#tolerated + 1] = not other[name] and not p.warn_only and p.role ~= "uplink" and name or nil
     end
     return tolerated
 end
 
 -- Returns true if a failure of this noncritical probe may make the active node unhealthy.
 local function affects_health(list, node, name)
-    if list.probes[name].kind == "clock" or floating_ip.is_address_probe(name) and list:lacks_address(node) then
+    local p = list.probes[name]
+    if p.role == "clock" or floating_ip.is_address_probe(p) and list:lacks_address(node) then
         return false
     end
-    return not (list.unproven[name] or name == "clients" or name == "alive") or list:has_ever_passed(name)
+    return not list.unproven[name] or list:has_ever_passed(name)
 end
 
 --- Returns the health function.

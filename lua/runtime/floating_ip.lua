@@ -120,7 +120,7 @@ end
 function floating_ip.add_address_probes(probes, spec)
     for first = 2, math.min(#own, EXTRA_PROBES_MAX + 1) do
         local current = first
-        probes["address" .. first] = probe.custom {
+        local p = probe.custom {
             every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "active",
             pure = not own[first + EXTRA_PROBES_MAX],
             run = function(node)
@@ -131,12 +131,16 @@ function floating_ip.add_address_probes(probes, spec)
                 return ok, detail
             end,
         }
+        p.role = "address"
+        probes["address" .. first] = p
     end
 end
 
---- Returns true for the name of a probe that tests the path to a floating address, not the node.
-function floating_ip.is_address_probe(name)
-    return name == "clients" or name == "announced" or name:find "^address%d+$" ~= nil
+--- Returns true for a probe that tests the path to a floating address, not the node.
+---@param p Probe
+---@return boolean
+function floating_ip.is_address_probe(p)
+    return p.role == "clients" or p.role == "announce" or p.role == "address"
 end
 
 return floating_ip

@@ -81,7 +81,7 @@ end
 local function make_login_guard(list, set)
     return function(_, view)
         local active = view.active_node
-        local is_dead = active and list.probes.alive and active.alive.failed -- It is fenced, and gets no stop.
+        local is_dead = active and list.heartbeat and active[list.heartbeat].failed -- It is fenced, and gets no stop.
         if active and active.running and active[list.login].last == "failed" and not is_dead then
             local left = set.every + set.status_deadline - active.health_for
             if left > 0 then
@@ -92,15 +92,30 @@ local function make_login_guard(list, set)
     end
 end
 
+local function make_isolation_guard(list)
+    if not list.uplink then
+        return function() return true end
+    end
+    local heartbeat
+    if list.heartbeat then
+        local every = list.probes[list.heartbeat].every or 0
+        heartbeat = { probe = list.heartbeat, fails_in = (list.settings.fall - 1) * every }
+    end
+    return isolation.not_isolated(list.uplink, heartbeat)
+end
+
 --- Returns the check of a move, which is like a guard, for the states FailingOver and FailingBack.
 ---@param list ResourceList
 ---@return table<string, Guard>
 function move_checks.make(list)
     local set = list.settings
     local shared, client_path = tables.join(list.shared_requirements), {}
-    for name in pairs(list.probes) do
-        shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
-        client_path[#client_path + 1] = floating_ip.is_address_probe(name) and name or nil
+    for name, p in pairs(list.probes) do
+        if p.role == "gateway" or p.role == "disk" then
+            table.insert(shared, name)
+        elseif floating_ip.is_address_probe(p) then
+            table.insert(client_path, name)
+        end
     end
     local would_help = move_checks.would_help { shared = shared, own = list.own, client_path = client_path,
         conflict = list.address_conflict }
@@ -113,8 +128,7 @@ function move_checks.make(list)
         end
         return helps or broken ~= nil, not helps and broken or why
     end
-    local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
-        list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * (list.probes.alive.every or 0) } or nil)
+    local not_isolated = make_isolation_guard(list)
     local no_outage = requirements.make_outage_guard(list)
     local login = { list.login and make_login_guard(list, set) or nil }
     return {

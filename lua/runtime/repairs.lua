@@ -1,7 +1,6 @@
 --- Implements the built-in repairs of remediation.lua, and turns a policy's `remediation` into what the host reads.
 
 local default_health = require "default_health"
-local floating_ip    = require "floating_ip"
 local health         = require "health"
 local remote         = require "remote"
 local requirements   = require "requirements"
@@ -16,6 +15,8 @@ local REFUSAL     = 400 -- a probe value from here up is the error code of a ser
 local NOT_MOUNTED = 2   -- the value of probe.share if the share is not mounted
 local HANG        = 5   -- seconds; a probe that takes this long to fail was waiting for a hung service
 local LAST_RESORT = 30  -- seconds; after a failure this long, a usable standby would already have taken over
+
+local NETWORK_ROLES = tables.to_set { "address", "announce", "clients", "gateway", "heartbeat", "neighbour" }
 
 local function is_probe_failing(observed)
     return observed.failed and observed.last ~= "ok"
@@ -60,8 +61,7 @@ local function make_node_fault_finder(list)
             return nil
         end
         for _, name in ipairs(list_faults(node)) do
-            local tests_network = floating_ip.is_address_probe(name) or name == list.conflict or name == "gateway"
-                or name == "alive"
+            local tests_network = NETWORK_ROLES[list.probes[name].role]
             local is_common = #group.nodes > 1 -- One node may notice a common failure a moment before the others.
                 and not tables.find(group.nodes, function(other) return other[name].last ~= "failed" end)
             if not (tests_network or is_common) and is_probe_failing(node[name]) then

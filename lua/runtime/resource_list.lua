@@ -700,7 +700,7 @@ function List:list_start_probes(index)
             names[#names + 1] = due == index and name or nil
         end
     end
-    names[#names + 1] = index == #self and self.probes.clients and "clients" or nil
+    names[#names + 1] = index == #self and self.clients or nil
     return names
 end
 
@@ -748,7 +748,7 @@ function List:make_readiness_poller(index, node)
     return function()
         while names[next_name] do
             local name = names[next_name]
-            clients_since = clients_since or name == "clients" and now() or nil
+            clients_since = clients_since or name == self.clients and now() or nil
             local ok, detail = false, "not tried"
             if not (conflict and self.probes[name].via == "floating") then
                 witness_at = witness_at or now() + WITNESS_EVERY

@@ -21,8 +21,8 @@ local VERSION = 1
 local RECORDED = { "kind", "name", "sim_name", "start", "stop", "kill", "status", "parse", "address", "exclusive",
     "stops_first", "start_grace", "status_is_proof", "unit", "disk" }
 
--- The scheduling fields of a probe, which are left out of its hash.
-local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true, per_server = true }
+-- The fields of a probe that do not change what it tests.
+local NOT_HASHED = tables.to_set { "every", "fall", "rise", "on", "tripwire", "per_server", "role", "tests" }
 
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration
@@ -77,7 +77,7 @@ function Record:hash_probe(name)
     for key, value in pairs(p) do
         if type(value) == "function" then
             fields[key] = { self.host.digest(), param, group.floating or "" }
-        elseif not SCHEDULE[key] then
+        elseif not NOT_HASHED[key] then
             fields[key] = value
         end
     end

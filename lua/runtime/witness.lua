@@ -58,12 +58,12 @@ function witness.confirm(list, p, request, node)
     end
     local port, standby = get_port(p, request), nil
     -- More requests would delay the takeover. But a heartbeat begins the fence before any node has been asked.
-    local is_fenced = list.host.operation_on(node) == "fence" and not list.probes.alive
+    local is_fenced = list.host.operation_on(node) == "fence" and not list.heartbeat
     if is_fenced or p.host or node.transport == "local" or not (node.owns_group or is_usable(node)) then
         return false, "no connection"
     end
     -- Without a status, only a connection shows that the node still has the floating address.
-    local checks_address = node.running == nil and list.probes.clients and list:has_ever_passed "clients"
+    local checks_address = node.running == nil and list.clients and list:has_ever_passed(list.clients)
         and not is_address_elsewhere(list, node)
     local floating = not remote.is_windows(node) and (p.via == "floating" or checks_address)
     for _, other in ipairs(group.nodes) do

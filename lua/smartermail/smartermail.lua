@@ -328,10 +328,12 @@ function smartermail.api_probes(set)
 
     local probes = { api = make_api_probe(make_api_query("services", "api.running",
         make_services_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
+    probes.api.tests = "SmarterMail's API reports no stopped service"
     if set.spool_growth > 0 then
         probes.spool = make_api_probe(add_failure_alert("the spool grows",
             make_api_query("spool-message-counts", "spool.short",
                 make_spool_evaluator(set.spool_growth, set.spool_over))), true)
+        probes.spool.tests = "the spool is not growing too long"
     end
     return probes
 end

@@ -355,7 +355,7 @@ function probe.disk(spec) end
 ---@return Probe
 function probe.gateway(spec) end
 
---- Returns a probe of the controller's own network. While the probe named `uplink` fails, no move begins.
+--- Returns a probe of the controller's own network. While this probe fails, no move begins.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.uplink(spec) end

@@ -90,6 +90,7 @@ static json_t *probe_to_json(
     json_t *probe = json_object();
 
     set_string(probe, "name", rules->name);
+    set_string(probe, "role", policy_role_name(rules->role));
     set_string(probe, "status", group_outcome_name(health->status));
     set_string(probe, "last", group_outcome_name(health->last));
     set_boolean(probe, "resting", health->resting);

@@ -70,8 +70,8 @@ static bool warn_self_fencing(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        const json_t *watcher = find_item(node, "probes", "name", "watcher");
-        const json_t *lease = find_item(node, "probes", "name", "watcher_lease");
+        const json_t *watcher = find_item(node, "probes", "role", "watcher");
+        const json_t *lease = find_item(node, "probes", "role", "lease");
 
         if (lease != NULL && member_equals(watcher, "status", "fail")) {
             APPEND(

@@ -41,7 +41,7 @@ static int report_to_probes(struct controller *c, const struct controller_alert 
         alert->text[0] != '\0' ? ": " : "", alert->text);
     result.detail = detail;
     for (result.probe = 0; result.probe < table->rules.n_probes; result.probe++) {
-        if (!table->rules.probe[result.probe].external) {
+        if (table->rules.probe[result.probe].role != GROUP_ROLE_ALERT) {
             continue;
         }
         count++;

@@ -82,9 +82,8 @@ enum controller_obstacle {
 };
 enum controller_obstacle controller_find_obstacle(const struct controller *controller);
 
-/* Announces the floating address on the network now, by running the policy's probe of this name.
+/* Announces the floating address on the network now, by running the policy's probe.announce.
  * Returns BATON_REFUSED if there is no active node or no such probe. */
-#define CONTROLLER_ANNOUNCED "announced"
 enum baton_err controller_announce_address(
     struct controller *controller, struct baton_error *error);
 

@@ -18,15 +18,14 @@ static bool only_kills_services(const struct controller *c, int node)
     return uses_self_fence(c->group) && strcmp(transport, "ssh") != 0;
 }
 
-/* Checks that the active node is set to fence itself when its lease expires. The value of the probe
- * "watcher" (lua/fences/fence_self.lua) is the length of that lease. */
+/* Checks that the active node is set to fence itself when its lease expires. */
 static enum baton_err check_self_fence(const struct group *g, struct baton_error *error)
 {
     const char *detail = "";
     double lease_s = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (strcmp(g->rules.probe[i].name, "watcher") == 0) {
+        if (g->rules.probe[i].role == GROUP_ROLE_WATCHER) {
             detail = g->node[g->owner].health.probe[i].detail;
             lease_s = g->node[g->owner].health.probe[i].value;
         }

@@ -26,8 +26,9 @@ static bool is_redundant_heartbeat(
 {
     const struct group_health *health = &c->group->node[seen->node].health.probe[seen->probe];
 
-    return c->group->rules.probe[seen->probe].heartbeat && seen->outcome == GROUP_OK &&
-           health->last == GROUP_OK && health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
+    return c->group->rules.probe[seen->probe].role == GROUP_ROLE_HEARTBEAT &&
+           seen->outcome == GROUP_OK && health->last == GROUP_OK &&
+           health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
 }
 
 void controller_report_probe(

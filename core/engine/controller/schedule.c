@@ -54,7 +54,7 @@ static void schedule_next_run(struct schedule_slot *slot)
 static bool is_external_probe(const struct schedule_slot *slot)
 {
     return slot->probe != CONTROLLER_STATUS_CHECK &&
-           slot->controller->group->rules.probe[slot->probe].external;
+           slot->controller->group->rules.probe[slot->probe].role == GROUP_ROLE_ALERT;
 }
 
 static bool is_probe_inactive(const struct schedule_slot *slot)
@@ -89,7 +89,8 @@ static void report_probe(
                                                  value,      detail,      false};
     const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
     const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
-    bool missed = rules->heartbeat && outcome == GROUP_FAIL && health->last == GROUP_OK;
+    bool missed =
+        rules->role == GROUP_ROLE_HEARTBEAT && outcome == GROUP_FAIL && health->last == GROUP_OK;
     enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
     int warning_code = policy_definition(c->policy)->probe[slot->probe].warning_code;
 
@@ -430,7 +431,7 @@ enum baton_err controller_announce_address(struct controller *controller, struct
         struct schedule_slot *slot = &c->slot[i];
 
         if (slot->node == owner && slot->probe != CONTROLLER_STATUS_CHECK &&
-            strcmp(c->group->rules.probe[slot->probe].name, CONTROLLER_ANNOUNCED) == 0) {
+            c->group->rules.probe[slot->probe].role == GROUP_ROLE_ANNOUNCE) {
             if (!slot->busy) {
                 schedule_rapid_repeats(slot);
             }
@@ -439,9 +440,7 @@ enum baton_err controller_announce_address(struct controller *controller, struct
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "the policy has no probe \"" CONTROLLER_ANNOUNCED
-        "\" to announce the address: see probe.announce "
-        "in baton-lua(7)");
+        "the policy has no probe.announce to announce the address: see baton-lua(7)");
 }
 
 void schedule_status_check(struct controller *c, int node)

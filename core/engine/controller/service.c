@@ -119,7 +119,7 @@ static void assess_probes(
     }
 }
 
-/* Checks the probes of defaults.lua that test the network paths and the node's own disk. A
+/* Checks the probes that test the network paths and the node's own disk. A
  * failure is only a doubt: clients may use another path, and the service may not need that disk. */
 static void assess_infrastructure(const struct group *g, struct controller_service *service)
 {
@@ -127,10 +127,12 @@ static void assess_infrastructure(const struct group *g, struct controller_servi
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const char *name = g->rules.probe[i].name;
+        enum group_probe_role role = g->rules.probe[i].role;
+        bool is_infrastructure = role == GROUP_ROLE_HEARTBEAT || role == GROUP_ROLE_ANNOUNCE ||
+                                 role == GROUP_ROLE_CLIENTS || role == GROUP_ROLE_DISK;
 
-        if (n->health.probe[i].status == GROUP_FAIL && n->health.probe[i].last == GROUP_FAIL &&
-            (g->rules.probe[i].heartbeat || strcmp(name, CONTROLLER_ANNOUNCED) == 0 ||
-             strcmp(name, "clients") == 0 || strcmp(name, "disk") == 0)) {
+        if (is_infrastructure && n->health.probe[i].status == GROUP_FAIL &&
+            n->health.probe[i].last == GROUP_FAIL) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
                 n->health.probe[i].detail);

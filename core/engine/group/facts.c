@@ -10,7 +10,7 @@ static bool responds_to_probe(const struct group *g, int node)
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health.probe[i];
 
-        if ((g->rules.probe[i].answers || g->rules.probe[i].heartbeat) &&
+        if ((g->rules.probe[i].answers || g->rules.probe[i].role == GROUP_ROLE_HEARTBEAT) &&
             health->status == GROUP_OK && health->last == GROUP_OK &&
             g->now_ms - health->seen_ms < GROUP_SILENT_MS &&
             health->since_ms < g->node[node].status.seen_ms - g->rules.status_deadline_ms) {
@@ -85,7 +85,8 @@ static bool has_restart_failed(const struct group *g, int node)
 bool facts_is_unresponsive(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].heartbeat && !group_is_probe_inactive(g, node, i) &&
+        if (g->rules.probe[i].role == GROUP_ROLE_HEARTBEAT &&
+            !group_is_probe_inactive(g, node, i) &&
             g->node[node].health.probe[i].status == GROUP_FAIL &&
             g->node[node].health.probe[i].since_ms >= g->node[node].health.heard_ms) {
             return true;

@@ -189,7 +189,7 @@ static bool reset_failed_probe(struct group *g, int node, int probe)
     const struct group_health *health = &g->node[node].health.probe[probe];
 
     if ((health->status != GROUP_FAIL && health->last != GROUP_FAIL) ||
-        g->rules.probe[probe].external) {
+        g->rules.probe[probe].role == GROUP_ROLE_ALERT) {
         return false;
     }
     reset_probe(g, node, probe);
@@ -207,7 +207,7 @@ void node_reset_failed_probes(struct group *g, int node)
 void node_reset_probes(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (!g->rules.probe[i].external) {
+        if (g->rules.probe[i].role != GROUP_ROLE_ALERT) {
             reset_probe(g, node, i);
         }
     }
@@ -253,7 +253,7 @@ void node_clear_stale_failures(struct group *g, int node, bool all, int64_t heal
 static void track_replies(
     struct group_node *n, const struct group_probe_rules *rules, bool responds)
 {
-    if (rules->heartbeat) {
+    if (rules->role == GROUP_ROLE_HEARTBEAT) {
         n->health.answered = n->health.answered && n->health.missed;
         n->health.missed = !responds;
     } else if (responds) {
@@ -267,7 +267,7 @@ static enum group_outcome effective_outcome(
     const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
     enum group_outcome seen)
 {
-    bool is_missed = rules->heartbeat && seen == GROUP_FAIL;
+    bool is_missed = rules->role == GROUP_ROLE_HEARTBEAT && seen == GROUP_FAIL;
 
     return is_missed && (h->status == GROUP_UNKNOWN || n->health.answered) ? GROUP_UNKNOWN : seen;
 }
@@ -314,8 +314,9 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
     struct group_health *h = &n->health.probe[ev->u.observed.probe];
-    bool responds = ev->u.observed.outcome == GROUP_OK &&
-                    (rules->heartbeat || rules->answers || ev->u.observed.warning);
+    bool responds =
+        ev->u.observed.outcome == GROUP_OK &&
+        (rules->role == GROUP_ROLE_HEARTBEAT || rules->answers || ev->u.observed.warning);
     enum group_outcome outcome;
     int needed;
 

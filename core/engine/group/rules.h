@@ -38,19 +38,39 @@ enum group_probe_on {
     GROUP_ON_OTHERS, /* probe all nodes except the owner */
 };
 
+/* The role that a probe gets from its constructor in Lua. A probe's name decides nothing. */
+enum group_probe_role {
+    GROUP_ROLE_NONE,      /* any other probe, such as one of the service */
+    GROUP_ROLE_LOGIN,     /* probe.login, probe.ssh */
+    GROUP_ROLE_HEARTBEAT, /* probe.heartbeat, probe.ping of the node */
+    GROUP_ROLE_UPLINK,    /* probe.uplink */
+    GROUP_ROLE_GATEWAY,   /* probe.gateway */
+    GROUP_ROLE_DISK,      /* probe.disk */
+    GROUP_ROLE_CLOCK,     /* probe.clock */
+    GROUP_ROLE_SHARE,     /* probe.share */
+    GROUP_ROLE_ANNOUNCE,  /* probe.announce */
+    GROUP_ROLE_NEIGHBOUR, /* probe.neighbour */
+    GROUP_ROLE_ADDRESS,   /* the same two, for the floating addresses after the first */
+    GROUP_ROLE_CLIENTS,   /* probe.clients */
+    GROUP_ROLE_ALERT,     /* probe.alert: not run, but reported by a monitoring system */
+    GROUP_ROLE_WATCHER,   /* arms self-fencing; the value is the lease in seconds */
+    GROUP_ROLE_LEASE,     /* renews the lease of self-fencing */
+    GROUP_ROLE_POWER,     /* switches a fenced server on again */
+    GROUP_ROLES
+};
+
 struct group_probe_rules {
     char name[GROUP_NAME_MAX];
+    enum group_probe_role role;
     int rise; /* consecutive successes after which the status becomes OK */
     int fall; /* consecutive failures (or unknowns) after which the status changes */
     int64_t response_timeout_ms; /* a failure that took this long counts at once, despite `fall`; 0:
                                     off */
-    bool external;  /* not run by Baton: a monitoring system reports it (controller/alert.c) */
-    bool heartbeat; /* frequent ping of the node; a failure means that the node is silent */
-    bool answers;   /* the probe contacts the node; a success proves that the node is up */
-    bool own;       /* the probe tests the service; a failure means that it is down */
-    bool needed;    /* a requirement: the service can't be started while the probe fails */
-    bool custom;    /* not built in: its port, URL, command or function may be mistyped */
-    bool seldom;    /* the probe runs so rarely that no decision waits for it */
+    bool answers; /* the probe contacts the node; a success proves that the node is up */
+    bool own;     /* the probe tests the service; a failure means that it is down */
+    bool needed;  /* a requirement: the service can't be started while the probe fails */
+    bool custom;  /* not built in: its port, URL, command or function may be mistyped */
+    bool seldom;  /* the probe runs so rarely that no decision waits for it */
     enum group_probe_on on;
 };
 

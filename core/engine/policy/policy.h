@@ -91,9 +91,13 @@ struct policy_probe {
     bool floating;      /* the target is the floating address, not the node's own */
     bool tripwire;      /* between probes, also watch the active service for a sudden exit */
     int64_t expires_ms; /* age at which a monitoring system's report becomes unknown */
+    char tests[64];     /* what a library's probe without a role tests, for people; or "" */
     /* Request for the first node; policy_probe_request returns the request for any node. */
     struct world_request request;
 };
+
+/* Returns the name of a role in Lua and JSON. */
+const char *policy_role_name(enum group_probe_role role);
 
 /* Returns the TCP port of the service to which the probe connects, or 0. */
 int policy_probe_port(const struct policy_probe *probe);

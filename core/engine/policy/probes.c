@@ -11,6 +11,22 @@
 #define PROBES_STARTS_MAX 200 /* scripts and programs that probes may start each second */
 #define PROBES_KEYS_MAX   40
 
+static const char *const role_names[GROUP_ROLES + 1] = {
+    [GROUP_ROLE_NONE] = "none",           [GROUP_ROLE_LOGIN] = "login",
+    [GROUP_ROLE_HEARTBEAT] = "heartbeat", [GROUP_ROLE_UPLINK] = "uplink",
+    [GROUP_ROLE_GATEWAY] = "gateway",     [GROUP_ROLE_DISK] = "disk",
+    [GROUP_ROLE_CLOCK] = "clock",         [GROUP_ROLE_SHARE] = "share",
+    [GROUP_ROLE_ANNOUNCE] = "announce",   [GROUP_ROLE_NEIGHBOUR] = "neighbour",
+    [GROUP_ROLE_ADDRESS] = "address",     [GROUP_ROLE_CLIENTS] = "clients",
+    [GROUP_ROLE_ALERT] = "alert",         [GROUP_ROLE_WATCHER] = "watcher",
+    [GROUP_ROLE_LEASE] = "lease",         [GROUP_ROLE_POWER] = "power",
+};
+
+const char *policy_role_name(enum group_probe_role role)
+{
+    return role_names[role];
+}
+
 /* Pushes the definition of the probe's type from `kinds` in prelude.lua. [-0, +1] MAY_THROW */
 static void push_probe_type(lua_State *L, int index)
 {
@@ -125,8 +141,7 @@ static void read_external_probe(lua_State *L, int index, int probe)
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
-    rules->external = probes_type_has_flag(L, index, "external");
-    if (rules->external) {
+    if (rules->role == GROUP_ROLE_ALERT) {
         into->expires_ms = table_get_duration_ms(L, index, "expires", 24 * 3600, 1);
         into->every_ms = 1; /* no minimum interval between external reports */
         rules->fall = rules->rise = 1;
@@ -152,6 +167,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     struct policy *policy = host_get_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
+    bool is_frequent = probes_type_has_flag(L, index, "frequent");
 
     tripwire_read_option(L, index, into); /* first, for its advice on a pid file */
     check_probe_keys(L, index);
@@ -160,10 +176,15 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     rules->rise = table_get_int(L, index, "rise", 2, 1, 1000);
     rules->on = (enum group_probe_on)table_get_choice(L, index, "on", on, GROUP_ON_ALL);
     into->warn_only = table_get_bool(L, index, "warn_only", false);
-    rules->heartbeat = probes_type_has_flag(L, index, "heartbeat");
-    into->every_ms = table_get_duration_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
+    rules->role =
+        (enum group_probe_role)table_get_choice(L, index, "role", role_names, GROUP_ROLE_NONE);
+    if (lua_getfield(L, index, "tests") == LUA_TSTRING) {
+        snprintf(into->tests, sizeof into->tests, "%s", lua_tostring(L, -1));
+    }
+    lua_pop(L, 1);
+    into->every_ms = table_get_duration_ms(L, index, "every", is_frequent ? 0.1 : 2, 0.01);
     into->timeout_ms = table_get_duration_ms(
-        L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
+        L, index, "timeout", is_frequent ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_get_choice(L, index, "via", via, 0) == 1;
     read_external_probe(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
@@ -202,7 +223,8 @@ static void check_script_rate(lua_State *L, int index)
         const struct group_probe_rules *rules = &policy->table.rules.probe[i];
         int nodes = rules->on == GROUP_ON_OWNER ? 1 : policy->site->n_nodes;
 
-        if (!rules->external && (probe->scripted || probe->request.kind == WORLD_EXEC)) {
+        if (rules->role != GROUP_ROLE_ALERT &&
+            (probe->scripted || probe->request.kind == WORLD_EXEC)) {
             rate += nodes * 1000.0 / (double)probe->every_ms;
         }
     }

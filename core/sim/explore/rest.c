@@ -14,7 +14,7 @@ static bool has_unsettled_probes(const struct player *player, int node)
     for (i = 0; i < group->rules.n_probes; i++) {
         const struct group_health *health = &n->health.probe[i];
 
-        if (health->resting || table->rules.probe[i].external ||
+        if (health->resting || table->rules.probe[i].role == GROUP_ROLE_ALERT ||
             table->probe[i].every_ms > EXPLORE_PATIENCE_MS) {
             continue;
         }

@@ -64,7 +64,7 @@ static int64_t compute_detection_ms(const struct controller *controller)
         int64_t ms =
             (table->probe[i].every_ms + table->probe[i].timeout_ms) * table->rules.probe[i].fall;
 
-        most_ms = !table->rules.probe[i].external && ms > most_ms ? ms : most_ms;
+        most_ms = table->rules.probe[i].role != GROUP_ROLE_ALERT && ms > most_ms ? ms : most_ms;
     }
     return most_ms;
 }
@@ -79,7 +79,7 @@ static bool has_open_probe(const struct run *run)
         for (int k = 0; g != NULL && g->owner != GROUP_NOBODY && k < g->rules.n_probes; k++) {
             const struct group_health *h = &g->node[g->owner].health.probe[k];
 
-            if (!h->resting && !g->rules.probe[k].external &&
+            if (!h->resting && g->rules.probe[k].role != GROUP_ROLE_ALERT &&
                 (h->run == 0 || (h->last == GROUP_FAIL && h->status != GROUP_FAIL))) {
                 return true;
             }

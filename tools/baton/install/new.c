@@ -368,15 +368,13 @@ static bool activate_config(struct wizard *wizard, const struct args *args)
                output.last_error, wizard->file);
 }
 
-/* Returns whether the node is Active, has the floating address, and has armed self-fencing (if
- * configured). A node reports Active before the other two conditions hold. */
+/* Returns whether the node is Active and has armed self-fencing (if configured), which happens
+ * later. */
 static bool is_node_serving(const json_t *node)
 {
-    const json_t *address = json_find_item(json_object_get(node, "probes"), "name", "floating");
-    const json_t *watcher = json_find_item(json_object_get(node, "probes"), "name", "watcher");
+    const json_t *watcher = json_find_item(json_object_get(node, "probes"), "role", "watcher");
 
     return strcmp(json_text_at(node, "state"), "Active") == 0 &&
-           (address == NULL || strcmp(json_text_at(address, "status"), "ok") == 0) &&
            (watcher == NULL || json_number_value(json_object_get(watcher, "value")) > 0);
 }
 

@@ -410,7 +410,7 @@ static void dry_run_all_scripts(struct lint *lint)
     create_scratch_group(lint, 0);
     dry_run_script(lint, POLICY_STATUS, 0);
     for (int i = 0; i < rules->n_probes; i++) {
-        if (policy->table.probe[i].scripted && !rules->probe[i].external) {
+        if (policy->table.probe[i].scripted && rules->probe[i].role != GROUP_ROLE_ALERT) {
             dry_run_script(lint, POLICY_PROBE, i);
         }
     }

@@ -46,7 +46,8 @@ static void check_probe(struct lint *lint, int i)
             format_seconds(probe->every_ms, every), rules->fall,
             format_seconds(probe->timeout_ms * rules->fall, fall));
     }
-    if (rules->fall == 1 && !rules->external && (lint->read_by_health >> i & 1) != 0) {
+    if (rules->fall == 1 && rules->role != GROUP_ROLE_ALERT &&
+        (lint->read_by_health >> i & 1) != 0) {
         lint_warn(
             lint, place,
             "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",

@@ -484,7 +484,7 @@ TEST(unreachable_owner_is_fenced_if_the_policy_has_a_fence)
 static void fail_owner_heartbeat(void)
 {
     s.group->rules.n_fences = 1;
-    s.group->rules.probe[0].heartbeat = true;
+    s.group->rules.probe[0].role = GROUP_ROLE_HEARTBEAT;
     s.group->node[0].health.probe[0].status = GROUP_FAIL;
     s.group->node[0].health.probe[0].since_ms = s.now_ms;
     s.steps_in_trace = true;
@@ -1951,7 +1951,7 @@ TEST(heartbeat_that_never_passed_is_unknown)
     const struct group_health *alive;
 
     fixture_set_up_active(&s, 2);
-    s.group->rules.probe[0].heartbeat = true;
+    s.group->rules.probe[0].role = GROUP_ROLE_HEARTBEAT;
     alive = &s.group->node[0].health.probe[0];
     fixture_report_probe(&s, 0, 0, GROUP_FAIL, 6);
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
@@ -1968,7 +1968,7 @@ TEST(missed_heartbeat_is_ignored_while_the_node_answers_other_probes)
     int i;
 
     fixture_set_up_active(&s, 2);
-    s.group->rules.probe[0].heartbeat = true;
+    s.group->rules.probe[0].role = GROUP_ROLE_HEARTBEAT;
     s.group->rules.probe[1].answers = true;
     alive = &s.group->node[0].health.probe[0];
     fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
@@ -1995,7 +1995,7 @@ TEST(probe_results_from_before_a_suspend_are_discarded)
     const struct group_node *server01;
 
     fixture_set_up_active(&s, 2);
-    s.group->rules.probe[1].external = true;
+    s.group->rules.probe[1].role = GROUP_ROLE_ALERT;
     s.group->node[0].health.probe[1].status = GROUP_OK;
     server01 = &s.group->node[0];
     fixture_report_probe(&s, 0, 0, GROUP_OK, 2);

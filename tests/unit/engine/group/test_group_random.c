@@ -414,7 +414,7 @@ static void run_random_scenario(uint64_t number)
         (struct group_resource_rules){"web", "unit", 10000, 10000, .exclusive = random_chance(70)};
     s.rules.resource[0].stops_first = random_chance(10);
     s.rules.probe[0].needed = random_chance(20);
-    s.rules.probe[0].heartbeat = random_chance(30);
+    s.rules.probe[0].role = random_chance(30) ? GROUP_ROLE_HEARTBEAT : GROUP_ROLE_NONE;
     s.rules.probe[1].own = s.rules.probe[1].answers = random_chance(50);
     randomise_latencies();
     i = random_below(n_nodes + 1);
