@@ -135,12 +135,6 @@ struct world_request {
          * A node rejects requests that are older than the newest action that it has seen, and
          * terminates any that are still running. */
         operation_ms;
-    /* For commands over ssh: overrides the configured user and sudo, so that a resource is managed
-     * by the login that started it. The ssh key is always the configured one. */
-    struct {
-        const char *user; /* NULL: use the configured user and sudo; "": ssh's default user */
-        bool sudo;
-    } login;
     union {
         struct {
             const char *host; /* IP address or host name */

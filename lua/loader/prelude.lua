@@ -484,7 +484,7 @@ end
 -- Resources -------------------------------------------------------------------------------------
 
 local record_host = {} -- the C primitives of start_record.c
-for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "ssh_user", "hash",
+for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "hash",
     "digest", "changed", "note" } do
     record_host[name] = core[name]
 end

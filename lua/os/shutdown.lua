@@ -40,7 +40,7 @@ local function format_stop_script(resources, shares, listeners)
         local is_address = type(r.stop) == "table" and r.stop.op
         local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
         local is_checked = is_standalone(r.status) and not r.parse
-        if not is_standalone(stop) or r.login or has_disk and not (is_checked or is_address) then
+        if not is_standalone(stop) or has_disk and not (is_checked or is_address) then
             return nil
         end
         has_disk, is_proof = has_disk or r.disk, is_proof and (is_checked or is_address)

@@ -52,14 +52,16 @@ function origin.find(r)
 end
 
 --- Gives a recorded resource the library's current scripts. It keeps the recorded ones if the policy no longer has a
---- resource of that kind, or if the setting `sudo` has changed.
+--- resource of that kind.
 ---@param definition table  see RECORDED in start_record.lua
 function origin.refresh(definition)
     local build = definition.origin and builders[definition.origin.builder]
-    if build and definition.sudo == (param.sudo and true or false) then
+    if build then
         local is_built, r = pcall(build, definition.origin.options)
-        for _, verb in ipairs(is_built and VERBS or {}) do
-            definition[verb] = r[verb]
+        if is_built then
+            for _, verb in ipairs(VERBS) do
+                definition[verb] = r[verb]
+            end
         end
     end
 end

@@ -69,7 +69,6 @@ resource.status_timeout = 5
 ---   0
 
 ---@class Resource: ResourceSpec  a validated spec, whose commands are request tables with an `effect`, or functions
----@field login? { user: string, sudo: boolean }  the login that started the resource, if the configured one has changed
 ---@field original? Resource  the resource of which this is a temporary copy
 
 local KEYS = {
@@ -211,7 +210,7 @@ end
 
 local function send_command(r, verb, node, timeout, per_server)
     local fields = tables.merge({}, r[verb])
-    fields.timeout, fields.login = timeout, r.login
+    fields.timeout = timeout
     if fields.op then
         fields.node, fields.per_server = node, per_server
         return address(fields)
@@ -297,7 +296,7 @@ end
 --- waits. If it gets no status, it returns nil, why, and whether the node reported that it terminated a slow check. It
 --- calls `on_found` as soon as a response shows an exclusive resource or a listener. For `reuse_since`, see
 --- status_cache.make_requester.
----@param list Resource[]  resources with the same `login`
+---@param list Resource[]
 ---@param ports? integer[]  if given, even if empty, the request also gets the node's boot ID
 ---@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?, boolean?
 function resource.make_status_checker(list, ports)
@@ -315,7 +314,7 @@ function resource.make_status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.make_requester(items, list[1].login, addresses)
+    local request_batch = status_cache.make_requester(items, addresses)
     return function(node, reuse_since, on_found)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then

@@ -80,10 +80,9 @@ end
 --- cached response that was requested after the time `reuse_since`; if that time is given, the node may also reuse
 --- unexpired results. It returns the lines of each item and `requested_at`, or nil and the failed Result.
 ---@param items StatusItem[]  what to check; resources' status commands must come before ports and the node
----@param login? table  as for status_request.build; a response for another login must not be reused
 ---@param addresses { address: string, interface: string }[]  a change of these invalidates the cache
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
-function status_cache.make_requester(items, login, addresses)
+function status_cache.make_requester(items, addresses)
     local requests, cached = { [true] = {}, [false] = {} }, {}
     return function(node, timeout, reuse_since)
         local last, began, fingerprint = cached[node], now(), nil
@@ -107,7 +106,7 @@ function status_cache.make_requester(items, login, addresses)
             may_reuse = is_same or not fingerprint or node.transport ~= "ssh"
         end
         local built = requests[may_reuse]
-        built[node] = built[node] or status_request.build(items, node, timeout, login, may_reuse)
+        built[node] = built[node] or status_request.build(items, node, timeout, may_reuse)
         local result = node:exec(built[node])
         cached[node] = nil
         if not result.ok then

@@ -137,13 +137,12 @@ end
 ---@param items StatusItem[]
 ---@param node Node
 ---@param timeout number  seconds
----@param login? { user: string, sudo: boolean }  overrides the configured login
 ---@param may_reuse? boolean  the node may report cached results that have not expired
 ---@return table request
-function status_request.build(items, node, timeout, login, may_reuse)
+function status_request.build(items, node, timeout, may_reuse)
     local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux_request(items, node, (login or param).sudo, timeout, may_reuse)
-    request.timeout, request.login = timeout, login
+        or build_linux_request(items, node, param.sudo, timeout, may_reuse)
+    request.timeout = timeout
     local sim_names = {}
     for i, item in ipairs(items) do
         sim_names[i] = format_sim_item(item)

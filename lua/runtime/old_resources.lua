@@ -30,7 +30,6 @@ local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state 
 
 ---@class RecordedEntry
 ---@field definition table  the resource's recorded fields; see RECORDED in start_record.lua
----@field user? string      the ssh user; "": ssh's default
 ---@field ended? boolean
 ---@field resource Resource  rebuilt from `definition`; this field and the following ones are not saved
 ---@field index? integer    index of the currently configured resource with the same kind and name
@@ -62,7 +61,7 @@ end
 
 -- Builds a resource from its saved definition. Lua functions can't be saved, so they come from the current resource of
 -- the same name; if that lacks the function, an operator must confirm the stop.
-local function rebuild_resource(entry, list, configured)
+local function rebuild_resource(entry, list)
     local definition, namesake = entry.definition, list[entry.index] or {}
     local r = { before_stop = namesake.before_stop, after_stop = namesake.after_stop,
         start_timeout = namesake.start_timeout, stop_timeout = namesake.stop_timeout }
@@ -77,20 +76,16 @@ local function rebuild_resource(entry, list, configured)
     if r.parse then
         r.parse = namesake.parse or (find_first(list, function(other) return other.kind == r.kind end) or {}).parse
     end
-    if configured.user and (entry.user ~= configured.user or definition.sudo ~= configured.definition.sudo) then
-        r.login = { user = entry.user, sudo = definition.sudo }
-    end
     return r
 end
 
 function Old:match_entry(entry)
-    local definition, any = entry.definition, self.configured[1]
+    local definition = entry.definition
     local _, index = find_first(self.list,
         function(r) return r.kind == definition.kind and r.name == definition.name end)
-    entry.index, entry.user = index, any.user and (entry.user or any.user)
-    entry.is_current = index ~= nil and entry.user == any.user
-        and serial.equal(definition, self.configured[index].definition, NOT_COMPARED)
-    entry.resource = entry.is_current and self.list[index] or rebuild_resource(entry, self.list, any)
+    entry.index = index
+    entry.is_current = index ~= nil and serial.equal(definition, self.configured[index].definition, NOT_COMPARED)
+    entry.resource = entry.is_current and self.list[index] or rebuild_resource(entry, self.list)
     return entry
 end
 
@@ -143,7 +138,7 @@ end
 -- Maps the recorded resources onto the configured list. Returns self, or nil if the two are equal.
 function Old:merge_lists()
     local matched, previous = self:map_resources(), find_first(self.entries, is_in_use)
-    self.entries, self.checkers, self.runs_current = {}, nil, {}
+    self.entries, self.check_outdated, self.runs_current = {}, nil, {}
     for i, slot in ipairs(self.slots) do
         if not (matched[i] or self.replaced) then
             slot[#slot + 1] = self:match_entry(self.configured[i])
@@ -177,7 +172,7 @@ end
 function Old:export_entries()
     local entries = {}
     for i, entry in ipairs(self.entries) do
-        entries[i] = { definition = entry.definition, user = entry.user, ended = entry.ended }
+        entries[i] = { definition = entry.definition, ended = entry.ended }
     end
     return entries
 end
@@ -220,36 +215,21 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
--- Returns the functions that check the status of resources of an earlier configuration, one for each login user.
-function Old:make_status_checkers()
-    local checkers = {}
-    for _, entry in ipairs(self.entries) do
-        if self.reordered or not entry.is_current then
-            local key = serial.encode(entry.resource.login or false)
-            checkers[key] = checkers[key] or { resources = {} }
-            table.insert(checkers[key], entry)
-            table.insert(checkers[key].resources, entry.resource)
-        end
-    end
-    for _, checker in pairs(checkers) do
-        checker.run = resource.make_status_checker(checker.resources)
-    end
-    return checkers
-end
-
 -- Updates the status of the recorded resources that differ from the current configuration, and returns them. Waits.
 function Old:fetch_outdated_status()
     local outdated = {}
-    self.checkers = self.checkers or self:make_status_checkers()
-    for _, checker in pairs(self.checkers) do
-        -- An earlier configuration's ssh user may no longer exist; leave time for the rest of the status check.
-        local seconds = resource.status_timeout / (checker.resources[1].login and 2 or 1)
-        local statuses, why = deadline(seconds, checker.run, self.node)
-        for i, entry in ipairs(checker) do
-            local user = entry.resource.login and ("as user %s: "):format(entry.user) or ""
-            entry.status = statuses and statuses[i] or { state = "unknown", detail = user .. why }
-            outdated[#outdated + 1] = entry
+    for _, entry in ipairs(self.entries) do
+        if self.reordered or not entry.is_current then
+            table.insert(outdated, entry)
         end
+    end
+    if #outdated == 0 then
+        return outdated
+    end
+    self.check_outdated = self.check_outdated or resource.make_status_checker(tables.list_field(outdated, "resource"))
+    local statuses, why = deadline(resource.status_timeout, self.check_outdated, self.node)
+    for i, entry in ipairs(outdated) do
+        entry.status = statuses and statuses[i] or { state = "unknown", detail = why }
     end
     return outdated
 end
@@ -398,7 +378,7 @@ function Old:stop_recorded(stop, i, timeout)
     self.commands, self.runs_current[i] = self.commands + 1, false
     for place = #slot, 1, -1 do
         local entry = slot[place]
-        -- The programs or the ssh user of an already replaced resource may no longer exist.
+        -- The programs of an already replaced resource may no longer exist.
         if done and not (entry.ended and (resource.status(entry.resource, self.node) or "unknown") == "unknown") then
             done, why = stop(entry.resource, self.node, timeout)
         end

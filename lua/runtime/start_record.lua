@@ -1,4 +1,4 @@
---- The start record: the policy's persistent state. It holds the commands and user of everything that may run on a
+--- The start record: the policy's persistent state. It holds the commands of everything that may run on a
 --- node, the probes that have passed, the requirements that have failed on all nodes, the self-fencing leases, the
 --- nodes to power on again, the current copies of replicated disks, and the signing key.
 ---
@@ -9,6 +9,7 @@
 local old_resources = require "old_resources"
 local origin        = require "origin"
 local permit        = require "permit"
+local remote        = require "remote"
 local serial        = require "serial"
 local signing       = require "signing"
 local tables        = require "tables"
@@ -37,27 +38,71 @@ local NOT_HASHED = tables.to_set { "every", "fall", "rise", "on", "tripwire", "p
 local Record = {}
 Record.__index = Record
 
-local function snapshot_resources(list, host)
-    local today = { users = {} }
+-- `sudo` says whether the commands were built for a login with sudo. It is not part of a resource's identity.
+local function snapshot_resources(list)
+    local today = {}
     for i, r in ipairs(list) do
-        today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false,
-            own_port = not r.shared_port and r.port or nil, origin = origin.find(r) }
-        for _, key in ipairs(RECORDED) do
-            today[i][key] = r[key]
+        local definition = { sudo = param.sudo and true or false, origin = origin.find(r) }
+        if not r.address then
+            definition.share = group.share
         end
-    end
-    for _, node in ipairs(group.nodes) do
-        today.users[node.name] = host.ssh_user(node)
+        if not r.shared_port then
+            definition.own_port = r.port
+        end
+        for _, key in ipairs(RECORDED) do
+            definition[key] = r[key]
+        end
+        today[i] = definition
     end
     return today
 end
 
-local function make_entries(definitions, node)
+local function make_entries(definitions)
     local entries = {}
     for i, definition in ipairs(definitions) do
-        entries[i] = { definition = definition, user = definitions.users[node.name] }
+        entries[i] = { definition = definition }
     end
     return entries
+end
+
+-- Returns the arguments of a resource's command without the prefix of remote.as_root; nil if it has no arguments.
+local function get_plain_arguments(request)
+    if type(request) ~= "table" or type(request.command) ~= "table" then
+        return nil
+    end
+    local command = request.command
+    local has_prefix = command[1] == "sudo" and command[2] == "-n"
+    local program = tostring(command[3])
+    local is_for_sudo = program:find "^%-" or program:find "=" -- an option, or a variable
+    if has_prefix and not is_for_sudo then
+        return { table.unpack(command, 3) }
+    end
+    return command
+end
+
+-- Adapts recorded commands to a change of the setting `sudo`. A command that is still configured runs as it is
+-- configured now. Any other runs as root, which can see and stop the processes of every user.
+local function adapt_to_sudo(definition, today)
+    local uses_sudo = today[1].sudo
+    if definition.sudo == uses_sudo then
+        return
+    end
+    definition.sudo = uses_sudo
+    local namesake = tables.find(today, function(other)
+        return other.kind == definition.kind and other.name == definition.name
+    end) or {}
+    for _, verb in ipairs { "start", "stop", "kill", "status" } do
+        local arguments = get_plain_arguments(definition[verb])
+        if arguments and not remote.on_windows() then
+            local request = tables.merge({}, definition[verb])
+            if serial.equal(arguments, get_plain_arguments(namesake[verb]), {}) then
+                request.command = namesake[verb].command
+            else
+                request.command = remote.as_root(arguments)
+            end
+            definition[verb] = request
+        end
+    end
 end
 
 local function decode_record(text)
@@ -137,11 +182,12 @@ function Record:restore(saved)
         if not (is_unchanged and saved.nodes[node.name] == false) then
             local entries = saved.nodes[node.name]
                 or saved.nodes[node.name] == nil and inherit_entries(saved)
-                or make_entries(saved.today, node)
+                or make_entries(saved.today)
             for _, entry in ipairs(entries) do
+                adapt_to_sudo(entry.definition, self.today)
                 origin.refresh(entry.definition)
             end
-            self.old[node] = old_resources.new(self, node, entries, make_entries(self.today, node))
+            self.old[node] = old_resources.new(self, node, entries, make_entries(self.today))
         end
     end
 end
@@ -152,7 +198,7 @@ end
 ---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
 ---@return StartRecord
 function start_record.open(list, host)
-    local self = setmetatable({ list = list, host = host, today = snapshot_resources(list, host), old = {},
+    local self = setmetatable({ list = list, host = host, today = snapshot_resources(list), old = {},
         passed = {}, recovery_ends = {}, outages = {}, leases = {}, power = {},
         share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()

@@ -321,16 +321,6 @@ static void read_environment(
     }
 }
 
-static void read_login(lua_State *L, int index, struct world_request *request)
-{
-    if (lua_getfield(L, index, "login") == LUA_TTABLE) {
-        table_check_no_metatable(L, lua_gettop(L), "login");
-        request->login.user = get_string_field(L, -1, "user", NULL);
-        request->login.sudo = get_boolean_field(L, -1, "sudo", false);
-    }
-    lua_pop(L, 1);
-}
-
 static void read_exec_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const tools[] = {"rsync", "robocopy", NULL};
@@ -340,7 +330,6 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     request->u.exec.node = read_node_name(L, index);
     request->u.exec.host = read_fence_host(L, index);
     read_argv(L, index, request);
-    read_login(L, index, request);
     read_environment(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
     read_environment(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
     request->u.exec.input = get_bytes_field(L, index, "input", &request->u.exec.input_len);
@@ -368,7 +357,6 @@ static void read_address_request(lua_State *L, int index, struct world_request *
     request->u.address.op =
         (enum world_address_op)get_choice_field(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
     request->u.address.node = read_node_name(L, index);
-    read_login(L, index, request);
     request->u.address.interface = get_string_field(L, index, "interface", site->interface);
     request->shared = get_boolean_field(L, index, "per_server", false);
     request->u.address.label = get_string_field(L, index, "label", NULL);

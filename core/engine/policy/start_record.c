@@ -52,16 +52,6 @@ static int is_start_record_durable(lua_State *L)
     return 1;
 }
 
-/* Implements ssh_user(node): pushes the node's configured ssh user. [-0, +1] MAY_THROW */
-static int ssh_user(lua_State *L)
-{
-    int node = view_to_node(L, 1);
-
-    luaL_argcheck(L, node != GROUP_NOBODY, 1, "not a node");
-    lua_pushstring(L, host_get_policy(L)->site->ssh_user[node]);
-    return 1;
-}
-
 /* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */
 static int hash(lua_State *L)
 {
@@ -75,7 +65,6 @@ void start_record_register_functions(lua_State *L)
         {"read_start_record", read_start_record},
         {"write_start_record", write_start_record},
         {"is_start_record_durable", is_start_record_durable},
-        {"ssh_user", ssh_user},
         {"hash", hash},
         {NULL, NULL},
     };

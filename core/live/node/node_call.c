@@ -350,8 +350,7 @@ static bool call_start(
         .began_ms = request->began_us / 1000,
         .timeout_ms = request->timeout_ms,
         .operation_ms = wanted->operation_ms,
-        .sudo = node_request_uses_sudo(group, node, wanted),
-        .ssh_user = util_strdup(wanted->login.user),
+        .sudo = config_node_uses_sudo(group, node),
         .urgent = wanted->acts,
         .out_max = BUILTIN_MAX,
         .err_max = ERRORS_MIN,
@@ -404,7 +403,6 @@ static void call_stop(struct live_request *request)
     if (call->share.retry != NULL) {
         event_free(call->share.retry);
     }
-    free(call->job.ssh_user);
     free(call->share.path);
     free(call->share.user);
     frame_free_string(call->share.password);

@@ -50,14 +50,6 @@ static enum baton_err add_windows_command(
     return err;
 }
 
-bool node_request_uses_sudo(
-    const struct config_group *group, const struct config_node *node,
-    const struct world_request *wanted)
-{
-    return wanted->login.user != NULL ? wanted->login.sudo && config_node_supports_sudo(node)
-                                      : config_node_uses_sudo(group, node);
-}
-
 static enum baton_err build_command_request(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted, char *const *secrets, struct frame_request *out,
@@ -81,7 +73,7 @@ static enum baton_err build_command_request(
         return add_windows_command(group, wanted, out, error);
     }
     /* Drop a leading "sudo -n", because the session already runs under sudo. */
-    if (node_request_uses_sudo(group, node, wanted) && argv_starts_with(argv, "sudo", "-n") &&
+    if (config_node_uses_sudo(group, node) && argv_starts_with(argv, "sudo", "-n") &&
         argv[2][0] != '-' && strchr(argv[2], '=') == NULL) {
         frame_add_field(out, "user", "root");
         argv += 2;

@@ -12,9 +12,4 @@ enum baton_err node_request_build(
     const struct config *config, const struct world_request *wanted, char *const *secrets,
     struct frame_request *out, struct baton_error *error);
 
-/* Returns true if the request needs a session that runs under sudo. */
-bool node_request_uses_sudo(
-    const struct config_group *group, const struct config_node *node,
-    const struct world_request *wanted);
-
 #endif

@@ -419,18 +419,6 @@ char *session_format_login(const struct config_node *node, bool sudo)
     return key;
 }
 
-/* Returns `node`, which may be NULL, or `copy` filled with the node and the job's SSH user. */
-static const struct config_node *apply_job_user(
-    const struct config_node *node, const struct session_job *job, struct config_node *copy)
-{
-    if (node == NULL || job->ssh_user == NULL) {
-        return node;
-    }
-    *copy = *node;
-    copy->ssh.user = job->ssh_user[0] != '\0' ? job->ssh_user : NULL;
-    return copy;
-}
-
 static bool pool_matches(const struct session_pool *pool, const struct config_node *node)
 {
     char *key = node != NULL ? session_format_login(node, pool->sudo) : NULL;
@@ -481,9 +469,7 @@ static bool needs_new_session(
 /* Opens a session with the job's login. Returns false if a reload has changed that login. */
 static bool open_job_session(struct session_pool *pool, const struct session_job *job)
 {
-    struct config_node copy;
-    const struct config_node *node =
-        apply_job_user(live_find_node(pool->all->live, job->group, job->node), job, &copy);
+    const struct config_node *node = live_find_node(pool->all->live, job->group, job->node);
 
     if (!pool_matches(pool, node)) {
         return false;
@@ -552,8 +538,7 @@ static void dispatch_jobs(evutil_socket_t fd, short what, void *arg)
 void session_enqueue_job(
     struct sessions *all, const struct config_node *node, struct session_job *job)
 {
-    struct config_node copy;
-    char *key = session_format_login(apply_job_user(node, job, &copy), job->sudo);
+    char *key = session_format_login(node, job->sudo);
     struct session_pool *pool;
 
     HASH_FIND_STR(all->pools, key, pool);

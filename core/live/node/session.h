@@ -23,7 +23,6 @@ struct session_job {
     int64_t began_ms, timeout_ms; /* start time and timeout of the job */
     int64_t operation_ms;         /* when the start or stop that this job is part of began; or 0 */
     bool sudo;                    /* the job needs a session that runs under sudo */
-    char *ssh_user;               /* overrides the SSH user; see world_request.login.user */
     bool urgent;                  /* a failover may be waiting for this job */
     bool new_login;
     size_t out_max, err_max;

@@ -397,7 +397,7 @@ static void call_stop(struct live_request *request)
 
 bool shared_call_accepts(const struct config_node *node, const struct world_request *wanted)
 {
-    if (!wanted->shared || wanted->acts || wanted->login.user != NULL) {
+    if (!wanted->shared || wanted->acts) {
         return false;
     }
     if (wanted->kind == WORLD_ADDRESS) {

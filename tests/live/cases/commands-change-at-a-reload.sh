@@ -1,19 +1,19 @@
 #!/bin/bash
-# The service was started by custom commands, which work only for the user who started it. In two reloads, the
-# administrator changes the login, then configures a unit and another prefix length. Baton must still stop the old
-# instance.
+# The service was started by custom commands. In two reloads, the administrator changes the login, then configures a
+# unit and another prefix length. The login applies at once, and Baton must still stop the old instance.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
 lab_up records
 with_unit=$(LAB_LOGIN=root lab_group_xml "${LAB_QUICK[@]}" | sed "s,$LAB_FLOATING/24,$LAB_FLOATING/32,")
 use_own_commands
-SERVICE_SETTINGS=("${SERVICE_SETTINGS[@]/#status=/status=[ x\$SUDO_USER = xadmin ] || exit 3; }")
 lab_guard "${LAB_QUICK[@]}"
 
 LAB_LOGIN=root lab_configure "${LAB_QUICK[@]}" || lab_broken "can't change the login"
 require "another login is accepted" lab_baton reload
-require "the old instance is seen" wait_for 30 lab_log_has "keeps its previous configuration"
+lab_on server01 'rm ~admin/.ssh/authorized_keys' || lab_broken "can't lock the old login out"
+require "the group is ready with the new login" wait_for 60 lab_all_well server01
+check "the resource has not changed" not lab_log_has "keeps its previous configuration"
 lab_configure_groups <<<"$with_unit" || lab_broken "can't name the unit"
 require "the unit is accepted" lab_baton reload
 require "status shows the old instance" wait_for 30 lab_status \
