@@ -29,11 +29,18 @@ local LEAVES_RUNNING = { share = true, arp = true } -- fence kinds that neither 
 -- Parses the elements with which a scenario replaces the configured ones: "none", or "ipmi user=a, self lease=5".
 local function parse_setting(text)
     local elements = {}
-    for kind, rest in (text == "none" and "" or tostring(text)):gmatch "([^%s,]+)([^,]*)" do
+    if text == "none" then
+        return elements
+    end
+    for kind, rest in tostring(text):gmatch "([^%s,]+)([^,]*)" do
         local element = { tag = "fence", attributes = { kind = kind }, settings = {}, hosts = {},
             where = "the setting fence" }
         for name, value in rest:gmatch "([^%s=]+)=(%S*)" do
-            element[name:find "/" and "settings" or "attributes"][name] = value
+            if name:find "/" then
+                element.settings[name] = value
+            else
+                element.attributes[name] = value
+            end
         end
         elements[#elements + 1] = element
     end
@@ -41,7 +48,10 @@ local function parse_setting(text)
 end
 
 local function list_elements()
-    return param.fence and parse_setting(param.fence) or group.fences
+    if param.fence then
+        return parse_setting(param.fence)
+    end
+    return group.fences
 end
 
 --- Raises an error that names the element's file and line.
@@ -66,13 +76,16 @@ end
 ---@return table<string, string> all  the common values, overridden by the node's own
 ---@return table<string, string> own  only the node's own values
 function fence_levels.read_node_settings(element, node)
-    local all, own, is_node = {}, {}, tables.to_set(tables.list_field(group.nodes, "name"))
+    local all = {}
+    local own = {}
+    local is_node = tables.to_set(tables.list_field(group.nodes, "name"))
     for key, value in pairs(element.settings) do
         local node_name, name = key:match "^([^/]*)/(.*)$"
         if not node_name then
             all[key] = all[key] or value
         elseif node_name == node.name then
-            all[name], own[name] = value, value
+            all[name] = value
+            own[name] = value
         elseif not is_node[node_name] then
             fence_levels.raise_xml_error(element, "<set node=%q>: the group has no such node", node_name)
         end
@@ -95,7 +108,8 @@ end
 local function build_fence(element, list)
     local name = "fence_" .. element.attributes.kind:gsub("%-", "_")
     local is_builtin = KINDS[element.attributes.kind]
-    local kind = is_builtin and require(name) or list.host.find_module(name)
+    local load_module = is_builtin and require or list.host.find_module
+    local kind = load_module(name)
     if type(kind) ~= "table" or not kind.from_xml then
         fence_levels.raise_xml_error(element,
             "there is no such kind of fence, and no %s.lua beside the configuration; see baton-fencing(7)", name)
@@ -120,16 +134,18 @@ function fence_levels.build_from_config(list)
             if type(level) == "table" and level.powers_off then
                 level.powers_off = serial.encode { element.attributes, element.settings, element.hosts }
             end
+            table.insert(all, level)
         end
-        table.move(fence, 1, #fence, #all + 1, all)
-        all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
+        if not all.drill_level and not LEAVES_RUNNING[element.attributes.kind] then
+            all.drill_level = fence[1]
+        end
         tables.merge(all.probes, fence.probes or {})
         for name, task in pairs(fence.tasks or {}) do
-            all.probes[name], task.warn_only = task, true
+            all.probes[name] = task
+            task.warn_only = true
         end
-        for _, key in ipairs { "remediation", "checks" } do
-            table.move(fence[key] or {}, 1, #(fence[key] or {}), #all[key] + 1, all[key])
-        end
+        all.remediation = tables.join(all.remediation, fence.remediation or {})
+        all.checks = tables.join(all.checks, fence.checks or {})
     end
     return all
 end

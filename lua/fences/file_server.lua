@@ -43,19 +43,30 @@ local NODE_TIMEOUT = 15 -- seconds
 ---@param verb "check"|"cut"|"ask"|"give"  test the setup, block the node, query the block, or remove the block
 ---@return Result
 function file_server.run_script(spec, node, verb)
-    local name, addresses = ("baton-%s.%s"):format(group.name, node.name), spec.addresses[node]
-    local request = spec.system == "windows" and { command = READS_SCRIPT,
-        input = WRAPPED:format(powershell.request(WINDOWS, verb, name, addresses).command[3]) }
-        or { command = { "sh", "-s", verb, name, addresses }, input = "{\n" .. LINUX .. "\n}\n" }
-    local command = { "ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5", "--", spec.server,
-        table.concat(request.command, " ") }
-    if spec.ssh_config then
-        table.insert(command, 2, "-F" .. spec.ssh_config)
+    local name = ("baton-%s.%s"):format(group.name, node.name)
+    local addresses = spec.addresses[node]
+    local request = { timeout = spec.timeout }
+    local on_server
+    if spec.system == "windows" then
+        on_server = READS_SCRIPT
+        request.input = WRAPPED:format(powershell.request(WINDOWS, verb, name, addresses).command[3])
+    else
+        on_server = { "sh", "-s", verb, name, addresses }
+        request.input = "{\n" .. LINUX .. "\n}\n"
     end
-    return exec { command = command, input = request.input, timeout = spec.timeout,
-        query = verb == "ask" and node.name .. ".share_access.up" or nil,
-        effect = verb == "cut" and node.name .. ".share_access.off"
-            or verb == "give" and node.name .. ".share_access.on" or nil }
+    request.command = { "ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5", "--", spec.server,
+        table.concat(on_server, " ") }
+    if spec.ssh_config then
+        table.insert(request.command, 2, "-F" .. spec.ssh_config)
+    end
+    if verb == "ask" then
+        request.query = node.name .. ".share_access.up"
+    elseif verb == "cut" then
+        request.effect = node.name .. ".share_access.off"
+    elseif verb == "give" then
+        request.effect = node.name .. ".share_access.on"
+    end
+    return exec(request)
 end
 
 -- Checks that the fence covers all of the node's addresses: SMB would keep working over any other.
@@ -70,10 +81,14 @@ local function check_windows_addresses(spec, node)
     end
     local missing = {}
     for address in result.out:gmatch "([%x:.]+)%S*" do
-        missing[#missing + 1] = not known:find(" " .. address .. " ", 1, true) and address or nil
+        if not known:find(" " .. address .. " ", 1, true) then
+            table.insert(missing, address)
+        end
     end
-    return #missing == 0,
-        missing[1] and "the file server's fence would not block the node's address " .. table.concat(missing, ", ")
+    if #missing == 0 then
+        return true
+    end
+    return false, "the file server's fence would not block the node's address " .. table.concat(missing, ", ")
 end
 
 -- Checks that the file server's firewall rule would cover the node's mount of the share. `listing` has the file

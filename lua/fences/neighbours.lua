@@ -13,15 +13,24 @@ local START_TIME = 10   -- seconds in which a start sent by an earlier batond or
 -- enough, because addresses are added in order and removed in reverse.
 local function select_addresses(resources, get_state)
     local all, firsts, is_covered = {}, {}, {}
+    local has_seen_one = false
     for i, r in ipairs(resources) do
         if r.kind == "address" then
             local key = r.status.interface .. (r.status.address:find ":" and " 6" or " 4")
-            local is_seen = (get_state and get_state(i) or "stopped") ~= "stopped"
-            firsts[#firsts + 1] = (not is_covered[key] or is_seen and not is_covered.seen) and r.status or nil
-            all[#all + 1], is_covered[key], is_covered.seen = r.status, true, is_covered.seen or is_seen
+            local state = get_state and get_state(i)
+            local is_first_seen = state and state ~= "stopped" and not has_seen_one
+            if is_first_seen or not is_covered[key] then
+                table.insert(firsts, r.status)
+            end
+            table.insert(all, r.status)
+            is_covered[key] = true
+            has_seen_one = has_seen_one or is_first_seen
         end
     end
-    return (#all <= AT_ONCE or not get_state) and all or firsts
+    if #all <= AT_ONCE or not get_state then
+        return all
+    end
+    return firsts
 end
 
 local function send_request(node, op, target)
@@ -33,7 +42,9 @@ end
 local function is_address_silent(node, target)
     local result = send_request(node, "unique", target)
     -- Retry the ARP request now, because a failed fence is repeated only after a minute.
-    result = result.unknown and send_request(node, "unique", target) or result
+    if result.unknown then
+        result = send_request(node, "unique", target)
+    end
     if result.failed then
         return false, ("%s reports that %s"):format(node.name, result.detail)
     elseif not result.ok or result.latency < LISTEN_MIN then
@@ -49,10 +60,15 @@ local function are_all_silent(node, targets)
     for first = 1, math.min(AT_ONCE, #targets) do
         jobs[first] = function()
             for i = first, #targets, AT_ONCE do
-                for _ = 1, is_silent and ROUNDS or 0 do
+                if not is_silent then
+                    return
+                end
+                for _ = 1, ROUNDS do
                     local answer, detail = is_address_silent(node, targets[i])
                     if not answer then
-                        is_silent, why = is_silent ~= false and answer, is_silent == false and why or detail
+                        if is_silent ~= false then -- A reply that another job has received outweighs an error.
+                            is_silent, why = answer, detail
+                        end
                         return
                     end
                 end
@@ -73,17 +89,33 @@ end
 --- Succeeds if the node's floating addresses are gone: another node gets no ARP or NDP reply for them for 3 s, and no
 --- node gets one. Waits.
 function neighbours.confirm_silence(list, node)
-    local resources, jobs = list:list_started(node, true), {}
-    local targets = select_addresses(resources, resources == list and function(i) return list:get_state(node, i) end)
-    local observer, replies, failure = nil, nil, "no other node answers"
+    local resources = list:list_started(node, true)
+    local jobs = {}
+    local get_state
+    if resources == list then
+        get_state = function(i) return list:get_state(node, i) end
+    end
+    local targets = select_addresses(resources, get_state)
+    local observer
+    local replies
+    local failure = "no other node answers"
     -- A start request that is still in flight could add a floating address after the ARP check.
-    sleep(math.max((list:get_start_expiry(node) or list.loaded_at + START_TIME) - now(), 0))
+    local start_expiry = list:get_start_expiry(node) or list.loaded_at + START_TIME
+    sleep(math.max(start_expiry - now(), 0))
+    local function listen_on(other)
+        local is_silent, why = are_all_silent(other, targets)
+        if is_silent then
+            observer = other
+        elseif is_silent == false then
+            replies = why
+        else
+            failure = why
+        end
+    end
     for _, other in ipairs(group.nodes) do
-        jobs[#jobs + 1] = other ~= node and other.running ~= nil and function()
-            local is_silent, why = are_all_silent(other, targets)
-            observer, replies = is_silent and other or observer, is_silent == false and why or replies
-            failure = is_silent == nil and why or failure
-        end or nil
+        if other ~= node and other.running ~= nil then
+            table.insert(jobs, function() listen_on(other) end)
+        end
     end
     if jobs[1] then
         parallel(table.unpack(jobs))
@@ -109,7 +141,7 @@ function neighbours.make_check(list)
         timeout = 30 + 4 * TIMEOUT * #list,
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
-            local replies = 0
+            local detail = "ARP or NDP requests can be sent; no other node has a floating address now"
             for _, target in ipairs(select_addresses(list, function() end)) do
                 local owner = find_address_owner(target, node)
                 local is_silent, why = is_address_silent(node, target)
@@ -118,11 +150,11 @@ function neighbours.make_check(list)
                 elseif is_silent and owner and send_request(owner, "present", target).ok then
                     return false, ("%s has the address %s, but no ARP or NDP reply reaches this node")
                         :format(owner.name, target.address)
+                elseif owner then
+                    detail = "the active node replies"
                 end
-                replies = replies + (owner and 1 or 0)
             end
-            return true, replies > 0 and "the active node replies"
-                or "ARP or NDP requests can be sent; no other node has a floating address now"
+            return true, detail
         end }
 end
 

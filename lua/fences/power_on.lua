@@ -68,9 +68,25 @@ function PowerOn:attempt(node, switch)
     end
 end
 
+function PowerOn:attempt_if_due(node, record)
+    local state = self.nodes[node]
+    local _, _, must_wait, objection = self.list.host.other_groups_on(node)
+    state.due = state.due or now() + OFF_TIME
+    local obstacle = autostart.explain_risk(self.list, node) or self:explain_refusal(record)
+    local is_due = now() >= state.due
+    if obstacle then
+        self:abandon(node, obstacle)
+    elseif is_due and objection then
+        self:abandon(node, objection)
+    elseif is_due and not must_wait then
+        self:attempt(node, self.switches[record.switch])
+    end
+end
+
 -- Powers a fenced node on when that is due. Cancels the power-on if the node answers again.
 function PowerOn:advance(node)
-    local record, state = self:get_saved_state(node), self.nodes[node]
+    local record = self:get_saved_state(node)
+    local state = self.nodes[node]
     local operation = self.list.host.operation_on(node)
     if node.running ~= nil and not operation then
         state.failure = nil
@@ -79,24 +95,19 @@ function PowerOn:advance(node)
         end
         autostart.track(self.list, node)
     elseif record.switch and node.clear and not operation and not group.paused then
-        local _, _, must_wait, objection = self.list.host.other_groups_on(node)
-        state.due = state.due or now() + OFF_TIME
-        local obstacle = autostart.explain_risk(self.list, node) or self:explain_refusal(record)
-            or now() >= state.due and objection
-        if obstacle then
-            self:abandon(node, obstacle)
-        elseif now() >= state.due and not must_wait then
-            self:attempt(node, self.switches[record.switch])
-        end
+        self:attempt_if_due(node, record)
     end
     record = self:get_saved_state(node)
-    if state.failure or record.switch then
-        return not state.failure, state.failure or "the node will be switched on again"
+    if state.failure then
+        return false, state.failure
+    elseif record.switch then
+        return true, "the node will be switched on again"
     elseif record.autostart == nil then
         return true, "it is not known yet whether a resource starts at boot"
+    elseif record.autostart then
+        return true, record.autostart .. " starts at boot, so a fence leaves the node off"
     end
-    return true, record.autostart and record.autostart .. " starts at boot, so a fence leaves the node off"
-        or "nothing starts at boot"
+    return true, "nothing starts at boot"
 end
 
 --- Enables powering nodes on again after this power switch has fenced them. All switches of a group share one PowerOn.
@@ -112,9 +123,11 @@ function power_on.enable(list, switch)
         self.probe.role = "power"
         list.power_on = self
     end
-    self.count, self.probe.timeout = self.count + 1, math.max(self.probe.timeout, switch.timeout + 1)
+    self.count = self.count + 1
+    self.probe.timeout = math.max(self.probe.timeout, switch.timeout + 1)
     local key = ("%d %s"):format(self.count, switch.name)
-    self.switches[key], self.keys[switch] = switch, key
+    self.switches[key] = switch
+    self.keys[switch] = key
     return self
 end
 

@@ -28,11 +28,17 @@ local TIMEOUT_MIN, TIMEOUT_MAX = 2, 600
 function power_switch.from_program(name, timeout, make_request)
     local function run_program(node, seconds, verb)
         local request = make_request(node, verb)
-        request.timeout, request.query = seconds, verb == "status" and node.name .. ".power.on" or nil
-        request.effect = verb ~= "status" and ("%s.power.%s"):format(node.name, verb) or nil
+        request.timeout = seconds
+        if verb == "status" then
+            request.query = node.name .. ".power.on"
+        else
+            request.effect = ("%s.power.%s"):format(node.name, verb)
+        end
         local result = exec(request)
-        if result.ok or verb == "status" and cross_platform.is_answer_no(result) then
-            return result.ok
+        if result.ok then
+            return true
+        elseif verb == "status" and cross_platform.is_answer_no(result) then
+            return false
         end
         return nil, remote.format_error(result)
     end
@@ -44,8 +50,10 @@ end
 
 local function call_switch(switch, verb, node, seconds)
     local answer, detail = deadline(seconds + 0.1, switch[verb], node, seconds)
-    return answer, detail or verb == "is_on" and answer ~= nil and (answer and "the power is on" or "the power is off")
-        or "no detail"
+    if not detail and verb == "is_on" and answer ~= nil then
+        detail = answer and "the power is on" or "the power is off"
+    end
+    return answer, detail or "no detail"
 end
 
 -- Powers the node off, and polls until that is confirmed. A command that has timed out may have worked, so a third of
@@ -63,8 +71,10 @@ local function power_off(switch, node, ends)
     end
     if is_on == false then
         return true, detail
+    elseif not is_sent then
+        detail = why .. "; " .. detail
     end
-    return false, ("not proven off: %s%s"):format(is_sent and "" or why .. "; ", detail)
+    return false, "not proven off: " .. detail
 end
 
 local function make_action(switch, restorer)
@@ -102,8 +112,8 @@ function power_switch.is_node_reachable(node)
 end
 
 local function make_status_check(element, switch)
-    return check { name = "fence-" .. element.number, title = ("the fence %s reports "
-        .. "the server's power status"):format(switch.name),
+    return check { name = "fence-" .. element.number,
+        title = ("the fence %s reports the server's power status"):format(switch.name),
         timeout = switch.timeout + 2 * LOGIN_TIMEOUT, per_server = true,
         advice = ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
         run = function(node)
@@ -127,8 +137,12 @@ function power_switch.make_fence(element, list, switch)
     if switch.timeout < TIMEOUT_MIN or switch.timeout > TIMEOUT_MAX then
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
-    local restorer = element.attributes["power-on"] ~= "false" and power_on.enable(list, switch) or nil
-    list.stays_off = list.stays_off or not restorer and 'its fence has power-on="false"' or nil
+    local restorer
+    if element.attributes["power-on"] == "false" then
+        list.stays_off = list.stays_off or 'its fence has power-on="false"'
+    else
+        restorer = power_on.enable(list, switch)
+    end
     return { make_action(switch, restorer), checks = { make_status_check(element, switch) },
         tasks = restorer and { power_on = restorer.probe } }
 end

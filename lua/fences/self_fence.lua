@@ -78,6 +78,18 @@ end
 
 -- Reports from the nodes --------------------------------------------------------------------------------------
 
+-- Notes whether a resource has survived the last kill, from a status check that was sent at `began`.
+local function update_survival(state, began, runs)
+    if not state.killed_at then
+        state.survives = nil
+    elseif began >= state.killed_at then
+        state.survives = runs
+        if not runs then
+            state.killed_at = nil
+        end
+    end
+end
+
 --- Updates the controller's record of a node's self-fencing lease from what the node has reported. If the node's
 --- watcher process is gone, the lease counts as disarmed, unless a revocation ended the watcher and nothing runs.
 ---@param node Node
@@ -85,21 +97,28 @@ end
 ---@param grant? integer  the lease number that the node's self-fencing watcher holds; nil: no watcher runs
 ---@param runs? boolean  the node has reported a resource that may be running
 function SelfFence:update_lease(node, began, grant, runs)
-    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
+    local record = self.list:get_start_record()
+    local lease = self:get_lease(node)
+    local state = self.nodes[node]
     if runs ~= nil then
         state.was_regranted = nil
-        state.killed_at = (runs or began < (state.killed_at or 0)) and state.killed_at or nil
-        state.runs, state.survives = runs, state.killed_at and (state.survives or began >= state.killed_at)
+        state.runs = runs
+        update_survival(state, began, runs)
     end
-    if began <= state.armed_at or lease and tables.contains(lease.grants, grant) then
+    local is_known_grant = lease and tables.contains(lease.grants, grant)
+    if began <= state.armed_at or is_known_grant then
         return
     elseif grant then -- An unknown self-fencing watcher runs; record it so that it is replaced.
         lease = self:new_lease(node)
-        lease.grants[1], lease.seconds = grant, 0
+        lease.grants[1] = grant
+        lease.seconds = 0
         record:set_lease(node, lease)
-    elseif lease
-        and (runs or not (lease.is_revoked or lease.grants[2] and state.armed_grant ~= newest_lease_number(lease))) then
-        record:change_lease(lease, { is_armed = false })
+    elseif lease then
+        local awaits_new_grant = lease.grants[2] and state.armed_grant ~= newest_lease_number(lease)
+        local was_revoked = lease.is_revoked or awaits_new_grant
+        if runs or not was_revoked then
+            record:change_lease(lease, { is_armed = false })
+        end
     end
 end
 
@@ -111,10 +130,14 @@ end
 ---@return string? why
 function SelfFence:track_kill(node, kill)
     local state = self.nodes[node]
-    state.killed_at = remote.is_windows(node) and now() or nil
+    if remote.is_windows(node) then
+        state.killed_at = now()
+    end
     local done, why = kill()
-    if done or done == nil and not state.survives then
-        state.killed_at, state.survives = nil, nil
+    local is_unanswered = done == nil and not state.survives
+    if done or is_unanswered then
+        state.killed_at = nil
+        state.survives = nil
     end
     return done, why
 end
@@ -128,7 +151,8 @@ end
 -- Renews a self-fencing lease: sends the node its own last timestamp, and fetches a new one. Returns the results of
 -- watcher.send_command.
 function SelfFence:renew_lease(node, lease)
-    local state, began = self.nodes[node], now()
+    local state = self.nodes[node]
+    local began = now()
     local stamp = 0
     if state.report and is_lease_renewable(node, lease) then
         stamp = state.report.stamp or 0
@@ -137,7 +161,11 @@ function SelfFence:renew_lease(node, lease)
     if report and began > state.armed_at then
         -- After a gap in the lease renewals the echoed timestamp was stale, so renew again at once.
         local was_old = not state.report or began - state.renew_at > lease.seconds / RENEWALS
-        state.report, state.renew_at = report, was_old and began or began + 0.9 * lease.seconds / RENEWALS
+        state.report = report
+        state.renew_at = began
+        if not was_old then
+            state.renew_at = began + 0.9 * lease.seconds / RENEWALS
+        end
         self:update_lease(node, began, report.grant)
         if lease.grants[2] and self:is_fully_armed(node) and report.age + 2 < began - state.armed_at then
             -- The node has renewed the newest lease number through the share, so forget its older lease numbers.
@@ -155,10 +183,14 @@ end
 
 -- Returns true if self-fencing is armed with the newest lease number. False after a reload, to resend the stop script.
 function SelfFence:is_fully_armed(node)
-    local lease, report = self:get_lease(node), self.nodes[node].report
-    return lease and lease.is_armed and not lease.is_revoked and self:is_lease_current(lease) and report
-        and report.state == "armed" and report.grant == newest_lease_number(lease)
-        and self.nodes[node].armed_at > -math.huge
+    local lease = self:get_lease(node)
+    local report = self.nodes[node].report
+    if not (lease and report) then
+        return false
+    end
+    local is_valid = lease.is_armed and not lease.is_revoked and self:is_lease_current(lease)
+    local is_held = report.state == "armed" and report.grant == newest_lease_number(lease)
+    return is_valid and is_held and self.nodes[node].armed_at > -math.huge
 end
 
 --- Returns true if self-fencing is about to be armed on the active node, which also installs its stop script.
@@ -168,10 +200,13 @@ end
 
 -- Returns the node's lease with an unrevoked lease number, once that number is durable in the journal.
 function SelfFence:persist_lease(node)
-    local record, lease = self.list:get_start_record(), self:get_lease(node) or self:new_lease(node)
+    local record = self.list:get_start_record()
+    local lease = self:get_lease(node) or self:new_lease(node)
     if lease.is_revoked then
         local grant = self:next_lease_number(lease)
-        lease.grants[#lease.grants + 1], lease.is_revoked, self.nodes[node].attempt = grant, false, nil
+        lease.grants[#lease.grants + 1] = grant
+        lease.is_revoked = false
+        self.nodes[node].attempt = nil
         record:set_lease(node, lease)
     end
     record:await_durable()
@@ -180,27 +215,39 @@ end
 
 -- Arms self-fencing on the node. Returns true on success, false if the node has refused, or nil if unknown; and why.
 function SelfFence:arm_node(node)
-    local record, state, old = self.list:get_start_record(), self.nodes[node], self:get_lease(node)
-    if old and not self:is_lease_current(old)
-        and not (self:renew_lease(node, old) and watcher.disarm(record, node, TIMEOUT)) then
-        return nil, "the self-fencing watcher of an earlier configuration could not be disarmed"
+    local record = self.list:get_start_record()
+    local state = self.nodes[node]
+    local old = self:get_lease(node)
+    if old and not self:is_lease_current(old) then
+        local is_disarmed = self:renew_lease(node, old) and watcher.disarm(record, node, TIMEOUT)
+        if not is_disarmed then
+            return nil, "the self-fencing watcher of an earlier configuration could not be disarmed"
+        end
     end
     local lease = self:persist_lease(node)
-    local grant, began = newest_lease_number(lease), now()
+    local grant = newest_lease_number(lease)
+    local began = now()
     local is_prepared, report, why, result = watcher.arm(self.list, node, TIMEOUT, lease, grant)
+    local is_held = report and report.state == "armed" and report.grant == grant
     if lease ~= self:get_lease(node) or lease.is_revoked or grant ~= newest_lease_number(lease) then
         return nil, "the self-fencing grant was revoked meanwhile"
     elseif result.unknown or is_prepared == nil then
         return nil, why or "the node does not answer"
-    elseif report and (report.state ~= "armed" or report.grant ~= grant) then
+    elseif report and not is_held then
         self:update_lease(node, began, report.grant)
-        state.report, state.renew_at = report, now()
+        state.report = report
+        state.renew_at = now()
         return nil, "the self-fencing watcher is stopping the resources, or holds another lease"
     elseif not (report and is_prepared) then
-        state.refusal, state.arm_at = why or "the self-fencing stop commands could not be stored", now() + ARM_AGAIN
+        state.refusal = why or "the self-fencing stop commands could not be stored"
+        state.arm_at = now() + ARM_AGAIN
         return false, state.refusal
     end
-    state.report, state.armed_grant, state.armed_at, state.renew_at, state.refusal = report, grant, now(), now(), nil
+    state.report = report
+    state.armed_grant = grant
+    state.armed_at = now()
+    state.renew_at = now()
+    state.refusal = nil
     self.list:invalidate_status(node) -- The cached status has the previous lease number.
     record:change_lease(lease, { is_armed = true })
     return true
@@ -214,8 +261,10 @@ function SelfFence:arm_before_start(node)
     if node.is_controller then
         return true, "self-fencing is not needed on the controller's own machine"
     end
-    local is_armed, why = self:is_fully_armed(node) and self:renew_lease(node, self:get_lease(node))
-        and self:is_fully_armed(node), nil
+    local is_armed, why
+    if self:is_fully_armed(node) and self:renew_lease(node, self:get_lease(node)) then
+        is_armed = self:is_fully_armed(node)
+    end
     if not is_armed then
         is_armed, why = self:arm_node(node)
     end
@@ -230,13 +279,17 @@ function SelfFence:arm_before_start(node)
         self.list:get_start_record():change_lease(self:get_lease(node), { is_armed = false })
     end
     self.list:get_start_record():await_durable()
-    return true, is_armed and ("the lease lasts %d s"):format(self.seconds) or "NOT armed: " .. why
+    if not is_armed then
+        return true, "NOT armed: " .. why
+    end
+    return true, ("the lease lasts %d s"):format(self.seconds)
 end
 
 --- Revokes the lease and disarms self-fencing after a stop and its disk sync. Nothing runs on the node any more, so a
 --- fence may still rely on the lease if the node becomes unreachable now. Waits.
 function SelfFence:disarm_after_stop(node)
-    local lease, state = self:get_lease(node), self.nodes[node]
+    local lease = self:get_lease(node)
+    local state = self.nodes[node]
     if lease and not state.runs then
         state.arm_at = now() + resource.status_timeout
         self.list:get_start_record():change_lease(lease, { is_revoked = true })
@@ -246,24 +299,13 @@ end
 
 -- The probe ---------------------------------------------------------------------------------------------------
 
--- Sends a request about the node's lease to each other reachable node until one succeeds. Returns the same
--- as watcher.send_command.
-local function relay_request(node, verb, lease, attempt)
-    local report, why, result = nil, "no other node answers", {}
-    for _, other in ipairs(group.nodes) do
-        if other ~= node and other.running ~= nil and not report then
-            report, why, result = watcher.send_command(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
-            why = why and ("on %s: %s"):format(other.name, why)
-        end
-    end
-    return report, why, result
-end
-
 -- Returns true while a fence is waiting for the node's revoked self-fencing lease to expire.
 function SelfFence:is_awaiting_expiry(node)
-    local lease, attempt = self:get_lease(node), self.nodes[node].attempt
-    return lease and lease.is_armed and lease.is_revoked
-        and self.list.host.operation_on(node) == "fence" and (not attempt or now() < attempt.ends)
+    local lease = self:get_lease(node)
+    local attempt = self.nodes[node].attempt
+    local is_expiring = lease and lease.is_armed and lease.is_revoked
+    local has_expired = attempt and now() >= attempt.ends
+    return is_expiring and not has_expired and self.list.host.operation_on(node) == "fence"
 end
 
 -- Issues a new self-fencing lease to a node that answers again while it is being fenced. Otherwise the node could reset
@@ -273,7 +315,8 @@ function SelfFence:reissue_lease(node)
     local state = self.nodes[node]
     if not state.was_regranted and self:is_awaiting_expiry(node) then
         log(("%s answers before its self-fencing lease has ended, and gets a new lease"):format(node.name))
-        state.was_regranted, state.renew_at = true, now()
+        state.was_regranted = true
+        state.renew_at = now()
         state.unrelayed_grant = newest_lease_number(self:persist_lease(node))
     end
 end
@@ -286,20 +329,22 @@ end
 -- Passes a new lease through the share to a node that is back. Its service answers sooner than a new login does. Waits.
 function SelfFence:relay_new_lease(node, lease)
     local state = self.nodes[node]
-    if state.attempt and (node.running == nil or self:is_silent(node, lease))
-        and self.list:is_service_answering(node) then
+    local is_out_of_reach = node.running == nil or self:is_silent(node, lease)
+    if state.attempt and is_out_of_reach and self.list:is_service_answering(node) then
         self:reissue_lease(node)
     end
     if node.transport == "ssh" and state.unrelayed_grant == newest_lease_number(lease) and not lease.is_revoked then
         state.unrelayed_grant = nil
-        relay_request(node, "regrant", lease, newest_lease_number(lease))
+        watcher.relay_command(node, TIMEOUT, "regrant", lease, newest_lease_number(lease))
     end
 end
 
 --- Renews the lease if a renewal is due. This runs as a separate probe, so that nothing else delays it. Waits.
 function SelfFence:maintain_lease(node)
-    local lease, state = self:get_lease(node), self.nodes[node]
-    if not (lease and (is_lease_renewable(node, lease) or self:is_awaiting_expiry(node))) then
+    local lease = self:get_lease(node)
+    local state = self.nodes[node]
+    local is_renewable = lease and is_lease_renewable(node, lease)
+    if not (is_renewable or self:is_awaiting_expiry(node)) then
         return true, "there is no self-fencing lease to renew"
     end
     for _ = 1, 2 do -- After a gap, renewing the lease takes two requests: one just fetches a timestamp.
@@ -314,7 +359,8 @@ function SelfFence:maintain_lease(node)
             state.answered_at = now()
         end
     end
-    if lease.is_revoked or not (state.report and state.report.grant) then
+    local has_watcher = state.report and state.report.grant
+    if lease.is_revoked or not has_watcher then
         return true, "there is no self-fencing lease to renew"
     elseif state.report.age > lease.seconds then
         return false, "the lease is not renewed through the share: the node fences itself if batond ends now"
@@ -331,7 +377,10 @@ function SelfFence:describe_state(node)
     elseif self.nodes[node].survives then
         return false, UNKILLABLE
     elseif lease and lease.is_armed then
-        return true, lease.is_revoked and "revoked" or "armed", lease.is_revoked and 0 or lease.seconds
+        if lease.is_revoked then
+            return true, "revoked", 0
+        end
+        return true, "armed", lease.seconds
     elseif self.nodes[node].refusal then
         return false, self.nodes[node].refusal
     end
@@ -348,6 +397,15 @@ function SelfFence:is_revoking_lease()
     return false
 end
 
+-- During an operation, only a lease that an abandoned fence has revoked may change.
+local function may_change_arming(node, lease, operation)
+    if node.is_controller then
+        return lease and not operation
+    end
+    local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
+    return not operation or is_abandoned
+end
+
 --- Arms self-fencing if the node is the active one, and disarms it on a standby. The target of a move is armed early,
 --- while the old node stops or is fenced, so that its start is not delayed. Waits.
 ---@param node Node
@@ -355,23 +413,28 @@ end
 ---@return string detail
 ---@return integer? seconds  the lease period, if the active node is armed
 function SelfFence:update_arming(node)
-    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
+    local record = self.list:get_start_record()
+    local lease = self:get_lease(node)
+    local state = self.nodes[node]
     local operation = self.list.host.operation_on(node)
     if lease then
         self:relay_new_lease(node, lease)
     end
-    local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
-    local is_target = node.state == "FailingOver" or node.state == "FailingBack"
-    if operation and not is_abandoned or node.is_controller and (operation or not lease) then
+    if not may_change_arming(node, lease, operation) then
         return self:describe_state(node)
-    elseif node.running == nil then
+    end
+    local is_target = node.state == "FailingOver" or node.state == "FailingBack"
+    local is_standby = node.clear and not is_target
+    local is_needless = is_standby or group.paused or node.is_controller
+    local may_arm_early = is_target and not self:is_revoking_lease()
+    local is_wanted = node.owns_group or lease or may_arm_early
+    if node.running == nil then
         if lease and node.clear then
             record:change_lease(lease, { is_armed = false })
         end
-    elseif not operation and (node.clear and not is_target or group.paused or node.is_controller) then
+    elseif is_needless and not operation then
         watcher.disarm(record, node, TIMEOUT)
-    elseif (node.owns_group or lease or is_target and not self:is_revoking_lease()) and now() >= state.arm_at
-        and not self:is_fully_armed(node) then
+    elseif is_wanted and now() >= state.arm_at and not self:is_fully_armed(node) then
         self:arm_node(node)
     end
     return self:describe_state(node)
@@ -382,7 +445,9 @@ end
 --- Revokes the node's self-fencing lease, and waits until it has expired. A call after a cancelled one continues the
 --- wait, unless there was a new lease, a reload or a restart.
 function SelfFence:fence_node(node)
-    local record, lease, state = self.list:get_start_record(), self:get_lease(node), self.nodes[node]
+    local record = self.list:get_start_record()
+    local lease = self:get_lease(node)
+    local state = self.nodes[node]
     if state.survives then
         return false, UNKILLABLE
     end
@@ -391,9 +456,14 @@ function SelfFence:fence_node(node)
         record:change_lease(lease, { is_revoked = true })
         record:await_durable()
         local attempt = state.attempt or { number = self:next_lease_number(lease), grant = newest_lease_number(lease) }
-        local verb = state.attempt and "confirm" or is_drill and node.transport == "ssh" and "drill" or "revoke"
+        local verb = "revoke"
+        if state.attempt then
+            verb = "confirm"
+        elseif is_drill and node.transport == "ssh" then
+            verb = "drill"
+        end
         sleep(math.max((attempt.ends or 0) - now(), 0))
-        local report, why, result = relay_request(node, verb, lease, attempt.number)
+        local report, why, result = watcher.relay_command(node, TIMEOUT, verb, lease, attempt.number)
         if attempt.grant ~= newest_lease_number(lease) or result.code == 3 then
             state.attempt = nil
         elseif result.failed then
@@ -402,14 +472,18 @@ function SelfFence:fence_node(node)
             resource.set_wait_reason(why)
             sleep(1)
         elseif verb ~= "confirm" then
-            attempt.ends, state.attempt = now() + self_fence.get_expiry_seconds(lease), attempt
+            attempt.ends = now() + self_fence.get_expiry_seconds(lease)
+            state.attempt = attempt
             log(("the self-fencing grant of %s is revoked; waiting %.0f s for its lease to end")
                 :format(node.name, attempt.ends - now()))
         elseif lease.is_armed and lease == self:get_lease(node) then
             return true, "its lease has ended"
         end
     end
-    return false, "the self-fencing watcher is not armed" .. (state.refusal and ": " .. state.refusal or "")
+    if state.refusal then
+        return false, "the self-fencing watcher is not armed: " .. state.refusal
+    end
+    return false, "the self-fencing watcher is not armed"
 end
 
 return self_fence

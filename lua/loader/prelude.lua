@@ -23,20 +23,15 @@ sleep = core.keep_caller(function(seconds)
     core.wait("sleep", { timeout = seconds })
 end)
 
-local remote = require "remote"
+local remote        = require "remote"
+local script_values = require "script_values"
 
--- Returns the arguments of a command. A string is a line for the shell of the node, or of the controller.
-local function to_arguments(command, node)
-    if type(command) ~= "string" then
-        return command
-    end
-    return node and remote.command_line(command) or { "sh", "-c", command }
-end
+script_values.bind(core)
 
 local function to_exec_request(fields, node)
     if type(fields) == "table" and not getmetatable(fields) and type(fields.command) == "string" then
         fields = require("tables").merge({}, fields)
-        fields.command = to_arguments(fields.command, node or fields.node)
+        fields.command = script_values.to_arguments(fields.command, node or fields.node)
     end
     return fields
 end
@@ -72,34 +67,11 @@ function secret(name)
     return name
 end
 
-local function reject_result(f, text)
-    core.reject_result(core.where(f) .. ": " .. text)
-end
-
--- Normalises a script's result to true, false or nil, a detail and a value. Also accepts the result of a request.
-local function normalise_script_result(value, detail, measured)
-    if type(value) == "table" and value.ok ~= nil then
-        if value.ok then
-            return true, value.detail
-        elseif value.failed then
-            return false, value.detail
-        end
-        return nil, value.detail
-    end
-    if value ~= nil and type(value) ~= "boolean" then
-        core.reject_result(("a script must return true, false, nil or the result of a request, not a %s")
-            :format(type(value)))
-    end
-    if detail ~= nil and type(detail) ~= "string" then
-        detail = tostring(detail)
-    end
-    return value, detail, measured
-end
-
 --- Calls `spec.run` until it neither raises an error nor returns false (or nil with a reason), at most `spec.attempts`
 --- times. The result of the last attempt is returned.
 function retry(spec)
-    local attempts, pause = spec.attempts or 3, spec.pause or 1
+    local attempts = spec.attempts or 3
+    local pause = spec.pause or 1
     for i = 1, attempts do
         local broken = false
         local results = table.pack(xpcall(spec.run, function(why)
@@ -112,9 +84,11 @@ function retry(spec)
             error(results[2], 0)
         end
         local value = results[2]
-        local failed = value == false or value == nil and results[3] ~= nil
-            or type(value) == "table" and value.ok == false
-        if results[1] and (not failed or i == attempts) then
+        local is_unknown = value == nil and results[3] ~= nil
+        local is_failed_request = type(value) == "table" and value.ok == false
+        local failed = value == false or is_unknown or is_failed_request
+        local is_final = not failed or i == attempts
+        if results[1] and is_final then
             return table.unpack(results, 2, results.n)
         end
         sleep(pause)
@@ -152,231 +126,27 @@ function hook(event)
         }
         return core.wait("hook", { event = name, facts = facts, timeout = timeout })
     end
-    return action {
+    local fields = {
         name = "hook " .. event,
         deadline = 30,
         run = function(node) return run_hook_programs(event, node, 30) end,
         powers_off = event == "fence",
-        -- Many fence scripts cut the power whatever their arguments, so the status query is a separate event.
-        is_off = event == "fence" and function(node) return run_hook_programs("fence-status", node, 3) end or nil,
     }
+    if event == "fence" then
+        -- Many fence scripts cut the power whatever their arguments, so the status query is a separate event.
+        fields.is_off = function(node) return run_hook_programs("fence-status", node, 3) end
+    end
+    return action(fields)
 end
 
 -- Probes --------------------------------------------------------------------------------------
 
-local function get_probe_host(p, node)
-    if p.via == "floating" then
-        return core.site.floating_host
-    end
-    return p.host or node.address
-end
-
-local function build_probe_url(p, host)
-    local scheme = p.scheme or "http"
-    if host:find(":", 1, true) then
-        host = "[" .. host .. "]"
-    end
-    local port = p.port and (":%d"):format(p.port) or ""
-    return ("%s://%s%s%s"):format(scheme, host, port, p.path or "/")
-end
-
-local share_script = script_file "linux/share_users.sh" .. "\n" .. script_file "probe/share.sh"
-
-local is_windows = remote.is_windows
-
-local function build_tcp_request(p, node)
-    return {
-        kind = "tcp", host = get_probe_host(p, node), port = p.port, send = p.send, expect = p.expect,
-        greeting = not p.send and p.expect or nil, timeout = p.timeout or 1, response_timeout = p.response_timeout,
-    }
-end
-
-local function build_ping_request(p, node)
-    return { kind = "ping", host = get_probe_host(p, node), timeout = p.timeout or (p.every or 0.1) / 2 }
-end
-
-local function build_ssh_request(p, node)
-    return { kind = "ssh", node = node.name, timeout = p.timeout or 1, response_timeout = p.response_timeout }
-end
-
-local function build_http_request(p, node)
-    local host = get_probe_host(p, node)
-    return {
-        kind = "http", method = p.method, url = p.url or build_probe_url(p, host),
-        connect_to = p.url and host or nil, expect = p.expect, match = p.match,
-        verify = p.verify, ca_file = p.ca_file, headers = p.headers, secret = p.secret,
-        timeout = p.timeout or 1, response_timeout = p.response_timeout,
-    }
-end
-
-local function build_exec_request(p, node)
-    if type(p.command) == "function" then
-        return nil
-    end
-    return {
-        kind = "exec", command = to_arguments(p.command, p.where ~= "controller"),
-        input = p.input, env = p.env, secrets = p.secrets, query = p.query, per_server = p.per_server,
-        node = p.where ~= "controller" and node.name or nil, timeout = p.timeout or 1,
-    }
-end
-
-local several = #group.addresses > 1
-
-local function run_address_probe(p, node)
-    return require("floating_ip").has_addresses(node, p.interface)
-end
-
-local function build_address_request(p, node)
-    if not (p.address or group.floating) or not (p.interface or group.interface) then
-        error("probe.address needs a floating address and its interface, as options or in the configuration", 0)
-    end
-    if several and not p.address then
-        return nil -- run_address_probe makes a request for each floating address
-    end
-    return {
-        kind = "address", op = "present", node = node.name, address = p.address, interface = p.interface,
-        timeout = p.timeout or 1,
-    }
-end
-
-local function build_share_request(p, node)
-    local path = p.path or core.site.share
-    if not path then
-        error("probe.share needs the option path = \"…\", or a share in the configuration", 0)
-    end
-    if is_windows(node) then
-        local request = require("windows").share_request(path, p.timeout or 1)
-        request.kind, request.node, request.per_server = "exec", node.name, true
-        return request
-    end
-    local mounted = p.mounted == false and "no" or "yes"
-    local command, env = remote.shell_with_timeout((p.timeout or 1) * 0.8, share_script, path, mounted)
-    return {
-        kind = "exec", node = node.name, query = "share.ok", timeout = p.timeout or 1,
-        command = remote.as_root(command), env = env, per_server = true,
-    }
-end
-
--- Returns how many seconds the node's clock is ahead of the controller's, and the uncertainty; or nil and an error.
-local function measure_clock_offset(node, timeout)
-    local before = wall()
-    local node_time, why
-    if is_windows(node) then
-        node_time, why = require("windows").read_clock(node, timeout)
-    else
-        local result = node:exec { command = { "date", "+%s.%N" }, query = "clock", timeout = timeout,
-            per_server = true }
-        node_time, why = result.ok and tonumber(result.out:match("^%s*([%d.]+)")), result.detail
-    end
-    local after = wall()
-    if not node_time then
-        return nil, why
-    end
-    return node_time - (before + after) / 2, (after - before) / 2
-end
-
--- Fails if the node's clock disagrees with the controller's, and also with another node's if one answers. This
--- identifies the one wrong clock out of three.
-local function run_clock_probe(p, node)
-    local max, timeout = p.max_skew or 2, (p.timeout or 1) * 0.9
-    local other
-    for _, candidate in ipairs(group.nodes) do
-        if candidate ~= node and not other then
-            other = candidate
-        end
-    end
-    local mine, margin, theirs, their_margin
-    parallel(function()
-        mine, margin = measure_clock_offset(node, timeout)
-    end, other and function()
-        theirs, their_margin = measure_clock_offset(other, timeout)
-    end or function() end)
-    if not mine then
-        return nil, "can't read the node's clock: " .. tostring(margin)
-    end
-    local text = ("%+.3f s relative to the controller"):format(mine)
-    local off = math.abs(mine) - margin > max
-    if theirs then
-        text = text .. (", %+.3f s relative to %s"):format(mine - theirs, other.name)
-        if off and math.abs(mine - theirs) - margin - their_margin <= max then
-            off = false
-            text = text .. "; the controller's own clock is wrong"
-        end
-    end
-    return not off, text, mine
-end
-
-local function run_exec_probe(p, node)
-    return normalise_script_result(core.wait("exec", {
-        command = to_arguments(p.command(node), p.where ~= "controller"),
-        input = p.input, env = p.env, secrets = p.secrets, query = p.query, per_server = p.per_server,
-        node = p.where ~= "controller" and node or nil, timeout = p.timeout or 1,
-    }))
-end
-
-local function run_custom_probe(p, node)
-    local value, detail, measured = p.run(node)
-    if value == nil and core.lacks_return(p.run) or type(value) == "string" or type(value) == "number" then
-        reject_result(p.run, ("a probe must return true, false, nil or the result of a request, not %s")
-            :format(value and "a " .. type(value) or "nothing"))
-    end
-    return normalise_script_result(value, detail, measured)
-end
-
-local function make_probe_keys(...)
-    return { "kind", "role", "tests", "every", "timeout", "fall", "rise", "on", "via", "warn_only", ... }
-end
-
-local function define_mail_probe(proto, greeting)
-    return {
-        keys = make_probe_keys("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
-            patient = true,
-        request = function(p, node)
-            return {
-                kind = "mail", proto = proto, host = get_probe_host(p, node), port = p.port, tls = p.tls,
-                verify = p.verify, ca_file = p.ca_file, timeout = p.timeout or 1, response_timeout = p.response_timeout,
-                greeting = p.tls ~= "tls" and greeting or nil,
-            }
-        end,
-    }
-end
-
--- The kinds of probe; add a row for a new kind. core/engine/policy/probes.c reads these fields by name.
---
---   keys       the keys that the probe's table may have
---   request    (probe, node) → a request that is built once and repeated without Lua; nil: `run` is used. Its
---              `greeting` is the service's banner; `baton drill` waits for it, or else only for a connection
---   run        (probe, node) → true, false or nil, a detail, a value. May wait
---   script     `run` calls the policy's own code, which may keep state
---   patient    a service that has accepted the connection may answer late
---   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
---   warning    an exit code that is only a warning. A full share, for example, is full for all nodes
---   frequent   the probe runs ten times a second by default
---   role       what the probe means to the runtime and the engine; see enum group_probe_role
-local kinds = {
-    tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire"),
-                request = build_tcp_request, patient = true },
-    ping    = { keys = make_probe_keys "host", request = build_ping_request, frequent = true, role = "heartbeat" },
-    ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true,
-                role = "login" },
-    smtp    = define_mail_probe("smtp", "220"),
-    imap    = define_mail_probe("imap", "* "),
-    pop3    = define_mail_probe("pop3", "+OK"),
-    http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",
-        "verify", "ca_file", "headers", "secret", "method", "host"), request = build_http_request, patient = true },
-    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "per_server"),
-                request = build_exec_request, run = run_exec_probe },
-    address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
-        run = run_address_probe },
-    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, warning = remote.NO_SPACE,
-                role = "share" },
-    clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe, role = "clock" },
-    custom  = { keys = make_probe_keys("run", "pure"), run = run_custom_probe, script = true },
-    alert   = { keys = { "kind", "role", "expires", "on", "warn_only" }, role = "alert" },
-}
+local kinds = require("probe_kinds").bind(core)
 
 -- Seconds to wait for a slow answer. Mail clients and browsers wait at least as long, so the service still works.
 local RESPONSE_TIMEOUT = 30
+
+local EXTRA_KEYS = { disk = ", path", neighbour = ", port" } -- of the kinds in probes.lua
 
 probe = {}
 local kind_names = {}
@@ -399,9 +169,9 @@ for name, kind in pairs(kinds) do
 end
 for name in pairs(require "probes") do
     kind_names[#kind_names + 1] = name
+    local keys = "every, timeout, fall, rise, on, warn_only" .. (EXTRA_KEYS[name] or "")
     probe[name] = function(fields)
-        require("resource").check_keys("probe." .. name, fields,
-            "every, timeout, fall, rise, on, warn_only" .. (({ disk = ", path", neighbour = ", port" })[name] or ""))
+        require("resource").check_keys("probe." .. name, fields, keys)
         return core.make("probe", name, fields)
     end
 end
@@ -431,7 +201,7 @@ local function run_probe_once(p, node)
     local wanted = build_probe_request(p, node)
     if wanted then
         local result = core.wait(wanted.kind, wanted)
-        local ok, detail = normalise_script_result(result)
+        local ok, detail = script_values.normalise(result)
         return ok, detail, nil, result.refused or result.unreachable
     end
     return run_lua_probe(p, node)
@@ -448,7 +218,7 @@ local function run_action(a, node)
         if type(reached) == "table" then
             unreachable = reached.unknown
         end
-        reached, why = normalise_script_result(reached, why)
+        reached, why = script_values.normalise(reached, why)
         if reached == true then
             return true, "already done"
         elseif reached == nil and unreachable then
@@ -464,18 +234,19 @@ local function run_action(a, node)
         if value == nil then
             value = true
         end
-        local done, run_detail = normalise_script_result(value, why)
+        local done, run_detail = script_values.normalise(value, why)
         if not done then
             return false, run_detail or "the action failed without giving a reason"
         end
         detail = run_detail
     end
     while status do
-        local reached, why = normalise_script_result(status(node))
+        local reached, why = script_values.normalise(status(node))
         if reached == true then
             return true, why or detail
         end
-        core.note("waiting: " .. (why or (reached == nil and "status unknown" or "not done yet")))
+        local state = reached == nil and "status unknown" or "not done yet"
+        core.note("waiting: " .. (why or state))
         sleep(0.2)
     end
     return true, detail
@@ -490,8 +261,10 @@ for _, name in ipairs { "read_start_record", "write_start_record", "is_start_rec
 end
 
 local function load_policy()
-    local policy_loader, resource = require "policy_loader", require "resource"
-    resource.set_wait_reason, resource.reject_result = core.note, reject_result
+    local policy_loader = require "policy_loader"
+    local resource = require "resource"
+    resource.set_wait_reason = core.note
+    resource.reject_result = script_values.reject_result
     resource.count_invented = core.count_invented
     require "housekeeping"
     require "removal"
@@ -531,13 +304,19 @@ local function get_node_argument(item, node, otherwise)
 end
 
 local function normalise_step_result(value, detail, more)
-    local result, text = normalise_script_result(value, detail)
-    return result, text, more ~= nil and tostring(more) or nil
+    local result, text = script_values.normalise(value, detail)
+    if more ~= nil then
+        more = tostring(more)
+    end
+    return result, text, more
 end
 
 local function run_check(c, node)
     local result, text, advice = normalise_step_result(c.run(get_node_argument(c, node, "each")))
-    return result, text, advice or result ~= true and c.advice or nil
+    if result ~= true then
+        advice = advice or c.advice
+    end
+    return result, text, advice
 end
 
 local function describe_step(s, node)
@@ -573,7 +352,7 @@ require("duration").record_argument = core.note_seconds
 
 -- `require` can load a module only while the policy is being loaded, so load `windows` now if a node needs it.
 for _, node in ipairs(group.nodes) do
-    if is_windows(node) then
+    if remote.is_windows(node) then
         require "windows"
         require "windows_commands"
     end
@@ -603,7 +382,7 @@ return {
         if not status then
             return nil, "this fence can't report whether the server is off"
         end
-        return normalise_script_result(status(node))
+        return script_values.normalise(status(node))
     end,
     check = run_check,
     step_status = function(s, node)
@@ -614,6 +393,6 @@ return {
     step_undo = undo_step,
     generic = function(spec)
         return require("preflight").make_checks(spec,
-            { clock = run_clock_probe, run_probe = run_probe_once, list = resources })
+            { clock = kinds.clock.run, run_probe = run_probe_once, list = resources })
     end,
 }

@@ -19,19 +19,25 @@ local GREETINGS = { [21] = "220", [22] = "SSH-" }
 -- Payloads that a TCP probe sends to well-known ports, without a login. Any response passes, even an error.
 local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
 -- A TLS 1.2 ClientHello (RFC 5246, 7.4.1.2); an alert counts as a response. Windows would answer it in the kernel.
-local TLS = not on_windows and "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
+local TLS = "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
     .. "\0\8\192\43\192\47\192\44\192\48\1\0" -- ECDHE with AES-GCM, no compression
-    .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" or nil -- curves and signature algorithms
+    .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" -- curves and signature algorithms
 local REQUESTS = {
-    [80] = HTTP, [8080] = HTTP, [443] = TLS, [8443] = TLS,
+    [80] = HTTP, [8080] = HTTP,
     [5432] = "\0\0\0\8\4\210\22\48", -- PostgreSQL's GSSENCRequest; unlike an SSLRequest, it is not logged
     [6379] = "PING\r\n",
 }
+if not on_windows then
+    REQUESTS[443] = TLS
+    REQUESTS[8443] = TLS
+end
 
 -- The kernel accepts connections even for a hung process, so the probe requires a response if the protocol is known.
 local function make_port_probe(r)
-    if r.expect then
-        return probe.tcp { port = r.port, expect = r.expect ~= "" and r.expect or nil }
+    if r.expect == "" then
+        return probe.tcp { port = r.port }
+    elseif r.expect then
+        return probe.tcp { port = r.port, expect = r.expect }
     elseif PROTOCOLS[r.port] then
         return probe[PROTOCOLS[r.port]] { port = r.port }
     end
@@ -40,16 +46,20 @@ local function make_port_probe(r)
 end
 
 -- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
-local MYSQL_PORT, MYSQL = 3306, script_file "probe/mysql.sh"
+local MYSQL_PORT = 3306
+local MYSQL = script_file "probe/mysql.sh"
 
 local function make_command_probe(r, set)
     local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
     if r.check then
         fields.command = remote.command_line(r.check)
     elseif r.port == MYSQL_PORT and not (r.expect or r.probes or on_windows) then
-        fields.command, fields.every = remote.shell(MYSQL, set.check_timeout * 0.8), set.check_timeout
+        fields.command = remote.shell(MYSQL, set.check_timeout * 0.8)
+        fields.every = set.check_timeout
+    else
+        return nil
     end
-    return fields.command and probe.exec(fields)
+    return probe.exec(fields)
 end
 
 local is_custom = {} -- by probe; see find_custom
@@ -57,10 +67,15 @@ local is_custom = {} -- by probe; see find_custom
 local function set_probe_defaults(p, set, on)
     p.on = p.on or on
     if p.kind == "share" or p.kind == "clock" then
-        p.every, p.timeout = p.every or set[p.kind .. "_every"], p.timeout or set.status_deadline
+        p.every = p.every or set[p.kind .. "_every"]
+        p.timeout = p.timeout or set.status_deadline
     elseif p.kind ~= "alert" and p.kind ~= "ping" then
-        p.timeout = p.timeout or (p.kind == "exec" or p.kind == "custom") and set.check_timeout or set.timeout
-        p.every, p.fall, p.rise = p.every or set.every, p.fall or set.fall, p.rise or set.rise
+        local runs_code = p.kind == "exec" or p.kind == "custom"
+        local timeout = runs_code and set.check_timeout or set.timeout
+        p.timeout = p.timeout or timeout
+        p.every = p.every or set.every
+        p.fall = p.fall or set.fall
+        p.rise = p.rise or set.rise
         is_custom[p] = true
     end
     return p
@@ -91,7 +106,10 @@ end
 
 -- Returns true if one of the resource's `probes` takes the place of the simple probe of its port.
 local function has_port_probe(r)
-    for _, p in pairs(not r.expect and r.probes or {}) do
+    if r.expect then
+        return false
+    end
+    for _, p in pairs(r.probes or {}) do
         if type(p) == "table" and p.port == r.port then
             return true
         end
@@ -99,31 +117,57 @@ local function has_port_probe(r)
     return false
 end
 
+-- Returns true for one of the kinds in probes.lua.
+local function needs_resolving(p)
+    return type(p) == "table" and not resource.is_resource(p) and probe_makers[p.kind] ~= nil
+end
+
 -- Returns true for a probe that can only test a node. It gives way to a resource's probe or requirement of its name.
 local function is_node_probe(p)
-    return type(p) == "table" and (probe_makers[p.kind] ~= nil or p.role == "clock")
+    local is_clock = type(p) == "table" and p.role == "clock"
+    return is_clock or needs_resolving(p)
+end
+
+-- Returns `name`, or if another probe has that name, a longer one that includes the resource's.
+local function make_free_name(list, name, r)
+    if not list.probes[name] then
+        return name
+    end
+    return name .. "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
+end
+
+-- Returns a resource's probes by name: those that it lists, and those of its `port` and `check`.
+local function collect_probes(list, r, set)
+    local probes = tables.merge({}, r.probes or {})
+    if r.port and not has_port_probe(r) then
+        probes[make_free_name(list, "service", r)] = make_port_probe(r)
+    end
+    local command_probe = make_command_probe(r, set)
+    if command_probe then
+        probes[make_free_name(list, "check", r)] = command_probe
+    end
+    return probes
 end
 
 local function add_resource_probes(list, overrides, set)
     for i, r in ipairs(list) do
-        local own, suffix = tables.merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
-        if r.port and not has_port_probe(r) then
-            own[list.probes.service and "service" .. suffix or "service"] = make_port_probe(r)
-        end
-        local check_name = list.probes.check and "check" .. suffix or "check"
-        own[check_name] = make_command_probe(r, set) or own[check_name]
         list.probes_of[i] = {}
-        for name, p in pairs(own) do
+        for name, p in pairs(collect_probes(list, r, set)) do
             local override = overrides[name]
-            if override == false or type(override) == "table" and not is_node_probe(override) then
-                p, overrides[name] = override, nil
+            local is_replaced = type(override) == "table" and not is_node_probe(override)
+            if is_replaced or override == false then
+                p = override
+                overrides[name] = nil
             end
-            if p and type(p) ~= "table" or list.probes[name] then
+            local is_invalid = p and type(p) ~= "table"
+            if is_invalid or list.probes[name] then
                 error(("resource %s: each of its probes needs a name of its own: probes = { NAME = probe.tcp { … } }")
                     :format(r.name), 0)
             end
             list.resource_probes[name] = true
-            list.probes[name] = p and set_probe_defaults(p, set, "active") or nil
+            if p then
+                list.probes[name] = set_probe_defaults(p, set, "active")
+            end
             if p and not p.warn_only then
                 table.insert(list.probes_of[i], name)
                 table.insert(list.own, name)
@@ -132,45 +176,64 @@ local function add_resource_probes(list, overrides, set)
     end
 end
 
+local function add_required_resource(list, name, r, set)
+    if list.names[r.name] then
+        error(("%s is both a resource, which runs on one node, and a requirement, which runs on all: keep one")
+            :format(r.name), 0)
+    end
+    local probes
+    if r.probes then
+        probes = r.probes
+    elseif r.port then
+        probes = { [name] = make_port_probe(r) }
+    else
+        probes = { [name] = make_running_probe(r, set) }
+    end
+    if r.check then
+        probes[name .. "_check"] = make_command_probe(r, set)
+    end
+    for probe_name, p in pairs(probes) do
+        list.probes[probe_name] = set_probe_defaults(p, set, "all")
+        list.services[probe_name] = r
+        table.insert(list.own, probe_name)
+        table.insert(list.required, probe_name)
+    end
+    list.other_ports[r.port or 0] = true
+    for _, verb in ipairs { "start", "stop" } do -- These dummy actions declare the service to the simulator.
+        action { name = verb, effect = r.sim_name .. "." .. verb, run = function() end }
+    end
+end
+
+local function add_required_probe(list, name, p, set)
+    if p.warn_only then
+        error(("the requirement %s has warn_only: move it to `probes`"):format(name), 0)
+    end
+    list.has_share = list.has_share or p.kind == "share"
+    set_probe_defaults(p, set)
+    if p.port and not p.host then -- The port belongs to a service that Baton does not manage.
+        list.other_ports[p.port] = true
+        table.insert(list.own, name)
+        action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
+    end
+    list.probes[name] = p
+    table.insert(list.required, name)
+    table.insert(list.shared_requirements, name)
+end
+
 -- Adds the probes of the requirements. A requirement is a probe, or a resource that runs on every node and never moves.
 local function add_requirement_probes(list, requires, set)
     for name, given in pairs(requires) do
         local item = given
-        if type(item) == "table" and not resource.is_resource(item) and probe_makers[item.kind] then
+        if needs_resolving(item) then
             item = resolve_probe(list, item)
         end
-        if type(name) ~= "string" or item and type(item) ~= "table" then
+        local is_invalid = item and type(item) ~= "table"
+        if is_invalid or type(name) ~= "string" then
             error("each entry of the table 'requires' must be a named probe or resource: { share = probe.share {} }", 0)
         elseif resource.is_resource(item) then
-            if list.names[item.name] then
-                error(("%s is both a resource, which runs on one node, and a requirement, which runs on all: keep one")
-                    :format(item.name), 0)
-            end
-            local probes = item.probes
-                or { [name] = item.port and make_port_probe(item) or make_running_probe(item, set) }
-            probes[name .. "_check"] = item.check and make_command_probe(item, set)
-            for probe_name, p in pairs(probes) do
-                list.probes[probe_name], list.services[probe_name] = set_probe_defaults(p, set, "all"), item
-                table.insert(list.own, probe_name)
-                table.insert(list.required, probe_name)
-            end
-            list.other_ports[item.port or 0] = true
-            for _, verb in ipairs { "start", "stop" } do -- These dummy actions declare the service to the simulator.
-                action { name = verb, effect = item.sim_name .. "." .. verb, run = function() end }
-            end
-        elseif item and item.warn_only then
-            error(("the requirement %s has warn_only: move it to `probes`"):format(name), 0)
+            add_required_resource(list, name, item, set)
         elseif item then
-            list.has_share = list.has_share or item.kind == "share"
-            set_probe_defaults(item, set)
-            if item.port and not item.host then -- The port belongs to a service that Baton does not manage.
-                list.other_ports[item.port] = true
-                table.insert(list.own, name)
-                action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
-            end
-            list.probes[name] = item
-            table.insert(list.required, name)
-            table.insert(list.shared_requirements, name)
+            add_required_probe(list, name, item, set)
         end
     end
 end
@@ -178,16 +241,21 @@ end
 local function add_node_probes(list, probes, set)
     local has_home = tables.merge({}, list.probes)
     for name, p in pairs(probes) do
-        local is_derived = type(p) == "table" and probe_makers[p.kind]
-        if has_home[name] and p and not is_node_probe(p) then
-            error(("the probe %s is also a requirement: keep one of the two"):format(name), 0)
-        elseif is_derived and not has_home[name] then
+        if has_home[name] then
+            if p and not is_node_probe(p) then
+                error(("the probe %s is also a requirement: keep one of the two"):format(name), 0)
+            end
+        elseif needs_resolving(p) then
             list.probes[name] = resolve_probe(list, p)
             list.unproven[name] = MAY_NEVER_PASS[p.kind]
-            list.login = p.kind == "login" and list.probes[name] and name or list.login
-        elseif p and not has_home[name] then
-            list.probes[name] = type(p) == "table" and set_probe_defaults(p, set) or p
-            list.unproven[name] = type(p) == "table" and p.kind ~= "alert"
+            if p.kind == "login" then
+                list.login = name
+            end
+        elseif type(p) == "table" then
+            list.probes[name] = set_probe_defaults(p, set)
+            list.unproven[name] = p.kind ~= "alert"
+        elseif p then
+            list.probes[name] = p -- The host rejects this value, and names its line.
         end
     end
 end
@@ -206,7 +274,8 @@ end
 ---@param list ResourceList
 ---@param spec PolicySpec  an entry of `probes` with the name of a resource's probe replaces or removes that probe
 function probe_list.fill(list, spec)
-    local set, probes = list.settings, tables.merge({}, spec.probes)
+    local set = list.settings
+    local probes = tables.merge({}, spec.probes)
     local configured = requirements.from_xml(set, make_port_probe)
     for name in pairs(configured) do
         if spec.requires[name] ~= nil then
@@ -228,9 +297,13 @@ function probe_list.fill(list, spec)
     list.conflict = find_role(list, "announce") or find_role(list, "neighbour")
     local at_address = {}
     for _, name in ipairs(list.own) do
-        at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil
+        if list.probes[name].via == "floating" then
+            table.insert(at_address, name)
+        end
     end
-    list.address_conflict = list.conflict and at_address[1] and { probe = list.conflict, explains = at_address } or nil
+    if list.conflict and #at_address > 0 then
+        list.address_conflict = { probe = list.conflict, explains = at_address }
+    end
 end
 
 --- Returns the names of the probes whose port, URL, command or function comes from the policy or a resource. These must
@@ -240,7 +313,9 @@ end
 function probe_list.find_custom(list)
     local names = {}
     for name, p in pairs(list.probes) do
-        names[#names + 1] = is_custom[p] and name or nil
+        if is_custom[p] then
+            table.insert(names, name)
+        end
     end
     return names
 end

@@ -38,15 +38,27 @@ local function format_stop_script(resources, shares, listeners)
     local plain, has_disk, is_proof = {}, false, true
     for i, r in ipairs(resources) do
         local is_address = type(r.stop) == "table" and r.stop.op
-        local stop = is_address and { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } } or r.stop
-        local is_checked = is_standalone(r.status) and not r.parse
-        if not is_standalone(stop) or has_disk and not (is_checked or is_address) then
+        local stop = r.stop
+        if is_address then
+            stop = { command = { "sh", "-c", ADDRESS, "sh", r.stop.address:match "^[^/]+" } }
+        end
+        if not is_standalone(stop) then
             return nil
         end
-        has_disk, is_proof = has_disk or r.disk, is_proof and (is_checked or is_address)
-        plain[i] = { name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
-            kill = is_standalone(r.kill) and r.kill or stop, status = is_checked and r.status or UNCHECKED,
-            status_is_proof = is_checked and r.status_is_proof }
+        local is_checked = is_standalone(r.status) and not r.parse
+        if not (is_checked or is_address) then
+            if has_disk then
+                return nil -- The disk must not be released while this resource may still use it.
+            end
+            is_proof = false
+        end
+        has_disk = has_disk or r.disk
+        plain[i] = {
+            name = r.name, disk = r.disk, stop_timeout = r.stop_timeout, stop = stop,
+            kill = is_standalone(r.kill) and r.kill or stop,
+            status = is_checked and r.status or UNCHECKED,
+            status_is_proof = is_checked and r.status_is_proof,
+        }
     end
     return stop_list.format_shutdown_script(plain, shares, listeners), is_proof
 end
@@ -61,10 +73,15 @@ end
 ---@param node Node
 ---@return string? boot  the ID of the boot that has ended in this way
 function shutdown.read_note(reader, node)
-    local result = group.share and not remote.is_windows(node) and reader:exec { timeout = 2,
-        input = signing.get_key(), command = remote.shell(NOTE, "read", get_note_path(node)),
-        query = node.name .. ".shutdown_note" }
-    return result and result.ok and result.out:match "^[%w-]+" or nil
+    if not group.share or remote.is_windows(node) then
+        return nil
+    end
+    local result = reader:exec { command = remote.shell(NOTE, "read", get_note_path(node)), input = signing.get_key(),
+        timeout = 2, query = node.name .. ".shutdown_note" }
+    if not result.ok then
+        return nil
+    end
+    return result.out:match "^[%w-]+"
 end
 
 --- Returns shell code that passes the text to a function of shutdown/files.sh.
@@ -80,17 +97,22 @@ end
 ---@param node Node
 ---@return string
 function shutdown.format_store_script(list, node)
-    local script, is_proof = format_stop_script(list:list_started(node, group.share ~= nil),
-        list:shares_written_by(node),
-        group.share and list:make_port_commands(node, list:get_start_record().old[node]) or {})
-    local note = group.share and is_proof
-        and ("set -- write %s\nexec <key\n%s"):format(remote.quote(get_note_path(node)), NOTE)
+    local resources = list:list_started(node, group.share ~= nil)
+    local listeners = {}
+    if group.share then
+        listeners = list:make_port_commands(node, list:get_start_record().old[node])
+    end
+    local script, is_proof = format_stop_script(resources, list:shares_written_by(node), listeners)
+    local note = ""
+    if group.share and is_proof then
+        note = ("set -- write %s\nexec <key\n%s"):format(remote.quote(get_note_path(node)), NOTE)
+    end
     local revoke = 'case $1 in stop | kill) revoke_permit "$group" ;; esac\n'
     return table.concat({
         HEADER,
         FILES,
         shutdown.format_file("store_in_memory key", signing.get_key():match "%x+"),
-        shutdown.format_file("store_in_memory note", note or ""),
+        shutdown.format_file("store_in_memory note", note),
         shutdown.format_file("store_on_disk stop", HEADER .. revoke .. (script or "exit 1")),
         shutdown.format_file("store_on_disk shut-down", HEADER .. ON_STOP),
     }, "\n")

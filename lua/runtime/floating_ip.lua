@@ -38,11 +38,14 @@ function floating_ip.has_addresses(node, interface)
         local result = send_address_request(node, "present", entry, 5, interface)
         if result.unknown then
             return nil, remote.format_error(result)
+        elseif result.failed then
+            table.insert(missing, entry)
         end
-        missing[#missing + 1] = result.failed and entry or nil
     end
-    return #missing == 0,
-        #missing == 0 and format_address_states(own, "up") or format_address_states(missing, "not there")
+    if #missing > 0 then
+        return false, format_address_states(missing, "not there")
+    end
+    return true, format_address_states(own, "up")
 end
 
 -- Announces all addresses. Continues after a failed announcement, unless the node does not answer.
@@ -53,7 +56,8 @@ local function announce_addresses(node)
         if done == nil then
             return nil, why
         end
-        all, first_why = all and done, first_why or why
+        all = all and done
+        first_why = first_why or why
     end
     return all, first_why
 end
@@ -61,7 +65,10 @@ end
 -- Returns the MAC address of another machine that answers for the address; nil if there is none or the check failed.
 local function find_conflicting_mac(node, entry)
     local result = send_address_request(node, "unique", entry, 4)
-    return result.failed and (result.out:match "[%x:]+" or "another machine") or nil
+    if not result.failed then
+        return nil
+    end
+    return result.out:match "[%x:]+" or "another machine"
 end
 
 local function make_conflict_result(mac, entry)
@@ -84,8 +91,10 @@ function floating_ip.announce_probe(spec)
             local done, why = announce_addresses(node)
             if mac then
                 return make_conflict_result(mac, own[1])
+            elseif not done then
+                return nil, why
             end
-            return done or nil, done and format_address_states(own, "announced") or why
+            return true, format_address_states(own, "announced")
         end,
     }
 end
@@ -98,7 +107,8 @@ end
 
 -- Checks that no other machine has the address, and that `spec.port`, if set, answers on the address.
 local function check_address(node, entry, spec)
-    local mac = (spec.find_conflict or find_conflicting_mac)(node, entry)
+    local find_conflict = spec.find_conflict or find_conflicting_mac
+    local mac = find_conflict(node, entry)
     if mac then
         return make_conflict_result(mac, entry)
     elseif not spec.port then
@@ -126,7 +136,8 @@ function floating_ip.add_address_probes(probes, spec)
             run = function(node)
                 local ok, detail = check_address(node, own[current], spec)
                 if ok then
-                    current = own[current + EXTRA_PROBES_MAX] and current + EXTRA_PROBES_MAX or first
+                    local following = current + EXTRA_PROBES_MAX
+                    current = own[following] and following or first
                 end
                 return ok, detail
             end,

@@ -21,9 +21,14 @@ local function make_command(set, node, event)
 end
 
 local function run_hook(set, node, event, timeout)
-    return node:exec { command = make_command(set, node, event), timeout = timeout,
-        query = event == "none" and "validation" or nil,
-        effect = event ~= "none" and "on_" .. event or nil, housekeeping = event ~= "none" or nil }
+    local request = { command = make_command(set, node, event), timeout = timeout }
+    if event == "none" then
+        request.query = "validation"
+    else
+        request.effect = "on_" .. event
+        request.housekeeping = true
+    end
+    return node:exec(request)
 end
 
 local last_event = {} -- by node: the hook that the node is known to have run last
@@ -40,10 +45,13 @@ end
 ---@param timeout number  seconds
 function node_hooks.dispatch(list, node, event, timeout)
     local set = list.settings
-    if (set.on_gain or set.on_loss) and event and event ~= last_event[node] then
+    local has_hooks = set.on_gain or set.on_loss
+    if has_hooks and event and event ~= last_event[node] then
         last_event[node] = nil -- Clear the cached name of the last hook first: the request may be cancelled.
         local result = run_hook(set, node, event, timeout)
-        last_event[node] = not result.unknown and event or nil
+        if not result.unknown then
+            last_event[node] = event
+        end
         if result.failed then
             log("warning", ("%s: %s"):format(node.name, remote.format_error(result)))
         end

@@ -62,7 +62,8 @@ end
 -- Builds a resource from its saved definition. Lua functions can't be saved, so they come from the current resource of
 -- the same name; if that lacks the function, an operator must confirm the stop.
 local function rebuild_resource(entry, list)
-    local definition, namesake = entry.definition, list[entry.index] or {}
+    local definition = entry.definition
+    local namesake = list[entry.index] or {}
     local r = { before_stop = namesake.before_stop, after_stop = namesake.after_stop,
         start_timeout = namesake.start_timeout, stop_timeout = namesake.stop_timeout }
     tables.merge(r, definition)
@@ -70,11 +71,16 @@ local function rebuild_resource(entry, list)
         .. "confirm-stopped"
     for key, result in pairs { start = false, stop = false, kill = false, status = "unknown" } do
         if r[key] == serial.FUNCTION then
-            r[key] = type(namesake[key]) == "function" and namesake[key] or function() return result, lost end
+            if type(namesake[key]) == "function" then
+                r[key] = namesake[key]
+            else
+                r[key] = function() return result, lost end
+            end
         end
     end
     if r.parse then
-        r.parse = namesake.parse or (find_first(list, function(other) return other.kind == r.kind end) or {}).parse
+        local of_same_kind = find_first(list, function(other) return other.kind == r.kind end) or {}
+        r.parse = namesake.parse or of_same_kind.parse
     end
     return r
 end
@@ -85,7 +91,11 @@ function Old:match_entry(entry)
         function(r) return r.kind == definition.kind and r.name == definition.name end)
     entry.index = index
     entry.is_current = index ~= nil and serial.equal(definition, self.configured[index].definition, NOT_COMPARED)
-    entry.resource = entry.is_current and self.list[index] or rebuild_resource(entry, self.list)
+    if entry.is_current then
+        entry.resource = self.list[index]
+    else
+        entry.resource = rebuild_resource(entry, self.list)
+    end
     return entry
 end
 
@@ -96,11 +106,15 @@ function Old:detect_rearrangement()
     for _, entry in ipairs(self.entries) do
         if entry.index and not entry.ended then
             self.reordered = self.reordered or entry.index < last
-            matched[entry.index], count, last = true, count + 1, entry.index
+            matched[entry.index] = true
+            count = count + 1
+            last = entry.index
+        elseif not entry.ended then
+            removed = true
         end
-        removed = removed or not (entry.index or entry.ended)
     end
-    self.replaced = self.reordered or removed and count < #self.list
+    local is_exchanged = removed and count < #self.list
+    self.replaced = self.reordered or is_exchanged
     return matched
 end
 
@@ -109,16 +123,19 @@ end
 function Old:find_nearest_exclusive(first)
     local found = first
     for i, r in ipairs(self.list) do
-        found = r.exclusive and i or found
-        if r.exclusive and i >= first then
-            break
+        if r.exclusive then
+            found = i
+            if i >= first then
+                break
+            end
         end
     end
     return found
 end
 
 function Old:map_resources()
-    local matched, cursor = self:detect_rearrangement(), 0
+    local matched = self:detect_rearrangement()
+    local cursor = 0
     self.slots = {}
     for i in ipairs(self.list) do
         self.slots[i] = {}
@@ -127,29 +144,47 @@ function Old:map_resources()
         entry.retired = not (entry.index or self.replaced)
         if is_in_use(entry) then
             local next_is_added = self.list[cursor + 1] and not matched[cursor + 1]
-            cursor = math.max(cursor, entry.index or next_is_added and cursor + 1 or 1)
+            if entry.index then
+                cursor = math.max(cursor, entry.index)
+            elseif next_is_added or cursor == 0 then
+                cursor = cursor + 1
+            end
         end
         local i = math.max(cursor, 1)
-        table.insert(self.slots[entry.resource.exclusive and self:find_nearest_exclusive(i) or i], entry)
+        if entry.resource.exclusive then
+            i = self:find_nearest_exclusive(i)
+        end
+        table.insert(self.slots[i], entry)
     end
     return matched
 end
 
 -- Maps the recorded resources onto the configured list. Returns self, or nil if the two are equal.
 function Old:merge_lists()
-    local matched, previous = self:map_resources(), find_first(self.entries, is_in_use)
-    self.entries, self.check_outdated, self.runs_current = {}, nil, {}
+    local matched = self:map_resources()
+    local previous = find_first(self.entries, is_in_use)
+    self.entries = {}
+    self.check_outdated = nil
+    self.runs_current = {}
     for i, slot in ipairs(self.slots) do
         if not (matched[i] or self.replaced) then
             slot[#slot + 1] = self:match_entry(self.configured[i])
             self.list:set_added(self.node, i)
         end
         for _, entry in ipairs(slot) do
-            self.entries[#self.entries + 1], previous = entry, is_in_use(entry) and entry or previous
+            table.insert(self.entries, entry)
+            if is_in_use(entry) then
+                previous = entry
+            end
         end
-        slot[#slot + 1] = not find_first(slot, is_in_use) and previous or nil
+        if previous and not find_first(slot, is_in_use) then
+            table.insert(slot, previous)
+        end
     end
-    return (self.reordered or find_first(self.entries, function(entry) return not entry.is_current end)) and self or nil
+    if self.reordered or find_first(self.entries, function(entry) return not entry.is_current end) then
+        return self
+    end
+    return nil
 end
 
 --- Compares the recorded resources of a node with the current configuration.
@@ -163,7 +198,9 @@ function old_resources.new(record, node, entries, configured)
         commands = 0 }, Old)
     for _, entry in ipairs(entries) do
         self:match_entry(entry)
-        self.entries[#self.entries + 1] = not (entry.ended and entry.is_current) and entry or nil
+        if not (entry.ended and entry.is_current) then
+            table.insert(self.entries, entry)
+        end
     end
     return self:merge_lists()
 end
@@ -205,9 +242,14 @@ end
 function Old:list_started(with_waiting)
     local all, listed = {}, {}
     for i, slot in ipairs(self.slots) do
-        all[#all + 1] = with_waiting and self:is_change_pending(i) and self.list[i] or nil
+        if with_waiting and self:is_change_pending(i) then
+            table.insert(all, self.list[i])
+        end
         for _, entry in ipairs(slot) do
-            all[#all + 1], listed[entry] = not listed[entry] and entry.resource or nil, true
+            if not listed[entry] then
+                table.insert(all, entry.resource)
+                listed[entry] = true
+            end
         end
     end
     return all
@@ -254,32 +296,55 @@ function Old:is_used_elsewhere()
     end)
 end
 
+-- Sets `is_proven` if the outdated resources are proven stopped. Returns true if the node was clear during their status
+-- check, and none of them has processes.
+function Old:update_proof(outdated, was_clear)
+    local is_seen = find_first(outdated, function(entry) return has_processes(entry.status) end)
+    if is_seen then
+        self.is_proven = false
+    end
+    if is_seen or not was_clear or not self.node.clear then
+        self.clear_since = nil
+        return false
+    end
+    self.clear_since = self.clear_since or now()
+    local is_unknown = find_first(outdated, function(entry) return entry.status.state == "unknown" end)
+    if not is_unknown or now() - self.clear_since >= UNKNOWN_MAX then
+        self.is_proven = true
+    end
+    return true
+end
+
 -- Checks the resources of an earlier configuration, and forgets those that are no longer needed. Stopped ones are kept
 -- until the next move, because a restart in place must start them again. Waits.
 function Old:expire_outdated(is_superseded)
     local commands, was_clear = self.commands, self.node.clear
-    local outdated, ending = self:fetch_outdated_status(), {}
+    local outdated = self:fetch_outdated_status()
+    local ending = {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or stop ran during the check, so the result is stale.
     end
-    local is_seen = find_first(outdated, function(entry) return has_processes(entry.status) end)
-    local is_clear = was_clear and self.node.clear and not is_seen
-    self.clear_since = is_clear and (self.clear_since or now())
-    self.is_proven = self.is_proven and not is_seen or is_clear and (now() - self.clear_since >= UNKNOWN_MAX
-        or not find_first(outdated, function(entry) return entry.status.state == "unknown" end))
+    local is_clear = self:update_proof(outdated, was_clear)
     if self.is_proven and not self:is_used_elsewhere() then
         return self.record:set_old_resources(self.node, nil)
     end
     local remaining = find_first(outdated,
         function(entry) return is_in_use(entry) and entry.status.state ~= "stopped" end)
-    if remaining and not self.epoch and has_processes(remaining.status) then
-        log(("%s keeps its previous configuration until the next move"):format(remaining.resource.name))
+    if remaining and has_processes(remaining.status) then
+        if not self.epoch then
+            log(("%s keeps its previous configuration until the next move"):format(remaining.resource.name))
+        end
+        self.epoch = group.epoch
     end
-    self.epoch = remaining and has_processes(remaining.status) and group.epoch or self.epoch
-    local is_stale = not remaining and (self.epoch ~= group.epoch or self.start_failed or is_superseded)
+    local gets_no_restart = self.epoch ~= group.epoch or self.start_failed or is_superseded
+    local is_stale = gets_no_restart and not remaining
     for _, entry in ipairs(outdated) do
-        local ends = not entry.ended and (is_clear or entry.status.state == "stopped" and (entry.retired or is_stale))
-        ending[#ending + 1] = ends and entry or nil
+        local is_unwanted = entry.retired or is_stale
+        local is_finished = is_unwanted and entry.status.state == "stopped"
+        local ends = is_clear or is_finished
+        if ends and not entry.ended then
+            table.insert(ending, entry)
+        end
     end
     if #ending > 0 then
         self:mark_replaced(ending)
@@ -287,15 +352,22 @@ function Old:expire_outdated(is_superseded)
 end
 
 function Old:merge_status(i, configured)
-    local result, leftover, notes = { state = "running", restarts = 0 }, nil, {}
+    local result = { state = "running", restarts = 0 }
+    local leftover
+    local notes = {}
     for _, entry in ipairs(self.slots[i]) do
         local status = entry.is_current and configured[entry.index] or entry.status
         if is_in_use(entry) then
-            result.state = SEVERITY[status.state] > SEVERITY[result.state] and status.state or result.state
-            result.restarts, result.start_timeout = result.restarts + (status.restarts or 0), status.start_timeout
+            if SEVERITY[status.state] > SEVERITY[result.state] then
+                result.state = status.state
+            end
+            result.restarts = result.restarts + (status.restarts or 0)
+            result.start_timeout = status.start_timeout
         end
-        if has_processes(status) or status.state == "unknown" and not entry.ended then
-            leftover = has_processes(status) and "failed" or leftover or "unknown"
+        if has_processes(status) then
+            leftover = "failed"
+        elseif status.state == "unknown" and not entry.ended then
+            leftover = leftover or "unknown"
         end
         if entry.is_current and entry.index == i then
             notes[#notes + 1] = status.detail
@@ -303,9 +375,14 @@ function Old:merge_status(i, configured)
             notes[#notes + 1] = ("%s of the previous configuration is %s: %s")
                 :format(entry.resource.name, status.state, status.detail)
         end
-        result.stop_timeout = #self.slots[i] == 1 and status.stop_timeout or nil
+        if #self.slots[i] == 1 then
+            result.stop_timeout = status.stop_timeout
+        end
     end
-    result.state, result.detail = result.state == "stopped" and leftover or result.state, table.concat(notes, "; ")
+    if result.state == "stopped" and leftover then
+        result.state = leftover
+    end
+    result.detail = table.concat(notes, "; ")
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
     for _, flag in ipairs { "unready", "started", "job", "package_lock", "stopped_by_job" } do
@@ -322,10 +399,15 @@ end
 function Old:fetch_status(configured)
     local is_superseded, statuses = false, setmetatable({}, { __index = configured })
     for i in ipairs(self.slots) do
-        is_superseded = is_superseded or self.runs_current[i] and has_processes(configured[i])
+        if self.runs_current[i] and has_processes(configured[i]) then
+            is_superseded = true
+        end
     end
     self:expire_outdated(is_superseded)
-    for i in ipairs(self.record.old[self.node] and self.slots or {}) do
+    if not self.record.old[self.node] then
+        return statuses
+    end
+    for i in ipairs(self.slots) do
         statuses[i] = self:merge_status(i, configured)
     end
     return statuses
@@ -354,7 +436,9 @@ function Old:start_recorded(i, timeout, is_ready)
         return resource.start(self.list[i], self.node, timeout, is_ready)
     end
     local done, why
-    self.commands, self.epoch, self.start_failed = self.commands + 1, group.epoch, false
+    self.commands = self.commands + 1
+    self.epoch = group.epoch
+    self.start_failed = false
     for _, entry in ipairs(self.slots[i]) do
         if is_in_use(entry) then
             done, why = resource.start(entry.resource, self.node, timeout, entry.index == i and is_ready or nil)
@@ -374,16 +458,24 @@ end
 ---@param timeout? number  seconds, as for resource.stop
 ---@return boolean?, string?
 function Old:stop_recorded(stop, i, timeout)
-    local slot, is_change_pending, done, why = self.slots[i], self:is_change_pending(i), true, nil
-    self.commands, self.runs_current[i] = self.commands + 1, false
+    local slot = self.slots[i]
+    local is_change_pending = self:is_change_pending(i)
+    local done = true
+    local why
+    self.commands = self.commands + 1
+    self.runs_current[i] = false
     for place = #slot, 1, -1 do
         local entry = slot[place]
         -- The programs of an already replaced resource may no longer exist.
-        if done and not (entry.ended and (resource.status(entry.resource, self.node) or "unknown") == "unknown") then
+        local is_gone = entry.ended and (resource.status(entry.resource, self.node) or "unknown") == "unknown"
+        if not is_gone then
             done, why = stop(entry.resource, self.node, timeout)
+            if not done then
+                return done, why
+            end
         end
     end
-    if done and is_change_pending and resource.status(self.list[i], self.node) ~= "stopped" then
+    if is_change_pending and resource.status(self.list[i], self.node) ~= "stopped" then
         return stop(self.list[i], self.node, timeout)
     end
     return done, why

@@ -118,7 +118,8 @@ end
 
 -- Returns a hash of a probe's definition. For a field that is a function, the policy's text and settings are hashed.
 function Record:hash_probe(name)
-    local p, fields = self.list.probes[name], {}
+    local p = self.list.probes[name]
+    local fields = {}
     for key, value in pairs(p) do
         if type(value) == "function" then
             fields[key] = { self.host.digest(), param, group.floating or "" }
@@ -132,14 +133,19 @@ end
 -- Returns the saved resource list for a node that has none, because it may have been renamed: a copy of the list of a
 -- node that is no longer configured, preferably of one whose resources may still run.
 local function inherit_entries(saved)
-    local is_listed, best, fewest = tables.to_set(tables.list_field(group.nodes, "name")), nil, math.huge
+    local is_listed = tables.to_set(tables.list_field(group.nodes, "name"))
+    local best, fewest = nil, math.huge
     for name, entries in pairs(saved.nodes) do
-        local ended = 0
-        for _, entry in ipairs(entries or {}) do
-            ended = ended + (entry.ended and 1 or 0)
-        end
-        if entries and not is_listed[name] and ended < fewest then
-            best, fewest = entries, ended
+        if entries and not is_listed[name] then
+            local ended = 0
+            for _, entry in ipairs(entries) do
+                if entry.ended then
+                    ended = ended + 1
+                end
+            end
+            if ended < fewest then
+                best, fewest = entries, ended
+            end
         end
     end
     return best and serial.decode(serial.encode(best))
@@ -152,9 +158,24 @@ local function find_current_name(saved, name)
         if node.name == name then
             return name
         end
-        new[#new + 1] = saved.nodes[node.name] == nil and node.name or nil
+        if saved.nodes[node.name] == nil then
+            table.insert(new, node.name)
+        end
     end
     return #new == 1 and new[1] or name
+end
+
+function Record:restore_old_resources(saved, node)
+    local entries = saved.nodes[node.name]
+    if entries == nil then
+        entries = inherit_entries(saved)
+    end
+    entries = entries or make_entries(saved.today)
+    for _, entry in ipairs(entries) do
+        adapt_to_sudo(entry.definition, self.today)
+        origin.refresh(entry.definition)
+    end
+    self.old[node] = old_resources.new(self, node, entries, make_entries(self.today))
 end
 
 function Record:restore(saved)
@@ -165,29 +186,31 @@ function Record:restore(saved)
     end
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
-            self.outages[name], self.recovery_ends[name] = ends, ends == true and math.huge or now() + ends - wall()
+            self.outages[name] = ends
+            if ends == true then
+                self.recovery_ends[name] = math.huge
+            else
+                self.recovery_ends[name] = now() + ends - wall()
+            end
         end
     end
     for name, hash in pairs(saved.passed) do
-        self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
+        if self.list.probes[name] and self:hash_probe(name) == hash then
+            self.passed[name] = hash
+        end
     end
     local is_unchanged = serial.equal(saved.today, self.today, {})
     for _, node in ipairs(group.nodes) do
         self.power[node.name] = saved.power[node.name]
         self.share_boots[node.name] = saved.share_boots[node.name]
         local lease = saved.leases[node.name]
-        if lease then
-            self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
+        if lease and not self.list.self_fence then
+            lease.is_armed = false
         end
-        if not (is_unchanged and saved.nodes[node.name] == false) then
-            local entries = saved.nodes[node.name]
-                or saved.nodes[node.name] == nil and inherit_entries(saved)
-                or make_entries(saved.today)
-            for _, entry in ipairs(entries) do
-                adapt_to_sudo(entry.definition, self.today)
-                origin.refresh(entry.definition)
-            end
-            self.old[node] = old_resources.new(self, node, entries, make_entries(self.today))
+        self.leases[node.name] = lease
+        local was_current = saved.nodes[node.name] == false
+        if not (is_unchanged and was_current) then
+            self:restore_old_resources(saved, node)
         end
     end
 end
@@ -213,7 +236,10 @@ end
 function Record:save()
     local nodes = {}
     for _, node in ipairs(group.nodes) do
-        nodes[node.name] = self.old[node] and self.old[node]:export_entries() or false
+        nodes[node.name] = false
+        if self.old[node] then
+            nodes[node.name] = self.old[node]:export_entries()
+        end
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
@@ -234,7 +260,8 @@ end
 ---@param node Node
 ---@param old? OldResources  nil: the node's resources match the current configuration
 function Record:set_old_resources(node, old)
-    self.old[node], self.is_durable = old, false
+    self.old[node] = old
+    self.is_durable = false
     for _, other in ipairs(group.nodes) do
         permit.invalidate(other)
     end
@@ -246,7 +273,8 @@ end
 ---@param node Node
 ---@param lease? Lease
 function Record:set_lease(node, lease)
-    self.leases[node.name], self.is_durable = lease, false
+    self.leases[node.name] = lease
+    self.is_durable = false
     self:save()
 end
 
@@ -254,7 +282,10 @@ end
 function Record:change_lease(lease, fields)
     local is_changed = false
     for key, value in pairs(fields) do
-        is_changed, lease[key] = is_changed or lease[key] ~= value, value
+        if lease[key] ~= value then
+            lease[key] = value
+            is_changed = true
+        end
     end
     if is_changed then
         self.is_durable = false
@@ -283,7 +314,8 @@ end
 ---@param node_name? string  nil: both copies are current
 function Record:set_current_replica(disk, node_name)
     if self.only_copy[disk] ~= node_name then
-        self.only_copy[disk], self.is_durable = node_name, false
+        self.only_copy[disk] = node_name
+        self.is_durable = false
         self:save()
     end
 end
@@ -311,7 +343,13 @@ end
 function Record:set_recovery_end(name, ends)
     if self.recovery_ends[name] ~= ends then
         self.recovery_ends[name] = ends
-        self.outages[name] = ends and (ends == math.huge or math.ceil(wall() + ends - now()))
+        if ends == nil then
+            self.outages[name] = nil
+        elseif ends == math.huge then
+            self.outages[name] = true
+        else
+            self.outages[name] = math.ceil(wall() + ends - now())
+        end
         self:save()
     end
 end

@@ -19,7 +19,7 @@
 local remote   = require "remote"
 local shutdown = require "shutdown"
 
-local system = require(group.nodes[1] and remote.is_windows(group.nodes[1]) and "watcher_windows" or "watcher_linux")
+local system = require(remote.on_windows() and "watcher_windows" or "watcher_linux")
 
 local watcher = {}
 
@@ -37,8 +37,11 @@ watcher.TRIAL_GRANT_MIN = 1000000000000000
 ---@field age? integer    seconds since the lease was last renewed through the share
 
 local function send_request(node, timeout, verb, lease, numbers, fields, second)
-    fields.timeout, fields.housekeeping = timeout, verb ~= "revoke" and verb ~= "drill"
-    fields.effect = verb ~= "renew" and verb ~= "confirm" and "watcher." .. verb or nil
+    fields.timeout = timeout
+    fields.housekeeping = verb ~= "revoke" and verb ~= "drill"
+    if verb ~= "renew" and verb ~= "confirm" then
+        fields.effect = "watcher." .. verb
+    end
     fields.query = ("watcher:%s %s %d %d %s")
         :format(verb, lease.node, lease.seconds, lease.watchdog, table.concat(numbers, " "))
     local result = node:exec(fields)
@@ -46,8 +49,10 @@ local function send_request(node, timeout, verb, lease, numbers, fields, second)
         return send_request(node, timeout, verb, lease, numbers, second)
     end
     local state, grant, stamp, age = result.out:match "^(%l+) ?(%d*) ?(%d*) ?(%d*)"
-    if not (result.ok and state) then
-        return nil, result.ok and "the command has printed nothing" or remote.format_error(result), result
+    if not result.ok then
+        return nil, remote.format_error(result), result
+    elseif not state then
+        return nil, "the command has printed nothing", result
     end
     return { state = state, grant = tonumber(grant), stamp = tonumber(stamp), age = tonumber(age) }, nil, result
 end
@@ -63,6 +68,27 @@ end
 ---@return Result
 function watcher.send_command(node, timeout, verb, lease, ...)
     return send_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
+end
+
+--- Sends a request about the node's lease to each other reachable node until one succeeds. Waits.
+---@param node Node
+---@param timeout number  seconds for each request
+---@param verb "revoke"|"drill"|"regrant"|"confirm"
+---@param lease Lease
+---@param number integer  the attempt, or for "regrant" the grant
+---@return WatcherReport?, string?, Result  as watcher.send_command
+function watcher.relay_command(node, timeout, verb, lease, number)
+    local report, why, result = nil, "no other node answers", {}
+    for _, other in ipairs(group.nodes) do
+        if other ~= node and other.running ~= nil then
+            report, why, result = watcher.send_command(other, timeout, verb, lease, number, table.concat(lease.grants))
+            if report then
+                break
+            end
+            why = ("on %s: %s"):format(other.name, why)
+        end
+    end
+    return report, why, result
 end
 
 --- Checks whether a self-fencing node can stop all resources without the controller.
@@ -118,8 +144,9 @@ function watcher.disarm(record, node, timeout)
     record:change_lease(lease, { is_armed = false, is_revoked = true })
     record:await_durable()
     local report = watcher.send_command(node, timeout, "disarm", lease, grant)
-    if not report or report.state ~= "none" or lease.grants[#lease.grants] ~= grant
-        or lease ~= record.leases[node.name] then
+    local has_ended = report and report.state == "none"
+    local is_same_lease = lease == record.leases[node.name] and lease.grants[#lease.grants] == grant
+    if not (has_ended and is_same_lease) then
         return false
     end
     record:set_lease(node, nil)

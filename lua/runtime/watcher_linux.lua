@@ -37,12 +37,17 @@ end
 
 local function relay(verb)
     return function(lease, attempt, grants)
-        return { command = remote.shell(RELAY, REVOKE, verb, lease_directory(lease), attempt, grants),
-            input = verb == "regrant" and signing.get_key() or nil }
+        local request = { command = remote.shell(RELAY, REVOKE, verb, lease_directory(lease), attempt, grants) }
+        if verb == "regrant" then
+            request.input = signing.get_key()
+        end
+        return request
     end
 end
 
-watcher_linux.make_revoke_request, watcher_linux.make_drill_request = relay "revoke", relay "drill"
-watcher_linux.make_confirm_request, watcher_linux.make_regrant_request = relay "confirm", relay "regrant"
+watcher_linux.make_revoke_request = relay "revoke"
+watcher_linux.make_drill_request = relay "drill"
+watcher_linux.make_confirm_request = relay "confirm"
+watcher_linux.make_regrant_request = relay "regrant"
 
 return watcher_linux

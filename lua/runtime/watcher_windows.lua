@@ -31,8 +31,23 @@ local function is_test_lease(grant)
 end
 
 local function extract_script(command)
-    local args = type(command) == "table" and not (command.secrets or command.env or command.input) and command.command
-    return args and args[2] == "-Command" and args[3] or nil
+    if type(command) ~= "table" or command.secrets or command.env or command.input then
+        return nil
+    end
+    local args = command.command
+    if args and args[2] == "-Command" then
+        return args[3]
+    end
+    return nil
+end
+
+local function extract_status_script(r)
+    if r.exclusive == false then
+        return NOT_AWAITED
+    elseif r.parse then
+        return nil
+    end
+    return extract_script(r.status)
 end
 
 --- Formats the commands with which the self-fencing watcher stops the resources, in stop order.
@@ -44,8 +59,9 @@ function watcher_windows.format_stop_list(resources)
     for _, early in ipairs { true, false } do
         for i = #resources, 1, -1 do
             local r = resources[i]
-            local stop, kill = extract_script(r.stop), extract_script(r.kill)
-            local status = r.exclusive == false and NOT_AWAITED or not r.parse and extract_script(r.status)
+            local stop = extract_script(r.stop)
+            local kill = extract_script(r.kill)
+            local status = extract_status_script(r)
             if not (stop and kill and status) then
                 return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
                     :format(r.name)
@@ -61,10 +77,13 @@ end
 -- Returns a request that gives a running self-fencing watcher a new lease, even while the file server is down, and one
 -- that starts the watcher if none runs. `stop_list` is a result of watcher_windows.format_stop_list.
 function watcher_windows.make_arm_request(lease, grant, stop_list)
-    local name = is_test_lease(grant) and group.name .. "+trial" or group.name
+    local name, timeout = group.name, START_TIMEOUT
+    if is_test_lease(grant) then
+        name = group.name .. "+trial"
+        timeout = TRIAL_TIMEOUT
+    end
     local start = powershell.request(ARM, name, grant, lease.share, lease_directory(lease), lease.seconds,
-        lease.watchdog, is_test_lease(grant) and TRIAL_TIMEOUT or START_TIMEOUT,
-        powershell.request(WATCH, name).command[3])
+        lease.watchdog, timeout, powershell.request(WATCH, name).command[3])
     local update = powershell.request(UPDATE, name, grant)
     start.input = stop_list or watcher_windows.format_stop_list {}
     update.input = start.input

@@ -38,10 +38,11 @@ void table_set_string(lua_State *L, const char *key, const char *value)
     lua_setfield(L, -2, key);
 }
 
+/* Lists the words for a message. Those after an empty word are internal, and are left out. */
 static void join_words(const char *const *words, char *buffer, size_t size)
 {
     buffer[0] = '\0';
-    for (int i = 0; words[i] != NULL; i++) {
+    for (int i = 0; words[i] != NULL && words[i][0] != '\0'; i++) {
         names_append(buffer, size, words[i]);
     }
 }

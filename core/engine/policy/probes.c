@@ -27,7 +27,7 @@ const char *policy_role_name(enum group_probe_role role)
     return role_names[role];
 }
 
-/* Pushes the definition of the probe's type from `kinds` in prelude.lua. [-0, +1] MAY_THROW */
+/* Pushes the definition of the probe's type from `kinds` in probe_kinds.lua. [-0, +1] MAY_THROW */
 static void push_probe_type(lua_State *L, int index)
 {
     luaL_checkstack(L, 3, NULL);
@@ -41,16 +41,19 @@ static void push_probe_type(lua_State *L, int index)
 
 static void check_probe_keys(lua_State *L, int index)
 {
+    static const char *const unlisted[] = {"", "kind", "role", "tests", NULL};
     char what[GROUP_NAME_MAX];
-    const char *keys[PROBES_KEYS_MAX + 1] = {NULL};
+    const char *keys[PROBES_KEYS_MAX + sizeof unlisted / sizeof unlisted[0]];
+    int count = 0;
 
     push_probe_type(L, index);
     lua_getfield(L, -1, "keys");
-    for (int i = 0; lua_rawgeti(L, -1, i + 1) == LUA_TSTRING; i++) {
-        assert(i < PROBES_KEYS_MAX);
-        keys[i] = lua_tostring(L, -1); /* the Lua table keeps the string alive */
+    while (lua_rawgeti(L, -1, count + 1) == LUA_TSTRING) {
+        assert(count < PROBES_KEYS_MAX);
+        keys[count++] = lua_tostring(L, -1); /* the Lua table keeps the string alive */
         lua_pop(L, 1);
     }
+    memcpy(&keys[count], unlisted, sizeof unlisted);
     lua_getfield(L, index, "kind");
     snprintf(what, sizeof what, "probe.%s", lua_tostring(L, -1));
     lua_pop(L, 4);

@@ -19,10 +19,14 @@ static const char *source_file_name(const lua_Debug *ar)
 /* Returns true for the runtime's files that only pass calls on, and that no error should name. */
 static bool is_glue(const struct policy *policy, const lua_Debug *ar)
 {
+    static const char *const glue[] = {
+        "/policy_loader.lua", "/probe_kinds.lua", "/script_values.lua", NULL};
     const char *name = strrchr(source_file_name(ar), '/');
 
-    return strcmp(source_file_name(ar), policy->file[0]) == 0 ||
-           (name != NULL && strcmp(name, "/policy_loader.lua") == 0);
+    if (name != NULL && table_find_word(glue, name) >= 0) {
+        return true;
+    }
+    return strcmp(source_file_name(ar), policy->file[0]) == 0;
 }
 
 void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)

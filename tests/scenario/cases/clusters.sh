@@ -92,7 +92,7 @@ return scenario "only the journal knows of the stale copy" {
 }
 END
 check "a stale copy is not promoted after a restart" "$baton" simulate books-fenced.xml stale.lua
-sed -i 's/pairs(saved.only_copy or {})/pairs {}/' lua/runtime/start_record.lua
+sed -i 's/pairs(saved.only_copy)/pairs {}/' lua/runtime/start_record.lua
 promotes() { "$baton" simulate books-fenced.xml stale.lua | grep 'the stale copy of books on server02 was promoted'; }
 check "... and the simulator notices if it is" promotes
 
