@@ -7,7 +7,8 @@ RESOURCES='<unit name="nginx.service" port="80"/>'
 # count_starts PROBES NAME: prints the starts on server01 and on server02 while the probe NAME fails on server01.
 count_starts() {
     configure - <<<"return policy { probes = { $1 } }"
-    echo "return scenario 'fails' { at(60, fail_probe('server01', '$2')), ends(200) }" >scenario.lua
+    echo "return scenario 'fails' { set { fence = 'hook' },
+        at(60, fail_probe('server01', '$2')), ends(200) }" >scenario.lua
     "$baton" simulate baton.xml scenario.lua >timeline || exit 2
     echo "$(grep -c 'server01 .*systemctl start' timeline) $(grep -c 'server02 .*systemctl start' timeline)"
 }
