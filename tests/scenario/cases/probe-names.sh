@@ -21,8 +21,8 @@ done
 for pair in gateway:gateway uplink:uplink alive:heartbeat clients:clients disk:disk ssh:login announced:announce; do
     name=${pair%:*}
     constructor=probe.${pair#*:}
-    usual=$(count_starts "$name = $constructor {}" "$name")
-    renamed=$(count_starts "$name = false, other = $constructor {}" other)
+    usual=$(count_starts "$name = $constructor { every = 2 }" "$name")
+    renamed=$(count_starts "$name = false, other = $constructor { every = 2 }" other)
     [ -n "$usual" ] || exit 2
     [ "$renamed" = "$usual" ] || fail "$constructor causes the starts '$usual', but '$renamed' under another name"
 done
