@@ -31,6 +31,7 @@ return policy {
     },
 
     -- A node is healthy if its requirements pass, no probe has failed, and on the active node all resources work.
+    -- Whatever this function says, an active node on a silent server is unhealthy.
     health = health.default,
 
     -- Tried in this order, before any move.
@@ -43,7 +44,8 @@ return policy {
 
     -- All automatic moves. `from` and `to` are states of the node that takes over.
     transitions = {
-        { from = "Standby",  to = "FailingOver", when = active_unhealthy_for(set.fail_after) },
+        -- A silent server whose service still answers another node gets 45 s to return.
+        { from = "Standby",  to = "FailingOver", when = all(active_unhealthy_for(set.fail_after), witness_delay(45)) },
         { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) }, -- the last resort
         { from = "Standby",  to = "FailingBack",
           when = set.failback and preferred_healthy_for(set.failback_after) or all_clear() },

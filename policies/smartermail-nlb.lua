@@ -74,7 +74,8 @@ return policy(smartermail.with_tools {
 
     transitions = {
         -- $StopPrimary, $StartSecondary
-        { from = "Standby",  to = "FailingOver", when = active_unhealthy_for(set.fail_after) },
+        -- A silent server whose service still answers another node gets 45 s to return.
+        { from = "Standby",  to = "FailingOver", when = all(active_unhealthy_for(set.fail_after), witness_delay(45)) },
         { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) }, -- the last resort
         -- $StopSecondary, $StartPrimary
         { from = "Standby",  to = "FailingBack",

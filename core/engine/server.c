@@ -22,6 +22,28 @@ static const struct {
     [SERVER_BACKGROUND] = {1, 8},
 };
 
+static void link_twin(struct server *server)
+{
+    server->twin = server;
+    for (struct server *other = server->all->list; other != NULL; other = other->next) {
+        if (strcmp(other->address, server->address) == 0) {
+            server->twin = other->twin;
+            other->twin = server;
+            return;
+        }
+    }
+}
+
+static void unlink_twin(struct server *server)
+{
+    struct server *before = server;
+
+    while (before->twin != server) {
+        before = before->twin;
+    }
+    before->twin = server->twin;
+}
+
 void server_join(
     struct servers *all, struct server_member *member, const struct site_node *node,
     int64_t start_ms, double phase)
@@ -38,6 +60,7 @@ void server_join(
             .all = all, .endpoint_hash = node->endpoint_hash, .start_ms = start_ms, .phase = phase};
         server->pace_ms = LOAD_MAX_MS; /* The first commands wait for a login. */
         memory_replace_string(&server->address, node->address);
+        link_twin(server);
         DL_APPEND(all->list, server);
     }
     member->server = server;
@@ -58,10 +81,26 @@ void server_leave(struct server_member *member)
         if (server->timer != 0) {
             world_cancel(server->all->world, server->timer);
         }
+        unlink_twin(server);
         DL_DELETE(server->all->list, server);
         memory_free(server->address);
         memory_free(server);
     }
+}
+
+struct server_member *server_next_member(
+    const struct server_member *own, const struct server_member *previous)
+{
+    if (previous == NULL) {
+        return own->server->members;
+    }
+    if (previous->next != NULL) {
+        return previous->next;
+    }
+    if (own->shares_address || previous->server->twin == own->server) {
+        return NULL;
+    }
+    return previous->server->twin->members;
 }
 
 static struct server *get_server(const struct server_member *member)
@@ -106,7 +145,7 @@ static bool has_room(const struct server *server, const struct server_turn *turn
                     (age_ms < LOAD_MIN_MS || age_ms < LOAD_PACES * server->pace_ms);
         }
     }
-    return server->silent ||
+    return server->stalled ||
            (held == 0 && now_ms - server->granted_ms[turn->class] >= STARVED_MS) ||
            (load < limits[turn->class].load_max && held < limits[turn->class].held_max);
 }
@@ -230,7 +269,7 @@ void server_record_answer(struct server_member *member, bool answered, int64_t l
     }
     now_ms = world_now_ms(server->all->world);
     server->answered_ms = answered ? now_ms : server->answered_ms;
-    server->silent = !answered && (server->silent || server->answered_ms < now_ms - latency_ms);
+    server->stalled = !answered && (server->stalled || server->answered_ms < now_ms - latency_ms);
 }
 
 /* The pace falls at once, but at most doubles, because one slow command may be the exception. */

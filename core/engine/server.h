@@ -1,5 +1,5 @@
-/* What the groups of one daemon share about a server: the times of its probes, and a queue that
- * bounds the work in flight on it.
+/* What the groups of one daemon share about a server: its answers, the times of its probes, and a
+ * queue that bounds the work in flight on it.
  *
  * Work needs a turn. Its timeout begins only when it has one, so waiting in the queue is never a
  * failure. A group waits only for other groups. Work that hangs or sleeps does not load the server,
@@ -30,7 +30,9 @@ struct server_member {
     int node;
     int64_t position;              /* rises with each member that joins the server */
     char keep_off[GROUP_TEXT_MAX]; /* why the group objects to a power-on after a fence, or "" */
-    bool switches_on;              /* the group switches the server on again after its fence */
+    bool shares_address; /* another node of the group has this address, with another port */
+    bool switches_on;    /* the group switches the server on again after its fence */
+    struct group_answers answers; /* what the server has answered to this group */
     struct server_member *prev, *next;
 };
 
@@ -54,14 +56,15 @@ struct server {
     char *address;
     uint32_t endpoint_hash;
     struct server_member *members;
-    int64_t start_ms; /* time of the first probes */
-    double phase;     /* see controller_setup */
+    struct server *twin; /* ring of the entries with this address, whose logins differ */
+    int64_t start_ms;    /* time of the first probes */
+    double phase;        /* see controller_setup */
 
     struct server_turn *waiting, *held;
     int64_t granted_ms[SERVER_CLASSES]; /* when each class last got a turn */
     int64_t answered_ms;
     int64_t pace_ms; /* duration of a recent command */
-    bool silent;     /* the server has answered nothing during a whole request */
+    bool stalled;    /* no request has ended during a whole other one */
     uint64_t timer;
     struct server *prev, *next;
 };
@@ -79,6 +82,11 @@ void server_join(
 /* Unregisters a member that has no turns, if it is registered. The last one frees the server. */
 void server_leave(struct server_member *member);
 
+/* Returns the member after `previous` (NULL: the first) among those of all groups on the machine of
+ * `own`, whatever their login; or NULL. */
+struct server_member *server_next_member(
+    const struct server_member *own, const struct server_member *previous);
+
 /* Returns true if the turn is held now. Otherwise it waits, until `on_granted` or its release. */
 bool server_acquire(struct server_turn *turn);
 /* Ends a turn, or its wait. Does nothing if it is neither held nor waiting. */
@@ -87,8 +95,8 @@ void server_release(struct server_turn *turn);
 /* Returns true while a step of any group waits for its turn. `member` may be NULL. */
 bool server_is_busy(const struct server_member *member);
 
-/* Records whether the server has answered a request. Nothing waits for a silent server, because
- * every group must notice that at once. `member` may be NULL. */
+/* Records whether the server has answered a request. Nothing waits in a stalled queue, because
+ * every group must find out at once whether the server is silent. `member` may be NULL. */
 void server_record_answer(struct server_member *member, bool answered, int64_t latency_ms);
 /* Records how long a command of a check took. `member` may be NULL. */
 void server_record_pace(struct server_member *member, int64_t latency_ms);

@@ -304,6 +304,7 @@ struct world_result {
     size_t err_len;
     bool truncated;   /* `out` or `err` was truncated */
     bool terminated;  /* the node killed the command shortly before its deadline */
+    bool denied;      /* the node has answered, but refused the login or the command */
     bool invented;    /* the simulator does not know the command or URL, and made the result up */
     bool shadowed;    /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
     bool refused;     /* the host is up, but nothing listens on the TCP port */

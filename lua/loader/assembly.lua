@@ -20,6 +20,7 @@ local assembly = {}
 
 local ADDRESS_TIMEOUT = 10 -- seconds to add or remove an address
 local LAST_RESORT     = 30 -- seconds, as in default.lua
+local WITNESS_DELAY = 45 -- seconds, as in default.lua
 
 local function add_fences(list, spec)
     local fences = fence_levels.build_from_config(list)
@@ -39,8 +40,11 @@ local function complete_transitions(list, transitions)
     for _, t in ipairs(transitions) do
         t.helps, t.condition = checks[t.to], guard_text.format(t.when or "")
         t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when or "")
-        t.fallback = t.from == "Standby" and guards.active_unhealthy_for(delay)
-            or guards.service_down_for(delay + LAST_RESORT)
+        if t.from == "Standby" then
+            t.fallback = guards.all(guards.active_unhealthy_for(delay), guards.witness_delay(WITNESS_DELAY))
+        else
+            t.fallback = guards.service_down_for(delay + LAST_RESORT)
+        end
     end
     guard_text.finish()
 end

@@ -96,6 +96,24 @@ function guards.active_unhealthy_for(s)
     end
 end
 
+--- Returns a guard that is false for the first `s` seconds in which the active node's server is silent, but its service
+--- answers another node. An external alarm that requests a failover ends the delay.
+---@param s number  seconds
+---@return Guard
+function guards.witness_delay(s)
+    validate_duration(s, "witness_delay", 0)
+    return function(node, group)
+        local active_node = group.active_node
+        local waited = active_node and active_node.witnessed_for
+        if not waited or waited >= s or node.requested_move == "failover" then
+            return true
+        end
+        local why = ("%s is silent, but its service answers another node: waited %s of %s")
+            :format(active_node.name, seconds(waited), seconds(s))
+        return false, why, s - waited
+    end
+end
+
 --- Returns a guard that is true if no node has served for `s` seconds. An unhealthy node may still serve.
 ---@param s number  seconds
 ---@return Guard

@@ -50,10 +50,6 @@ function default_health.make(list)
                 { shared = shared, tolerated = tolerated }))(node)
         end
         local spec, starting = tables.merge(tables.join(required), { shared = shared, tolerated = {} }), nil
-        local is_watched = false
-        for _, name in ipairs(required) do
-            is_watched = is_watched or list.probes[name].port ~= nil and not list.probes[name].host
-        end
         for i, r in ipairs(list) do
             starting = starting or list:is_resource_starting(node, i) and r.name .. " is starting" or nil
             for _, name in ipairs(list:is_resource_starting(node, i) and {} or list.probes_of[i]) do
@@ -61,19 +57,14 @@ function default_health.make(list)
                 -- Exec and custom probes need ssh, so they may have no result.
                 local into = remote_probe and spec or spec.tolerated
                 local counts = list:has_ever_passed(name) or not node[name].failed
-                is_watched = is_watched or r.exclusive and remote_probe and counts
                 into[#into + 1] = counts and name or nil
             end
         end
         for _, name in ipairs(tolerated) do
             spec.tolerated[#spec.tolerated + 1] = affects_health(list, node, name) and name or nil
         end
-        -- If no network probe covers the service, the node itself must respond: an unreachable or hung node is not
-        -- healthy.
-        spec[#spec + 1] = not is_watched and list.login or nil
         local healthy, why = health.needs(spec)(node)
         local _, broken = list:find_broken_resource(node)
-        broken = broken or not is_watched and healthy ~= false and list:explain_hang(node) or nil
         if broken and (node.state == "Active" or node.state == "Degraded") then
             return false, healthy == false and why .. "; " .. broken or broken
         elseif healthy and starting then

@@ -29,7 +29,9 @@ end
 local function prepare_pings(timeout)
     local names, jobs, gateway = {}, {}, nil
     if group.gateway then
-        timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- leave time for the ping hosts
+        if #group.ping_hosts > 0 then
+            timeout = timeout / 2 -- leave time for the ping hosts
+        end
         gateway = { name = "gateway " .. group.gateway, echo = { host = group.gateway, timeout = timeout } }
     end
     for _, ping_host in ipairs(group.ping_hosts) do
@@ -63,8 +65,11 @@ local function ping_targets(targets)
         table.sort(reached)
         return true, "answer from " .. table.concat(reached, ", ")
     end
-    local silent = table.move(targets.names, 1, #targets.names, gateway and 2 or 1, { gateway and gateway.name })
-    return false, "no answer from " .. table.concat(silent, ", ")
+    local tried = { table.unpack(targets.names) }
+    if gateway then
+        table.insert(tried, 1, gateway.name)
+    end
+    return false, "no answer from " .. table.concat(tried, ", ")
 end
 
 --- Returns a probe of the controller's network. By default it runs once per interval, as a probe of the active node,
@@ -132,6 +137,26 @@ local function has_failed_again(active_node, failed, uplink)
     return true
 end
 
+-- Returns true if the failures of the active node date from a time at which the controller's network worked.
+local function are_failures_credible(active_node, name, heartbeat)
+    local uplink, failed = active_node[name], active_node.failed_probes
+    if uplink.status ~= "ok" or #failed == 0 then
+        return true
+    end
+    local is_fresh, why = has_failed_again(active_node, failed, uplink)
+    if not is_fresh then
+        return false, why
+    end
+    if heartbeat and active_node[heartbeat.probe].failed then
+        local lost_for = active_node[heartbeat.probe].since_for + heartbeat.fails_in
+        if uplink.seen_for > lost_for then
+            return false, ("%s does not answer, but the controller may be cut off: waiting for %s")
+                :format(active_node.name, name)
+        end
+    end
+    return true
+end
+
 --- Returns a guard that is false while neither the gateway nor a ping host answers, and afterwards until the active
 --- node has been probed again. A heartbeat (probe.ping) can fail before the isolation is detected, so with `heartbeat`
 --- the gateway or a ping host must also have answered since the heartbeat began to fail.
@@ -143,24 +168,15 @@ function isolation.not_isolated(name, heartbeat)
     local nodes -- cached, because each read of view.nodes allocates a table
     return function(_, view)
         nodes = nodes or view.nodes
-        local active_node = view.active_node
-        for i = 1, #nodes do
-            local node = nodes[i]
-            local uplink = node[name]
-            if uplink.failed then
-                return false, "the controller may be the one that is cut off: " .. uplink.detail
+        for _, node in ipairs(nodes) do
+            if node[name].failed then
+                return false, "the controller may be the one that is cut off: " .. node[name].detail
             end
-            local failed = node == active_node and uplink.status == "ok" and node.failed_probes
-            if failed and #failed > 0 then
-                local fresh, why = has_failed_again(node, failed, uplink)
-                if not fresh then
-                    return false, why
-                end
-                local pings = heartbeat and node[heartbeat.probe]
-                if pings and pings.failed and uplink.seen_for > pings.since_for + heartbeat.fails_in then
-                    return false,
-                        node.name .. " does not answer, but the controller may be cut off: waiting for " .. name
-                end
+        end
+        if view.active_node then
+            local is_credible, why = are_failures_credible(view.active_node, name, heartbeat)
+            if not is_credible then
+                return false, why
             end
         end
         return true, "the controller is not cut off"

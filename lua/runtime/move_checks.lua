@@ -45,6 +45,8 @@ function move_checks.would_help(spec)
         local active_node = group.active_node
         if active_node == nil then
             return true, "nobody owns the group"
+        elseif active_node.silent then
+            return true, active_node.name .. " is silent"
         end
         local failed, ignored = health.filter_conflict_failures(active_node, active_node.failed_probes, spec.conflict)
         if ignored and #failed == 0 then
@@ -76,20 +78,14 @@ function move_checks.would_help(spec)
     end
 end
 
--- Returns a guard that delays a failover until the next status check if the active node's login has just failed.
--- A stop would reach a node that is only stalled, and without a fence its lost response would leave no node serving.
-local function make_login_guard(list, set)
-    return function(_, view)
-        local active = view.active_node
-        local is_dead = active and list.heartbeat and active[list.heartbeat].failed -- It is fenced, and gets no stop.
-        if active and active.running and active[list.login].last == "failed" and not is_dead then
-            local left = set.every + set.status_deadline - active.health_for
-            if left > 0 then
-                return false, ("the login to %s fails: waiting for its status check"):format(active.name), left
-            end
-        end
-        return true
+-- A guard that delays a failover until a status check has shown whether the active node is silent. A stop would reach
+-- a node that is only stalled, and without a fence its lost response would leave no node serving.
+local function is_silence_decided(_, view)
+    local active = view.active_node
+    if active and active.running and active.silent == nil then
+        return false, ("the login to %s fails: waiting for its status check"):format(active.name)
     end
+    return true
 end
 
 local function make_isolation_guard(list)
@@ -108,7 +104,6 @@ end
 ---@param list ResourceList
 ---@return table<string, Guard>
 function move_checks.make(list)
-    local set = list.settings
     local shared, client_path = tables.join(list.shared_requirements), {}
     for name, p in pairs(list.probes) do
         if p.role == "gateway" or p.role == "disk" then
@@ -130,9 +125,8 @@ function move_checks.make(list)
     end
     local not_isolated = make_isolation_guard(list)
     local no_outage = requirements.make_outage_guard(list)
-    local login = { list.login and make_login_guard(list, set) or nil }
     return {
-        FailingOver = guards.all(would_move_help, no_outage, not_isolated, table.unpack(login)),
+        FailingOver = guards.all(would_move_help, no_outage, not_isolated, is_silence_decided),
         FailingBack = guards.all(no_outage, not_isolated),
     }
 end

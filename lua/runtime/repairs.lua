@@ -25,9 +25,8 @@ end
 -- Returns why a restart can't work on the node, or nil. Uses the latest probe results, because the status of a probe
 -- stays ok for a while after its server has died.
 local function explain_futile_restart(list, node)
-    local login = list.login and node[list.login]
-    if login and not (login.ok and login.last == "ok") then
-        return ("%s can't be reached (%s)"):format(node.name, list.login)
+    if node.silent ~= false or node.running == nil then
+        return node.name .. " can't be reached"
     end
     for _, name in ipairs(list.shared_requirements) do
         if node[name].failed or node[name].last == "failed" then
@@ -133,8 +132,7 @@ local function mount(list, name, path)
     return {
         on = "any", attempts = 1, within = 30, requirement = true,
         when = function(node)
-            local login = list.login and node[list.login]
-            return is_probe_failing(node[name]) and node[name].value == NOT_MOUNTED and (not login or login.ok),
+            return is_probe_failing(node[name]) and node[name].value == NOT_MOUNTED and node.silent == false,
                 node[name].detail
         end,
         run = action {

@@ -71,11 +71,11 @@ local function is_probe_failing(observed)
 end
 
 -- Returns true if the requirement fails on all reachable nodes. An unreachable node fails every probe, so is ignored.
-local function fails_everywhere(list, name)
+local function fails_everywhere( name)
     local failing, confirmed = 0, false
     for _, node in ipairs(group.nodes) do
         local observed = node[name]
-        if not list.login or node[list.login].last == "ok" then
+        if node.silent == false then
             if observed.last ~= "failed" then
                 return false
             end
@@ -105,7 +105,7 @@ function requirements.find_outage(list, names)
     local recovery, why, seconds = 0, nil, nil
     for _, name in ipairs(names or list.required) do
         local ends = list:get_start_record().recovery_ends[name]
-        if not requirements.is_probe_misconfigured(list, name) and fails_everywhere(list, name) then
+        if not requirements.is_probe_misconfigured(list, name) and fails_everywhere( name) then
             ends, why, seconds = math.huge, name .. " fails on all nodes: a move would not help", nil
         elseif ends and (list.services[name] or not list.has_share) and not list:has_data_writer() then
             ends = nil -- If only addresses move, no data is at risk: use the first node whose service is back.

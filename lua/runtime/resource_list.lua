@@ -20,7 +20,7 @@ local CONFLICT_EVERY  = 5 -- seconds between two checks whether another machine 
 local REPORT_EVERY    = 60 -- seconds between two checks of Baton's files, if a group has only addresses
 local RESTART_WAIT    = 60 -- seconds for the stop in somebody's restart, if the resource has no stop timeout
 local WITNESS_EVERY   = 1.5 -- seconds between two tries from another node while a start's probe is rejected
-local SILENCE_MAX     = 30 -- seconds without a status after which a node counts as hung, not as slow
+
 
 -- The values of enum group_resource_state.
 local STATE_NUMBERS = { unknown = 0, stopped = 1, starting = 2, running = 3, stopping = 4, failed = 5, pending = 6,
@@ -444,38 +444,11 @@ function List:is_service_answering(node)
     return false
 end
 
--- Records a status check that began at `began` and failed with the error `why`. A timeout suggests a hung node. Another
--- error, such as a refused login or a check that the node has `terminated` itself, does so only if a probe of the
--- service fails too. A node whose service passes a probe is only slow. If no other node answers either, the fault may
--- be the controller's.
-function List:store_status_error(node, began, why, terminated)
-    local seen, other_answers = self.seen[node], false
-    local is_suspect = not terminated and resource.has_status_timed_out(began)
-    for _, name in ipairs(self.own) do
-        is_suspect = is_suspect or node[name].failed
-    end
-    is_suspect = is_suspect and not self:is_service_answering(node)
-    self:set_health_input(node, "answers", false)
-    for _, other in ipairs(group.nodes) do
-        other_answers = other_answers or self.seen[other].answers
-    end
-    seen.silent_since = is_suspect and other_answers and (seen.silent_since or began) or nil
-    self:set_health_input(node, "hang_reason", seen.silent_since and began - seen.silent_since >= SILENCE_MAX
-        and ("no status for more than %d s: %s"):format(SILENCE_MAX, why) or nil)
-end
-
 function List:set_health_input(node, key, value)
     if self.seen[node][key] ~= value then
         self.seen[node][key] = value
         self.host.changed()
     end
-end
-
---- Returns why the node seems to be hung, or nil. A hung node may still accept connections and pass the login probe.
----@param node Node
----@return string?
-function List:explain_hang(node)
-    return self.seen[node].hang_reason
 end
 
 local function are_all_running(statuses)
@@ -518,11 +491,11 @@ function List:fetch_node_status(node, periodic)
     if periodic then
         reuse_since = self:is_status_expected(node) and valid_since or math.huge
     end
-    local statuses, why, terminated = owner.checker(node, reuse_since,
+    local statuses, why = owner.checker(node, reuse_since,
         node.clear and function() self.host.report_sighting(node, began + resource.status_timeout - now()) end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- The node may return with a new boot ID.
-        self:store_status_error(node, began, why, terminated)
+        self:set_health_input(node, "answers", false)
         for i in ipairs(self) do -- While the node does not answer, only the probes decide its health.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false
@@ -531,8 +504,7 @@ function List:fetch_node_status(node, periodic)
         end
         return nil, why
     end
-    self.seen[node].answers, self.seen[node].silent_since = true, nil
-    self:set_health_input(node, "hang_reason", nil)
+    self.seen[node].answers = true
     local cached_at = find_cache_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_data_writer() then

@@ -11,25 +11,48 @@ local ON_LINUX = script_file "probe/connect.sh"
 
 local TIMEOUT = 4 -- seconds
 
+local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
+local NO_ANSWER = 1 -- the scripts' exit code if the server is up, but the service does not answer
+
 local function get_port(p, request)
     if p.kind ~= "http" then
-        return p.port or ({ smtp = 25, pop3 = 110, imap = 143 })[p.kind]
+        return p.port or MAIL_PORTS[p.kind]
     end
-    return tonumber(request.url:match "^%a+://[^/]*:(%d+)%f[/?\0]") or request.url:find "^https" and 443 or 80
+    local port = request.url:match "^%a+://[^/]*:(%d+)%f[/?\0]"
+    if port then
+        return tonumber(port)
+    end
+    return request.url:find "^https" and 443 or 80
 end
 
--- Connects from one node to another. Only the beginning of the response is checked. Waits.
-local function connect(p, request, from, node, floating)
-    local port, greeting = get_port(p, request), request.greeting or ""
-    local host = floating and group.addresses[1].ip or node.address
+-- Returns the bytes that make the service respond; "" if it speaks first, or only in TLS.
+local function get_prompt(request)
+    if request.send then
+        return request.send
+    elseif request.url and request.url:find "^http:" then
+        return "OPTIONS * HTTP/1.0\r\n\r\n"
+    end
+    return ""
+end
+
+local function escape_byte(character)
+    return ("\\%03o"):format(character:byte())
+end
+
+-- Connects from the node `from` to the service. Only the beginning of the response is checked. Waits.
+local function connect(from, host, port, request)
+    local greeting = request.greeting or ""
     local fields = { timeout = TIMEOUT, query = ("connect:%d:%s"):format(port, host) }
     if remote.is_windows(from) then
-        return powershell.run(from, fields, ON_WINDOWS, node.address, port, #greeting, greeting)
+        return powershell.run(from, fields, ON_WINDOWS, host, port, #greeting, greeting)
     end
-    local send = request.send or request.url and request.url:find "^http:" and "OPTIONS * HTTP/1.0\r\n\r\n" or ""
-    fields.command = { "sh", "-c", ON_LINUX, "sh", host, tostring(port),
-        (send:gsub(".", function(c) return ("\\%03o"):format(c:byte()) end)),
-        tostring(math.max(#greeting, math.min(#send, 1))), greeting }
+    local prompt = get_prompt(request)
+    local bytes_to_read = #greeting
+    if greeting == "" and prompt ~= "" then
+        bytes_to_read = 1
+    end
+    local escaped = prompt:gsub(".", escape_byte)
+    fields.command = { "sh", "-c", ON_LINUX, "sh", host, tostring(port), escaped, tostring(bytes_to_read), greeting }
     return from:exec(fields)
 end
 
@@ -45,6 +68,35 @@ local function is_address_elsewhere(list, node)
     return false
 end
 
+-- Returns the address at which the other nodes try the service of `node`.
+local function choose_host(list, p, node)
+    if remote.is_windows(node) then
+        return node.address
+    end
+    -- Without a status, only a connection shows that the node still has the floating address.
+    local has_served_there = list.clients and list:has_ever_passed(list.clients)
+    local checks_address = node.running == nil and has_served_there and not is_address_elsewhere(list, node)
+    if p.via == "floating" or checks_address then
+        return group.addresses[1].ip
+    end
+    return node.address
+end
+
+local function is_worth_asking(list, p, node)
+    -- More requests would delay the takeover. But a heartbeat begins the fence before any node has been asked.
+    local is_fenced = list.host.operation_on(node) == "fence" and not list.heartbeat
+    if is_fenced or p.host or node.transport == "local" then
+        return false
+    end
+    return node.owns_group or node.silent == false
+end
+
+-- Returns true if a firewall hides this port of the standby from the controller. Waits.
+local function is_port_hidden(standby, port, timeout)
+    local result = tcp { host = standby.address, port = port, timeout = timeout }
+    return not (result.ok or result.refused)
+end
+
 --- Returns whether the service answers somebody else. Waits.
 ---@param list ResourceList
 ---@param p Probe
@@ -53,38 +105,27 @@ end
 ---@return boolean answers
 ---@return string detail
 function witness.confirm(list, p, request, node)
-    local function is_usable(each)
-        return not (list.login and each[list.login].last == "failed")
-    end
-    local port, standby = get_port(p, request), nil
-    -- More requests would delay the takeover. But a heartbeat begins the fence before any node has been asked.
-    local is_fenced = list.host.operation_on(node) == "fence" and not list.heartbeat
-    if is_fenced or p.host or node.transport == "local" or not (node.owns_group or is_usable(node)) then
+    if not is_worth_asking(list, p, node) then
         return false, "no connection"
     end
-    -- Without a status, only a connection shows that the node still has the floating address.
-    local checks_address = node.running == nil and list.clients and list:has_ever_passed(list.clients)
-        and not is_address_elsewhere(list, node)
-    local floating = not remote.is_windows(node) and (p.via == "floating" or checks_address)
+    local host, port = choose_host(list, p, node), get_port(p, request)
+    local standby
     for _, other in ipairs(group.nodes) do
-        if other ~= node and is_usable(other) then
+        if other ~= node and other.silent == false then
             standby = standby or other
-            local result = connect(p, request, other, node, floating)
+            local result = connect(other, host, port, request)
             if result.ok then
                 return true, ("port %d answers %s, but not the controller; check the firewall"):format(port, other.name)
-            elseif result.code == 1 then
+            elseif result.code == NO_ANSWER then
                 return false, "no connection, and no answer to " .. other.name
             end
         end
     end
     -- A firewall may admit only the clients. A move could help only if the standby's firewall differs.
-    local is_common = is_usable(node) and connect(p, request, node, node, floating).ok
-    if is_common and standby then
-        local result = tcp { host = standby.address, port = port, timeout = request.timeout }
-        is_common = not (result.ok or result.refused)
-    end
-    if is_common then
-        return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port)
+    if node.silent == false and connect(node, host, port, request).ok then
+        if not standby or is_port_hidden(standby, port, request.timeout) then
+            return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port)
+        end
     end
     return false, "no connection, neither from the controller nor from another node"
 end

@@ -49,6 +49,8 @@
 ---@field owns_group boolean this is the active node
 ---@field running boolean?   the last status check found a resource running; nil: unknown
 ---@field status_why string  the detail of the last status check
+---@field silent boolean?    neither the server's login nor a service of any group answers; nil: not decided yet
+---@field witnessed_for number?  seconds for which the active node has been silent, if its service answers another node
 ---@field clear boolean      the node is confirmed stopped or fenced, and nothing was started on it since
 ---@field requested_move "failover"|"failback"|nil  an external alarm, or its all-clear, requests a move to this node;
 ---   see Alerts
@@ -550,6 +552,7 @@ function from_base64(text) end
 ---@field out string      standard output, or the HTTP response body
 ---@field err string      standard error
 ---@field truncated boolean  the output was truncated
+---@field denied boolean  the node has answered, but refused the login or the command
 ---@field terminated boolean  the node terminated the command, up to a second before its timeout
 ---@field refused boolean for tcp: the host is reachable, but refused the connection
 ---@field unreachable boolean  the connection has failed with an ICMP error, as some firewalls send
@@ -733,6 +736,12 @@ function service_down_for(s) end
 ---@param s number
 ---@return Guard
 function active_unhealthy_for(s) end
+
+--- Returns a guard that is false for the first `s` seconds in which the active node's server is silent, but its service
+--- answers another node. An external alarm that requests a failover ends the delay.
+---@param s number  seconds
+---@return Guard
+function witness_delay(s) end
 
 --- Returns a guard that is true if the node is preferred over the active node, and a healthy standby for `s` seconds.
 ---@param s number

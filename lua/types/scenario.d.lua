@@ -142,6 +142,11 @@ function fill_node_disk(node) end
 ---@return ScenarioAction
 function refuse_login(node) end
 
+--- Makes a firewall reject connections to a node's ssh or WinRM port, until `recover`.
+---@param node string
+---@return ScenarioAction
+function block_login(node) end
+
 --- Restarts the daemon with another machine under a node's name, until `recover`.
 ---@param node string  the old machine keeps running unseen
 ---@return ScenarioAction

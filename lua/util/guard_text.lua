@@ -41,7 +41,7 @@ function guard_text.only_waits(guard)
     for _, argument in ipairs(call) do
         waiting = waiting + (guard_text.only_waits(argument) and 1 or 0)
     end
-    return call.name == "active_unhealthy_for" or call.name == "service_down_for"
+    return call.name == "active_unhealthy_for" or call.name == "service_down_for" or call.name == "witness_delay"
         or call.name == "any" and waiting > 0 or call.name == "all" and waiting == #call
 end
 

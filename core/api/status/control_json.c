@@ -235,6 +235,10 @@ static json_t *node_to_json(
         node->failures.stops > 0 ? text_to_json(node->failures.stop_error) : json_null());
     set_member(object, "listener", control_json_text(node->status.listener));
     set_boolean(object, "answers", group_is_node_reachable(group, index));
+    if (group_find_paused_neighbour(group, index) != NULL) {
+        json_object_set_new(
+            object, "paused_group", json_string(group_find_paused_neighbour(group, index)));
+    }
     set_boolean(object, "clear", group_node_is_clear(node));
     set_boolean(object, "replaced", node->identity.stranger);
     for (i = 0; i < group->rules.n_probes; i++) {

@@ -297,6 +297,15 @@ static void describe_unconfirmed_stop(
             "Stop that process. If it is another service, set shared-port=\"true\".");
         return;
     }
+    if (get_string(node, "paused_group")[0] != '\0') {
+        APPEND(
+            verdict->text, "%s is not fenced, because the paused group %s still answers there.",
+            name, get_string(node, "paused_group"));
+        APPEND(
+            verdict->advice, "To fence it anyway: baton failover %s --force --reason TEXT",
+            get_string(group, "name"));
+        return;
+    }
     if (stop_failed) {
         APPEND(
             verdict->text, "Baton can't stop it on %s (%s).", name, get_string(node, "stop_error"));

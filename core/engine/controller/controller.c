@@ -112,6 +112,8 @@ static void report_queue(struct controller *c)
 static enum baton_err process_event(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
+    struct group_answers answers[GROUP_NODES_MAX];
+    struct group_event with_answers = *event;
     struct group_effects effects;
     enum baton_err err;
     int node;
@@ -120,10 +122,12 @@ static enum baton_err process_event(
     c->stepping = true;
     effects.count = 0;
     for (node = 0; node < c->group->n_nodes; node++) {
-        group_record_response(c->group, node, policy_last_reply_ms(c->policy, node));
+        membership_gather_answers(c, node, &answers[node]);
     }
+    with_answers.answers = answers;
     report_queue(c);
-    err = group_process_event(c->group, event, &effects, error);
+    err = group_process_event(c->group, &with_answers, &effects, error);
+    membership_publish_answers(c);
     executor_run_effects(c, &effects);
     report_queue(c);
     c->stepping = false;
@@ -247,6 +251,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->on_record = setup->on_record;
     c->record_arg = setup->record_arg;
     c->hands_over = setup->hands_over;
+    c->add_answers = setup->add_answers;
     c->headline = setup->headline;
     availability_init(c, &setup->memory, group.site->n_nodes);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;

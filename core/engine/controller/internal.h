@@ -226,6 +226,7 @@ struct controller {
     controller_record_fn *on_record;
     void *record_arg;
     bool (*hands_over)(void *arg, const char *group); /* see controller_setup */
+    void (*add_answers)(void *arg, int node, struct group_answers *answers); /* likewise */
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
@@ -279,6 +280,8 @@ void schedule_status_check(struct controller *c, int node);
 unsigned schedule_delayed_checks(const struct controller *c);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
 void schedule_rapid_repeats(struct schedule_slot *slot);
+/* Runs the passing probes that connect to the node now, unless they are due within `within_ms`. */
+void schedule_refresh_answers(struct controller *c, int node, int64_t within_ms);
 /* Restarts the timer after which the result that an external alarm gave a probe expires. */
 void schedule_alert_expiry(struct controller *c, int node, int probe);
 
@@ -308,6 +311,11 @@ void executor_run_step(struct controller *c, const struct group_effect *effect);
 /* membership.c: membership_update registers the nodes after each policy load. */
 void membership_update(struct controller *c);
 void membership_end(struct controller *c);
+/* Fills in the node's entry of group_event.answers. */
+void membership_gather_answers(const struct controller *c, int node, struct group_answers *answers);
+void membership_publish_answers(struct controller *c);
+/* Calls schedule_refresh_answers for all groups on the node's server. */
+void membership_request_answers(struct controller *c, int node, int64_t within_ms);
 /* Returns true if the step may run now. Otherwise the group runs it again when its turn has come.
  */
 bool membership_admit_step(struct controller *c, const struct group_effect *effect);

@@ -1,5 +1,5 @@
 /* Connects a group to the servers that it shares with other groups (engine/server.h). Its steps
- * take turns there, and the result of a power fence counts for all groups. */
+ * take turns there, and each answer and the result of a power fence count for all groups. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "internal.h"
@@ -9,6 +9,16 @@
 
 /* A fence that fails sooner is tried by each group, because a hook may treat them differently. */
 #define SLOW_FAILURE_US 1000000
+
+static bool shares_address(const struct site *site, int node)
+{
+    for (int i = 0; i < site->n_nodes; i++) {
+        if (i != node && strcmp(site->node[i].address, site->node[node].address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 void membership_update(struct controller *c)
 {
@@ -33,6 +43,7 @@ void membership_update(struct controller *c)
             server_join(
                 c->servers, member, &site->node[i], world_now_ms(c->world) + c->delay_ms, c->phase);
         }
+        member->shares_address = shares_address(site, i);
     }
     policy_bind_servers(c->policy, c->member);
 }
@@ -43,6 +54,40 @@ void membership_end(struct controller *c)
         server_leave(&c->member[i]);
     }
     memory_free(c->member);
+}
+
+void membership_gather_answers(const struct controller *c, int node, struct group_answers *answers)
+{
+    const struct server_member *own = policy_get_member(c->policy, node);
+    const struct server_member *other = NULL;
+
+    policy_get_answers(c->policy, node, answers);
+    while (own != NULL && (other = server_next_member(own, other)) != NULL) {
+        if (other != own) {
+            group_merge_answers(answers, &other->answers);
+        }
+    }
+    if (c->add_answers != NULL) {
+        c->add_answers(c->record_arg, node, answers);
+    }
+}
+
+void membership_publish_answers(struct controller *c)
+{
+    for (int i = 0; c->member != NULL && i < c->group->n_nodes; i++) {
+        group_get_answers(c->group, i, &c->member[i].answers);
+    }
+}
+
+void membership_request_answers(struct controller *c, int node, int64_t within_ms)
+{
+    const struct server_member *own = policy_get_member(c->policy, node);
+    const struct server_member *other = NULL;
+
+    schedule_refresh_answers(c, node, within_ms);
+    while (own != NULL && (other = server_next_member(own, other)) != NULL) {
+        schedule_refresh_answers(other->controller, other->node, within_ms);
+    }
 }
 
 /* Makes the group run its queued step again, if it still may. */

@@ -1,9 +1,10 @@
 /* Tells a pool when the controller's machine is a bad place to run the group from. */
 #include "internal.h"
 
-#define SILENCE_MS 3000 /* a shorter silence of the nodes is no reason for a handover */
+#define NO_STATUS_MS 3000 /* a shorter time without a status is no reason for a handover */
 
-static bool is_silent(const struct controller *c, int node, int64_t least_ms)
+/* A server need not be silent for this: a member whose logins are refused can't run the group. */
+static bool lacks_status(const struct controller *c, int node, int64_t least_ms)
 {
     const struct group_node_status *status = &c->group->node[node].status;
 
@@ -11,11 +12,11 @@ static bool is_silent(const struct controller *c, int node, int64_t least_ms)
            world_now_ms(c->world) - status->since_ms >= least_ms;
 }
 
-/* True if there are nodes on other machines, and none answers. `victim` is the node that is about
- * to be fenced, or GROUP_NOBODY; a fence does not wait for a status check to time out. */
+/* True if there are nodes on other machines, and none gives a status. `victim` is the node that is
+ * about to be fenced, or GROUP_NOBODY; a fence does not wait for a status check to time out. */
 static bool is_cut_off(const struct controller *c, int victim)
 {
-    int64_t least_ms = victim == GROUP_NOBODY ? SILENCE_MS : 0;
+    int64_t least_ms = victim == GROUP_NOBODY ? NO_STATUS_MS : 0;
     const struct site *site = policy_site(c->policy);
     bool has_others = false;
 
@@ -23,7 +24,7 @@ static bool is_cut_off(const struct controller *c, int victim)
         if (site->is_local[i]) {
             continue;
         }
-        if (i != victim && !is_silent(c, i, least_ms)) {
+        if (i != victim && !lacks_status(c, i, least_ms)) {
             return false;
         }
         has_others = true;

@@ -89,8 +89,8 @@ static void report_probe(
                                                  value,      detail,      false};
     const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
     const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
-    bool missed =
-        rules->role == GROUP_ROLE_HEARTBEAT && outcome == GROUP_FAIL && health->last == GROUP_OK;
+    bool is_first_failure = outcome == GROUP_FAIL && health->last == GROUP_OK;
+    bool tests_server = rules->role == GROUP_ROLE_HEARTBEAT || rules->role == GROUP_ROLE_LOGIN;
     enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
     int warning_code = policy_definition(c->policy)->probe[slot->probe].warning_code;
 
@@ -103,8 +103,11 @@ static void report_probe(
         observation.detail = "as the scenario says";
     }
     tripwire_update(slot, outcome);
-    if (missed) {
+    if (is_first_failure && rules->role == GROUP_ROLE_HEARTBEAT) {
         run_other_probes(slot);
+    }
+    if (is_first_failure && tests_server) {
+        membership_request_answers(c, slot->node, slot_interval_ms(slot));
     }
     controller_report_probe(c, &observation);
 }
@@ -226,6 +229,8 @@ static void track_latency(struct schedule_slot *slot, const struct world_result 
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
+    const struct world_request *sent =
+        &policy_definition(slot->controller->policy)->probe[slot->probe].request;
     /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
     bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
     struct policy_result seen = {
@@ -239,7 +244,9 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
-    if (policy_definition(slot->controller->policy)->probe[slot->probe].request.kind == WORLD_SSH) {
+    if (world_request_node(sent) != NULL) {
+        policy_record_answer(slot->controller->policy, slot->node, result);
+    } else if (sent->kind == WORLD_SSH) {
         server_record_answer(
             slot->turn.member, result->outcome == WORLD_OK, result->latency_us / 1000);
     }
@@ -322,6 +329,23 @@ static void start_probe(struct schedule_slot *slot, bool periodic)
         .arg = slot,
     };
     run_probe(slot);
+}
+
+void schedule_refresh_answers(struct controller *c, int node, int64_t within_ms)
+{
+    int64_t due_ms = world_now_ms(c->world) + within_ms;
+
+    for (int i = 0; i < c->n_slots; i++) {
+        struct schedule_slot *slot = &c->slot[i];
+
+        if (slot->node != node || slot->probe == CONTROLLER_STATUS_CHECK || slot->busy) {
+            continue;
+        }
+        if (slot->expected_ms > due_ms && c->group->rules.probe[slot->probe].answers &&
+            c->group->node[node].health.probe[slot->probe].last == GROUP_OK) {
+            start_probe(slot, false);
+        }
+    }
 }
 
 unsigned schedule_delayed_checks(const struct controller *c)

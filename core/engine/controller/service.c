@@ -82,7 +82,7 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
             : health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
         /* If the policy keeps the node Active, it considers the failed probe unreliable. */
         bool counts = health->status == GROUP_FAIL && (rules->needed || n->fsm.state != FSM_ACTIVE);
-        bool reached = !n->identity.stranger && n->health.heard_ms >= health->since_ms &&
+        bool reached = !n->identity.stranger && n->contact.heard_ms >= health->since_ms &&
                        group_is_node_reachable(g, service->node);
 
         add_finding(

@@ -1,9 +1,7 @@
-/* If the controller gets no connection to the service, the nodes try too (lua/runtime/witness.lua). They
- * do so beside the regular probes, so that a real failure is not delayed. While they succeed, their
- * result counts. */
+/* If the controller gets no connection to the service, the nodes try too (lua/runtime/witness.lua).
+ * They do so beside the regular probes, so that a real failure is not delayed. While they succeed,
+ * their result counts. */
 #include "internal.h"
-
-#include <string.h>
 
 #define WITNESS_MS    15000
 #define WITNESSES_MAX 3
@@ -86,10 +84,7 @@ static bool may_be_filtered(
 static bool tests_service(const struct schedule_slot *slot, const struct policy_probe *probe)
 {
     const struct group *g = slot->controller->group;
-    const char *address = policy_site(slot->controller->policy)->node[0].address;
-    bool is_to_node = probe->request.kind == WORLD_HTTP
-                          ? strstr(probe->request.u.http.url, address) != NULL
-                          : g->rules.probe[slot->probe].answers;
+    bool is_to_node = g->rules.probe[slot->probe].answers;
 
     return probe->floating || g->rules.probe[slot->probe].own ||
            (is_to_node && slot->node == g->owner);

@@ -313,7 +313,7 @@ void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, 
     const struct group_node *n = &g->node[node];
     /* The note may be old, and the node may have booted since. Probes get time to show that. */
     bool is_gone =
-        g->now_ms - (n->health.heard_ms > g->born_ms ? n->health.heard_ms : g->born_ms) >=
+        g->now_ms - (n->contact.heard_ms > g->born_ms ? n->contact.heard_ms : g->born_ms) >=
         NOTE_SILENCE_MS;
 
     if (is_gone && n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot) &&
@@ -412,7 +412,7 @@ static bool is_status_stale(
 {
     bool is_recent = requested_ms >= n->status.evidence_ms;
 
-    if (status == NULL && requested_ms < n->health.returned_ms) {
+    if (status == NULL && requested_ms < n->contact.returned_ms) {
         return true;
     }
     if (!proves_shutdown(g, status)) {
@@ -436,6 +436,8 @@ void belief_apply_status(
     }
     if (status == NULL) {
         set_running(g, node, GROUP_UNSURE, detail);
+        silence_miss_status(g, node, requested_ms);
+        silence_update(g, fx, node);
         node_update_health(g, node);
         return;
     }
@@ -457,6 +459,8 @@ void belief_apply_status(
     for (int i = 0; node == g->owner && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
         belief_apply(g, fx, i, EVIDENCE_NOT_MOVED);
     }
-    node_handle_response(g, node, requested_ms);
+    silence_record_answer(g, node, requested_ms);
+    silence_update(g, fx, node);
+    node_handle_response(g, node);
     node_update_health(g, node);
 }

@@ -56,6 +56,7 @@ void blocked_set(
 static void await_stop(struct group *g, struct group_effects *fx, int node, bool seen)
 {
     const struct group_node *n = &g->node[node];
+    const char *paused = group_find_paused_neighbour(g, node);
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
 
     if (n->status.running != GROUP_UNSURE && n->status.listener[0] != '\0') {
@@ -63,6 +64,13 @@ static void await_stop(struct group *g, struct group_effects *fx, int node, bool
             advice, ", and belongs to no resource that Baton manages. Stop that process; if it is "
                     "another service, "
                     "set shared-port=\"true\"");
+    } else if (paused != NULL) {
+        blocked_set(
+            g, fx, GROUP_BLOCKED_UNCONFIRMED, node,
+            "%s is not fenced, because the paused group %s still answers there. To fence it "
+            "anyway: baton failover %s --force --reason TEXT",
+            n->name, paused, g->name);
+        return;
     } else if (seen && n->failures.stops > 0) {
         SET_TEXT(
             advice,
@@ -137,9 +145,8 @@ void blocked_update(
         blocked_clear(
             g, fx,
             group_node_is_clear(&g->node[blocking_node]) ? "the node is confirmed stopped"
-            : facts_is_reachable(g, blocking_node)
-                ? "the node answers and no longer blocks the group"
-                : row->why);
+            : facts_is_seen(g, blocking_node) ? "the node answers and no longer blocks the group"
+                                              : row->why);
     } else if (
         g->blocked != GROUP_BLOCKED_ASK || row->operation != DECISION_START ||
         !facts_needs_approval(g)) {

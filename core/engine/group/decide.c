@@ -18,15 +18,6 @@ const struct decision_row *group_current_decision(const struct group *group)
     return group->operation.row != NULL ? group->operation.row : look_up_decision(group, &facts);
 }
 
-static bool is_node_unresponsive(const struct group *g, int node)
-{
-    const struct group_node *n = &g->node[node];
-
-    return facts_is_unresponsive(g, node) || (n->status.running == GROUP_UNSURE &&
-                                              g->now_ms - n->status.since_ms >= GROUP_SILENT_MS &&
-                                              g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS);
-}
-
 /* Returns true if the running fence only waits for the node to fence itself, and can be cancelled.
  * That wait may stop the service, so a reachable node needs a status newer than the fence. */
 static bool can_cancel_fence(const struct group *g)
@@ -35,7 +26,7 @@ static bool can_cancel_fence(const struct group *g)
     const struct group_node *n = &g->node[op->node];
 
     return op->step.action + 1 == g->rules.self_fence &&
-           (!facts_is_reachable(g, op->node) ||
+           (!facts_is_seen(g, op->node) ||
             (n->status.running != GROUP_UNSURE && n->status.evidence_ms > op->began_ms));
 }
 
@@ -65,6 +56,17 @@ static bool is_fence(struct review *r)
     return operation_has_kind(r->g, DECISION_FENCE);
 }
 
+/* A heartbeat begins a failover before any other node has been asked. */
+static bool is_witness_new(struct review *r)
+{
+    bool is_new = r->n->contact.witnessed_ms > r->op->began_ms ||
+                  r->n->contact.server.witnessed_ms > r->op->began_ms;
+    bool is_sent = r->op->step.kind == GROUP_STEP_FENCE && r->op->step.status == GROUP_STEP_RUNNING;
+
+    return is_fence(r) && !is_sent && !r->g->intent.by_operator &&
+           group_is_witnessed(r->g, r->op->node) && is_new;
+}
+
 /* A fence request that was sent runs to its end, unless it only waits for the node to fence itself.
  */
 static bool is_fence_needed(struct review *r)
@@ -81,7 +83,7 @@ static bool is_fence_target_serving(struct review *r)
         r->g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
                             : "%s answers again",
         r->n->name);
-    return is_fence(r) && facts_is_reachable(r->g, r->op->node) &&
+    return is_fence(r) && facts_is_seen(r->g, r->op->node) &&
            node_runs_all_resources(r->g, r->op->node) && !facts_in_stop_backoff(r->g, r->op->node);
 }
 
@@ -145,7 +147,7 @@ static bool is_fence_due(struct review *r)
 {
     FORMAT_TEXT(r->why, "%s does not answer any more", r->n->name);
     return r->next->operation == DECISION_FENCE && r->node == r->op->node &&
-           is_node_unresponsive(r->g, r->node);
+           group_is_silent(r->g, r->node);
 }
 
 /* A second instance of the service interrupts any wait, even for another instance to stop. */
@@ -172,6 +174,14 @@ static void abort_fence(struct group *g, struct group_effects *fx, const char *w
     operation_abort(g, fx, why);
 }
 
+/* Ends the failover, so that the policy's guards decide again. */
+static void withdraw_failover(struct group *g, struct group_effects *fx, const char *why)
+{
+    operation_abort(g, fx, why);
+    failures_mark_abandoned(g, g->owner, false);
+    transition_set_guards(g, NULL);
+}
+
 /* When a running operation ends early. The first true condition decides. An abort also ends the
  * move; after an interruption the move goes on with the next decision. */
 static const struct {
@@ -181,6 +191,7 @@ static const struct {
 } interruptions[] = {
     /* clang-format off */
     { is_blocked,              operation_abort,     NULL },
+    { is_witness_new,          withdraw_failover,   "the service still answers another node" },
     { is_fence_needed,         NULL,                NULL },
     { is_fence_target_serving, abort_fence,         NULL },
     { is_fence,                operation_interrupt, "the fence is no longer needed, or no other node could serve" },
@@ -261,9 +272,9 @@ static void begin_move(
 
         FORMAT_TEXT(
             why, "%s does not serve: %s", owner->name,
-            owner->status.shutting_down          ? "it is shutting down"
-            : facts_is_unresponsive(g, g->owner) ? "the node does not answer pings"
-                                                 : owner->status.why);
+            owner->status.shutting_down    ? "it is shutting down"
+            : group_is_silent(g, g->owner) ? "the server is silent"
+                                           : owner->status.why);
         if (owner->status.failing_ms != 0 && !owner->failures.proven && !g->shadow) {
             failures_count_start(
                 g, g->owner, false); /* The service has died soon after its start. */
@@ -274,7 +285,7 @@ static void begin_move(
 
         transition_format_reason(
             g, kind == GROUP_MOVE_START ? -1 : transition_find(g, target), why, why);
-        intent_begin_move(g, fx, (struct group_intent){kind, target, false, false}, why);
+        intent_begin_move(g, fx, (struct group_intent){.kind = kind, .target = target}, why);
     } else if (kind != GROUP_MOVE_NONE) {
         move_begin(g, fx, kind, node, why);
     }

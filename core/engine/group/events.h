@@ -77,6 +77,9 @@ struct group_event {
     int64_t recovery_ms; /* end of the recovery from a requirement's outage on all nodes; 0: none */
     int shutdown_node;   /* its note on the share says that it has stopped all resources ... */
     const char *shutdown_boot; /* ... at the end of this boot; NULL: there is no such note */
+    /* For each node: its server's answers to the other groups, and to this group's commands. NULL:
+     * no news. */
+    const struct group_answers *answers;
     union {
         struct {
             int64_t stalled_ms; /* lower bound of the time that the process was suspended */

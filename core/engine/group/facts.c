@@ -3,23 +3,6 @@
 
 #include <string.h>
 
-/* Returns true if the node responds to a probe. A ping shows nothing about the resources, so the
- * probe counts only if a status check was made after the probe began to pass. */
-static bool responds_to_probe(const struct group *g, int node)
-{
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health.probe[i];
-
-        if ((g->rules.probe[i].answers || g->rules.probe[i].role == GROUP_ROLE_HEARTBEAT) &&
-            health->status == GROUP_OK && health->last == GROUP_OK &&
-            g->now_ms - health->seen_ms < GROUP_SILENT_MS &&
-            health->since_ms < g->node[node].status.seen_ms - g->rules.status_deadline_ms) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool facts_has_unmet_requirement(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
@@ -81,40 +64,104 @@ static bool has_restart_failed(const struct group *g, int node)
     return group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->failures.starts == 0;
 }
 
-/* Returns true if the node's heartbeat probe fails, and the node has not responded since. */
-bool facts_is_unresponsive(const struct group *g, int node)
+/* Returns true for an owner whose last status showed all resources running. */
+static bool was_running(const struct group *g, int node)
 {
+    const struct group_node *n = &g->node[node];
+
+    return node == g->owner && !group_node_is_clear(n) && n->status.whole;
+}
+
+/* Returns true for an owner that gives no status on a server that is not silent, and against which
+ * there is no other evidence. */
+bool facts_is_only_unknown(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, node);
+
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].role == GROUP_ROLE_HEARTBEAT &&
-            !group_is_probe_inactive(g, node, i) &&
-            g->node[node].health.probe[i].status == GROUP_FAIL &&
-            g->node[node].health.probe[i].since_ms >= g->node[node].health.heard_ms) {
-            return true;
+        if ((failed >> i & 1) != 0 && g->rules.probe[i].role != GROUP_ROLE_LOGIN) {
+            return false;
         }
     }
-    return false;
+    return g->node[node].status.running == GROUP_UNSURE && was_running(g, node) &&
+           !group_is_silent(g, node);
+}
+
+/* Returns true if an owner without a current status counts as serving during the move `intent`.
+ * Another node's word counts until a failover is wanted, and can be completed by a fence. */
+static bool appears_to_serve(const struct group *g, const struct group_intent *intent, int node)
+{
+    const struct group_node *n = &g->node[node];
+    enum group_answer own = facts_service_health(g, node);
+    bool has_fence = g->rules.n_fences > 0;
+    bool is_left = intent->kind != GROUP_MOVE_NONE || n->failures.abandoned;
+    bool is_forced_off = has_fence && intent->forced && intent->target != node;
+
+    if (!was_running(g, node) || is_forced_off) {
+        return false;
+    }
+    if (group_is_witnessed(g, node)) {
+        return own != GROUP_NO && !(has_fence && is_left);
+    }
+    if (n->status.running != GROUP_UNSURE || !group_is_node_reachable(g, node)) {
+        return false;
+    }
+    return own == GROUP_UNSURE ? n->health.ok != GROUP_NO : own == GROUP_YES;
 }
 
 bool facts_appears_to_serve(const struct group *g, int node)
 {
+    return appears_to_serve(g, &g->intent, node);
+}
+
+static bool is_seen(const struct group *g, const struct group_intent *intent, int node)
+{
+    bool has_status = g->node[node].status.running != GROUP_UNSURE && !group_is_silent(g, node);
+
+    return !g->node[node].identity.stranger && (has_status || appears_to_serve(g, intent, node));
+}
+
+/* Returns true if Baton knows what the group runs on the node. */
+bool facts_is_seen(const struct group *g, int node)
+{
+    return is_seen(g, &g->intent, node);
+}
+
+/* Returns true if the service can leave its owner only by a fence, or by an operator's word. */
+bool facts_is_owner_lost(const struct group *g)
+{
+    return group_is_silent(g, g->owner) || !facts_is_seen(g, g->owner);
+}
+
+/* Returns true if a node that is not seen may be fenced. On a server that is not silent, that needs
+ * an instance that has failed or must end; an unknown state is not enough. */
+static bool is_fenceable(const struct group *g, const struct group_intent *intent, int node)
+{
     const struct group_node *n = &g->node[node];
-    enum group_answer own = facts_service_health(g, node);
 
-    return n->status.running == GROUP_UNSURE && node == g->owner && !group_node_is_clear(n) &&
-           n->status.whole && responds_to_probe(g, node) &&
-           (own == GROUP_YES || (own == GROUP_UNSURE && n->health.ok == GROUP_YES));
+    if (n->identity.stranger) {
+        return false;
+    }
+    if (group_is_silent(g, node) || intent->forced) {
+        return true;
+    }
+    if (node == g->owner) {
+        return intent->kind != GROUP_MOVE_NONE || !facts_is_only_unknown(g, node);
+    }
+    return n->status.belief == GROUP_MAY_RUN;
 }
 
-bool facts_is_reachable(const struct group *g, int node)
+/* Returns true if a fence would hit a server on which a paused group still answers. */
+static bool would_hit_paused_group(const struct group *g, const struct situation *now)
 {
-    return !g->node[node].identity.stranger &&
-           ((g->node[node].status.running != GROUP_UNSURE && !facts_is_unresponsive(g, node)) ||
-            facts_appears_to_serve(g, node));
-}
+    for (int i = 0; i < g->n_nodes; i++) {
+        bool is_candidate = now->server[i].fenceable || i == now->stuck;
 
-bool group_is_node_reachable(const struct group *group, int node)
-{
-    return facts_is_reachable(group, node) || responds_to_probe(group, node);
+        if (is_candidate && !now->server[i].clear && group_find_paused_neighbour(g, i) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns true while a failing active node is in the grace period in which the policy may restart
@@ -127,7 +174,7 @@ static bool is_in_grace_period(const struct group *g, int node)
         !operation_is_preemptible(g)) {
         return false;
     }
-    if (!facts_is_reachable(g, node)) {
+    if (!facts_is_seen(g, node)) {
         return !n->failures.abandoned;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
@@ -242,16 +289,17 @@ static void gather_server(
 {
     const struct group_node *n = &g->node[node];
     bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
-    bool seen = facts_is_reachable(g, node);
+    bool seen = is_seen(g, intent, node);
 
     s->seen = seen && (n->status.listener[0] == '\0' || (!owns && n->status.running == GROUP_YES));
-    s->silent = !seen && !n->identity.stranger;
+    s->fenceable = !seen && is_fenceable(g, intent, node);
     s->clear = group_node_is_clear(n);
     s->stopped = n->status.running == GROUP_NO;
-    s->serves = node_runs_all_resources(g, node) || facts_appears_to_serve(g, node);
+    s->serves = node_runs_all_resources(g, node) || appears_to_serve(g, intent, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
     s->unhealthy = owns ? n->health.verdict == GROUP_NO && n->status.running != GROUP_NO
                         : n->health.ok != GROUP_YES;
+    s->unhealthy |= owns && intent->forced && !commanded;
     s->backs_off = !commanded && n->failures.starts > 0 && g->now_ms < n->failures.start_backoff_ms;
     s->stop_backs_off = facts_in_stop_backoff(g, node);
     s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
@@ -297,7 +345,7 @@ static int find_pending_target(const struct group *g)
         group_is_move_allowed(g, g->blocked_node)) {
         return g->blocked_node;
     }
-    return rival != GROUP_NOBODY && !facts_is_reachable(g, rival) && !g->shadow
+    return rival != GROUP_NOBODY && !facts_is_seen(g, rival) && !g->shadow
                ? admission_find_target(g, g->owner)
                : GROUP_NOBODY;
 }
@@ -316,6 +364,20 @@ static void tolerate_listeners(
     for (int i = 0; i < g->n_nodes && has_listener; i++) {
         now->server[i].forbidden |= i != g->owner;
     }
+}
+
+static bool may_fence(
+    const struct group *g, const struct group_intent *intent, const struct situation *now)
+{
+    bool is_recovering = g->now_ms < g->recovery_ms && !intent->by_operator;
+
+    if (g->rules.n_fences == 0 || g->now_ms < g->fence_ms) {
+        return false;
+    }
+    if (intent->forced) {
+        return true;
+    }
+    return !is_recovering && !can_cancel_move(g, now) && !would_hit_paused_group(g, now);
 }
 
 void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
@@ -341,9 +403,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->home = g->home;
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
-    now->may_fence = g->rules.n_fences > 0 && g->now_ms >= g->fence_ms &&
-                     !can_cancel_move(g, now) &&
-                     (g->now_ms >= g->recovery_ms || intent->by_operator);
+    now->may_fence = may_fence(g, intent, now);
     now->held = facts_is_held(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||
                   g->blocked == GROUP_BLOCKED_EPOCH;

@@ -128,7 +128,7 @@ void fencing_token_handle_response(
     }
     n->identity.forgetful = answered
                                 ? n->identity.forgetful && epoch < ev->u.fencing_token.asked_epoch
-                                : n->identity.forgetful || facts_is_reachable(g, node);
+                                : n->identity.forgetful || facts_is_seen(g, node);
     /* The reply to an older fencing token request may show this controller's own newer epoch. */
     if (ev->u.fencing_token.outcome != GROUP_FAIL ||
         (ev->u.fencing_token.asked_epoch < g->epoch && epoch <= g->epoch)) {

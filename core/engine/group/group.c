@@ -114,6 +114,7 @@ static void handle_stall(struct group *g, struct group_effects *fx, int64_t stal
         "are probed again",
         (long long)((stalled_ms + 500) / 1000));
     for (int i = 0; i < g->n_nodes; i++) {
+        silence_restart_waits(g, i);
         node_reset_health(g, fx, i, why);
     }
     effects_add_notice(fx, GROUP_NOTICE_STALE, GROUP_NOBODY, "%s", why);
@@ -219,6 +220,9 @@ static bool awaits_queued_status(const struct group *g)
 /* Updates all derived state after an event, and runs the decision table. Idempotent. */
 static void advance_group(struct group *g, struct group_effects *fx)
 {
+    for (int i = 0; i < g->n_nodes; i++) {
+        silence_update(g, fx, i);
+    }
     shadow_rearm_reports(g);
     override_update(g, fx);
     alert_expire_move(g, fx);
@@ -259,6 +263,9 @@ enum baton_err group_process_event(
     group->sightings = event->sightings;
     if (event->recovery_ms > group->recovery_ms) {
         group->recovery_ms = event->recovery_ms;
+    }
+    for (int i = 0; event->answers != NULL && i < group->n_nodes; i++) {
+        silence_apply_answers(group, i, &event->answers[i]);
     }
     err = dispatch_event(group, event, effects, error);
     if (event->shutdown_boot != NULL) {

@@ -47,9 +47,6 @@ void group_free(struct group *group);
 /* Returns BATON_INVALID unless some resource must run on only one node at a time. */
 enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error);
 
-/* Records that `node` responded at `at_ms`, so that it does not count as unresponsive, even if the
- * status check or probe later fails. Takes effect with the next event. */
-void group_record_response(struct group *group, int node, int64_t at_ms);
 /* Returns `first_ms`, multiplied by `factor` for each try after the first, up to `most_ms`. */
 int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
 /* Records which of the group's work waits in a queue. The next event acts on it. */
@@ -139,8 +136,18 @@ enum baton_err group_check_move(const struct group *g, bool by_operator, struct 
 
 /* Returns the number of automatic failovers within the last 24 hours. */
 int group_count_recent_failovers(const struct group *group);
-/* Returns true if the machine responds to a status check or probe, even if its service is down. */
+
+/* Returns true if neither the login of the node's server nor a service of any group answers. */
+bool group_is_silent(const struct group *group, int node);
+/* Returns true if the server is not silent. While that is undecided, its status check counts. */
 bool group_is_node_reachable(const struct group *group, int node);
+/* Returns true if `node` is an unreachable owner on which a service answers another node. */
+bool group_is_witnessed(const struct group *group, int node);
+/* Returns the name of a paused group that forbids an automatic fence of the node, or NULL. */
+const char *group_find_paused_neighbour(const struct group *group, int node);
+/* Fills in what the other groups on the node's server need to know; see group_event.answers. */
+void group_get_answers(const struct group *group, int node, struct group_answers *answers);
+void group_merge_answers(struct group_answers *into, const struct group_answers *other);
 
 /* Returns the earliest time at which the policy may move the service off a serving owner. The delay
  * grows with the number of automatic failovers within the last 24 hours. */

@@ -5,6 +5,7 @@
  *   rules.c       validates and replaces the rules from the policy
  *   belief.c      tracks the states of resources, and which nodes are clear
  *   node.c        tracks a node's probes, health and state transitions
+ *   silence.c     decides whether a node's server is silent
  *   failures.c    counts a node's failed starts, failed stops and repairs
  *   owner.c      grants and releases the ownership of the group
  *   fencing_token.c  detects a second controller by the epochs that the nodes store
@@ -160,7 +161,8 @@ void node_reset_probes(struct group *g, int node);
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
 void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms);
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void node_handle_response(struct group *g, int node, int64_t requested_ms);
+void node_handle_response(struct group *g, int node);
+void node_handle_return(struct group *g, struct group_effects *fx, int node);
 int64_t node_unreachable_since_ms(const struct group *g, int node);
 const char *node_unconfirmed_reason(const struct group *g, int node);
 bool node_runs_all_resources(const struct group *g, int node);
@@ -168,6 +170,17 @@ bool node_is_serving(const struct group *g, int node);
 void node_update_health(struct group *g, int node);
 bool node_has_failing_probe(const struct group *g, int node);
 void node_update_state(struct group *g, struct group_effects *fx, int node);
+
+/* silence.c: the other functions collect evidence, and silence_update judges it. */
+void silence_apply_answers(struct group *g, int node, const struct group_answers *answers);
+void silence_record_answer(struct group *g, int node, int64_t at_ms);
+void silence_miss_status(struct group *g, int node, int64_t requested_ms);
+/* Returns the outcome to count for the probe. A lost ping is unknown if a firewall may drop it. */
+enum group_outcome silence_apply_probe(
+    struct group *g, struct group_effects *fx, const struct group_event *ev);
+void silence_restart_waits(struct group *g, int node);
+void silence_update(struct group *g, struct group_effects *fx, int node);
+void silence_explain(const struct group *g, int node, char why[GROUP_TEXT_MAX]);
 
 /* owner.c */
 /* Loads the owner and the epoch from the journal's state. */
@@ -228,9 +241,10 @@ bool override_is_owner_pinned(const struct group *g);
 void override_update(struct group *g, struct group_effects *fx);
 
 /* facts.c */
-bool facts_is_unresponsive(const struct group *g, int node);
+bool facts_is_only_unknown(const struct group *g, int node);
+bool facts_is_owner_lost(const struct group *g);
 bool facts_appears_to_serve(const struct group *g, int node);
-bool facts_is_reachable(const struct group *g, int node);
+bool facts_is_seen(const struct group *g, int node);
 bool facts_has_unmet_requirement(const struct group *g, int node);
 /* Returns a failed requirement that no operator has accepted by a forced move, or -1. */
 int facts_find_lost_requirement(const struct group *g, int node);

@@ -45,7 +45,7 @@ static bool is_owner_working(const struct group *g, int node)
 
     return owner->fsm.state == FSM_ACTIVE && owner->health.ok != GROUP_NO &&
            owner->status.listener[0] == '\0' && node_runs_all_resources(g, g->owner) &&
-           facts_is_reachable(g, g->owner) && !group_alert_requests_move(g, node, FSM_PROMOTE);
+           facts_is_seen(g, g->owner) && !group_alert_requests_move(g, node, FSM_PROMOTE);
 }
 
 unsigned node_conditions(const struct group *g, int node, const struct group_intent *intent)
@@ -249,60 +249,9 @@ void node_clear_stale_failures(struct group *g, int node, bool all, int64_t heal
     }
 }
 
-/* Tracks whether the node answers other probes, and so is up, while it misses heartbeats. */
-static void track_replies(
-    struct group_node *n, const struct group_probe_rules *rules, bool responds)
-{
-    if (rules->role == GROUP_ROLE_HEARTBEAT) {
-        n->health.answered = n->health.answered && n->health.missed;
-        n->health.missed = !responds;
-    } else if (responds) {
-        n->health.answered = n->health.missed;
-    }
-}
-
-/* Returns the outcome to count for a probe result. A missed heartbeat counts as unknown if none has
- * ever succeeded (a firewall may drop pings), or if the node answers other probes. */
-static enum group_outcome effective_outcome(
-    const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
-    enum group_outcome seen)
-{
-    bool is_missed = rules->role == GROUP_ROLE_HEARTBEAT && seen == GROUP_FAIL;
-
-    return is_missed && (h->status == GROUP_UNKNOWN || n->health.answered) ? GROUP_UNKNOWN : seen;
-}
-
-void group_record_response(struct group *group, int node, int64_t at_ms)
-{
-    struct group_node *n = &group->node[node];
-
-    if (at_ms > n->health.heard_ms) {
-        n->health.heard_ms = at_ms;
-    }
-}
-
-/* Returns true if the active node has not responded to anything for a while, or since its heartbeat
- * failed. */
-static bool is_silent(const struct group *g, int node)
-{
-    const struct group_node *n = &g->node[node];
-
-    if (node == g->owner && facts_is_unresponsive(g, node)) {
-        return true;
-    }
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].answers && n->health.probe[i].last == GROUP_OK) {
-            return false;
-        }
-    }
-    return node == g->owner && n->health.heard_ms != 0 &&
-           g->now_ms - n->health.heard_ms >= GROUP_SILENT_MS && n->status.running == GROUP_UNSURE;
-}
-
 /* What has failed during a silence says nothing about the node once it responds again. */
-static void handle_return(struct group *g, struct group_effects *fx, int node)
+void node_handle_return(struct group *g, struct group_effects *fx, int node)
 {
-    g->node[node].health.returned_ms = g->now_ms;
     failures_mark_abandoned(g, node, false);
     node_reset_failed_probes(g, node);
     node_set_verdict(g, node, GROUP_UNSURE, "the node answers again");
@@ -314,24 +263,16 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
     struct group_health *h = &n->health.probe[ev->u.observed.probe];
-    bool responds =
-        ev->u.observed.outcome == GROUP_OK &&
-        (rules->role == GROUP_ROLE_HEARTBEAT || rules->answers || ev->u.observed.warning);
+    int64_t began_ms = g->now_ms - ev->u.observed.latency_us / 1000;
+    bool predates_return = n->contact.returned_ms != 0 && began_ms < n->contact.returned_ms;
     enum group_outcome outcome;
     int needed;
 
-    if (responds && is_silent(g, ev->u.observed.node)) {
-        handle_return(g, fx, ev->u.observed.node);
-    } else if (
-        ev->u.observed.outcome != GROUP_OK && n->health.returned_ms != 0 &&
-        g->now_ms - ev->u.observed.latency_us / 1000 < n->health.returned_ms) {
+    if (ev->u.observed.outcome != GROUP_OK && predates_return) {
         return;
     }
-    track_replies(n, rules, responds);
-    if (responds) {
-        n->health.heard_ms = g->now_ms;
-    }
-    outcome = effective_outcome(n, rules, h, ev->u.observed.outcome);
+    outcome = silence_apply_probe(g, fx, ev);
+    silence_update(g, fx, ev->u.observed.node);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
     if (outcome == GROUP_FAIL && rules->response_timeout_ms > 0 && h->run < rules->fall &&
         ev->u.observed.latency_us >= rules->response_timeout_ms * 1000) {
@@ -384,17 +325,13 @@ const char *node_unconfirmed_reason(const struct group *g, int node)
     return n->status.why[0] != '\0' ? n->status.why : "no answer yet";
 }
 
-/* Handles a response to a status check. The node responded at some time after `requested_ms`. A
- * minute of healthy service resets the node's count of failed starts. */
-void node_handle_response(struct group *g, int node, int64_t requested_ms)
+/* Handles a response to a status check. A minute of healthy service resets the node's count of
+ * failed starts. */
+void node_handle_response(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
 
-    if (n->status.running == GROUP_UNSURE) {
-        return;
-    }
-    group_record_response(g, node, requested_ms);
-    if (facts_is_unresponsive(g, node)) {
+    if (n->status.running == GROUP_UNSURE || group_is_silent(g, node)) {
         return;
     }
     if (n->failures.abandoned && node_runs_all_resources(g, node)) {
@@ -444,8 +381,17 @@ static bool is_service_down(const struct group *g, int node)
             (n->status.run >= g->rules.status_fall && !node_has_failing_probe(g, node)));
 }
 
-/* Computes the node's health from the policy's verdict. The engine adds two rules: an owner that
- * does not serve is unhealthy, and so is a node that is barred from becoming the owner. */
+/* Returns true for an owner on a silent server. Without a fence, another node's word excuses it. */
+static bool is_silent_owner(const struct group *g, int node)
+{
+    bool is_excused = g->rules.n_fences == 0 && group_is_witnessed(g, node);
+
+    return node == g->owner && group_is_silent(g, node) && !is_excused;
+}
+
+/* Computes the node's health from the policy's verdict. Whatever that is, an owner is unhealthy if
+ * it is silent or does not serve, but not because its state is unknown. A node that is barred from
+ * becoming the owner is unhealthy too. */
 void node_update_health(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
@@ -457,7 +403,12 @@ void node_update_health(struct group *g, int node)
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, n->health.verdict_why);
-    if (g->owner == node && healthy != GROUP_NO && is_service_down(g, node)) {
+    if (healthy != GROUP_NO && is_silent_owner(g, node)) {
+        healthy = GROUP_NO;
+        silence_explain(g, node, why);
+    } else if (healthy == GROUP_NO && facts_is_only_unknown(g, node)) {
+        healthy = GROUP_UNSURE;
+    } else if (g->owner == node && healthy != GROUP_NO && is_service_down(g, node)) {
         healthy = GROUP_NO;
         FORMAT_TEXT(
             why, "the node owns the group but does not serve: %s",

@@ -503,7 +503,7 @@ void operation_note_fence(struct group *g, struct group_effects *fx, const struc
     int node = ev->u.fenced.node;
 
     if (!group_node_is_clear(&g->node[node]) &&
-        g->node[node].health.returned_ms <= ev->u.fenced.began_ms) {
+        g->node[node].contact.returned_ms <= ev->u.fenced.began_ms) {
         g->node[node].fenced_ms = g->now_ms;
         effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", ev->u.fenced.why);
         effects_add_note(g, fx, node, "fenced", ev->u.fenced.why);
@@ -518,7 +518,7 @@ void operation_apply_fence(struct group *g, struct group_effects *fx, int node)
     bool is_fencing = operation_is_on_node(g, node) && operation_has_kind(g, DECISION_FENCE);
 
     if (g->wanted == GROUP_WANT_PAUSED || n->identity.stranger || group_node_is_clear(n) ||
-        n->health.heard_ms > n->fenced_ms + IN_FLIGHT_MS) {
+        n->contact.heard_ms > n->fenced_ms + IN_FLIGHT_MS) {
         n->fenced_ms = 0;
     }
     if (n->fenced_ms == 0 || (group_is_node_reachable(g, node) && !is_fencing)) {
@@ -612,7 +612,7 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
         break;
     case GROUP_STEP_POWER:
     case GROUP_STEP_FENCE:
-        if (outcome == GROUP_OK && is_fence_drill(g) && facts_is_reachable(g, op->node)) {
+        if (outcome == GROUP_OK && is_fence_drill(g) && facts_is_seen(g, op->node)) {
             add_step(op, GROUP_STEP_STATUS, op->node, 0);
         } else if (outcome == GROUP_OK) {
             finish_fence(g, fx, why);

@@ -85,7 +85,7 @@ enum baton_err owner_check_target(const struct group *g, int node, struct baton_
     for (int i = 0; g->node[node].identity.forgetful && i < g->n_nodes; i++) {
         const struct group_node *other = &g->node[i];
 
-        if (!other->identity.forgetful && other->failures.starts == 0 && facts_is_reachable(g, i) &&
+        if (!other->identity.forgetful && other->failures.starts == 0 && facts_is_seen(g, i) &&
             other->fsm.state == FSM_STANDBY) {
             return baton_fail(
                 error, BATON_REFUSED, "%s could not store its fencing token, so %s is preferred",

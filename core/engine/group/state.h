@@ -81,10 +81,35 @@ struct group_node_health {
     int64_t since_ms;
     char why[GROUP_TEXT_MAX];
     struct group_health *probe; /* array of rules.n_probes entries */
-    int64_t heard_ms;           /* time of the node's last response of any kind; 0: never */
-    int64_t returned_ms;        /* when the node last responded after a silence; 0: never */
-    bool missed;                /* the last heartbeat probe failed */
-    bool answered;              /* another probe has succeeded since the missed heartbeat */
+};
+
+/* What a server has answered to one or more groups. A time of 0 means never. */
+struct group_answers {
+    int64_t answered_ms; /* when a command last completed, or a probe of a service passed */
+    int64_t denied_ms;   /* when the server last refused a login */
+    bool is_answering;   /* the latest attempt to reach a login or a service has succeeded */
+    char paused[GROUP_NAME_MAX]; /* a paused group that still answers on the server, or "" */
+    int64_t witnessed_ms; /* since when a service answers another node, but not the controller */
+};
+
+/* The failed attempts of one kind since a server's last answer. */
+struct group_misses {
+    int count;
+    int64_t first_ms;
+    bool is_lost; /* Baton has waited long enough */
+};
+
+/* Whether a node's server is silent. A time of 0 means never. */
+struct group_contact {
+    enum group_answer silent; /* UNSURE: no contact yet, or the login probe has just failed */
+    int64_t since_ms;
+    struct group_answers server; /* as in the last event */
+    struct group_misses ping, login, status;
+    bool drops_pings;     /* the server has responded while pings were lost */
+    int64_t answered_ms;  /* the last answer to any group */
+    int64_t heard_ms;     /* the last sign of life: also a ping, or another node's word */
+    int64_t returned_ms;  /* the end of the owner's last silence */
+    int64_t witnessed_ms; /* since when another node says that the service answers */
 };
 
 /* What runs on a node. */
@@ -155,6 +180,7 @@ struct group_node {
     int priority;
     struct group_fsm fsm;                 /* node.c */
     struct group_node_health health;      /* node.c */
+    struct group_contact contact;         /* silence.c */
     struct group_node_status status;      /* belief.c */
     struct group_failures failures;       /* failures.c */
     struct group_identity identity;       /* fencing_token.c */
@@ -240,6 +266,7 @@ struct group_intent {
     int target;
     bool by_operator;
     bool fences; /* fence drill: fence the active node instead of stopping it; not persistent */
+    bool forced; /* --force: an active node that can't be stopped is fenced; not persistent */
 };
 
 /* The remediation that the policy has proposed. It is valid for one call of group_process_event. */

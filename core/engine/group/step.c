@@ -127,8 +127,8 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     int64_t since_ms = node_unreachable_since_ms(g, node);
     int64_t no_status_ms =
-        (since_ms > n->health.returned_ms ? since_ms : n->health.returned_ms) + NO_STATUS_MS;
-    int64_t silent_ms = n->health.heard_ms + GROUP_SILENT_MS;
+        (since_ms > n->contact.returned_ms ? since_ms : n->contact.returned_ms) + NO_STATUS_MS;
+    int64_t silent_ms = n->contact.heard_ms + GROUP_SILENT_MS;
 
     if (step_awaits_status(g, node)) {
         return GROUP_NEVER_MS;
@@ -136,7 +136,7 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     if (n->status.belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
-    if (facts_in_stop_backoff(g, node) || n->health.heard_ms == 0 || g->intent.fences) {
+    if (facts_in_stop_backoff(g, node) || n->contact.heard_ms == 0 || g->intent.fences) {
         return 0;
     }
     return n->status.running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;

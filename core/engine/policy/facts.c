@@ -25,6 +25,8 @@ enum fact {
     F_RUNNING,
     F_STATUS_WHY,
     F_CLEAR,
+    F_SILENT,
+    F_WITNESSED_FOR,
     F_REQUESTED_MOVE,
     F_REQUEST_REASON,
     F_INDEX,
@@ -88,6 +90,8 @@ static const struct field node_fields[] = {
     {"running", F_RUNNING, READ_RUNNING},
     {"status_why", F_STATUS_WHY, READ_STATUS_WHY},
     {"clear", F_CLEAR, READ_CLEAR},
+    {"silent", F_SILENT, READ_SILENT},
+    {"witnessed_for", F_WITNESSED_FOR, READ_WITNESSED_AGE},
     {"requested_move", F_REQUESTED_MOVE, READ_REQUESTED_MOVE},
     {"request_reason", F_REQUEST_REASON, READ_REQUESTED_MOVE},
     {"index", F_INDEX, READ_CONSTANT},
@@ -337,6 +341,16 @@ static void push_failed_probes(lua_State *L, const struct policy *policy, int no
     lua_setmetatable(L, -2);
 }
 
+/* Pushes for how long only other nodes have reached the service, or nil. [-0, +1] */
+static void push_witnessed_age(lua_State *L, const struct group *group, int node)
+{
+    if (group_is_witnessed(group, node)) {
+        push_age_seconds(L, group, group->node[node].contact.since_ms);
+    } else {
+        lua_pushnil(L);
+    }
+}
+
 int facts_push_node_field(lua_State *L, int index, int id)
 {
     const struct field *field = &node_fields[id];
@@ -376,6 +390,12 @@ int facts_push_node_field(lua_State *L, int index, int id)
         return 1;
     case F_STATUS_WHY:
         lua_pushstring(L, node->status.why);
+        return 1;
+    case F_SILENT:
+        push_answer(L, node->contact.silent);
+        return 1;
+    case F_WITNESSED_FOR:
+        push_witnessed_age(L, group, index);
         return 1;
     case F_CLEAR:
         lua_pushboolean(L, group_node_is_clear(node));

@@ -170,6 +170,8 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_RUNNING,
     READ_STATUS_WHY,
     READ_CLEAR,
+    READ_SILENT,
+    READ_WITNESSED_AGE,
     READ_REQUESTED_MOVE,
     READ_FAILED, /* the set of the node's failed probes */
     READ_STATUS, /* the probe's status, and whether the probe is inactive */
@@ -298,7 +300,7 @@ struct policy {
     uint32_t read[GROUP_NODES_MAX], read_unknown[GROUP_NODES_MAX];
     uint32_t touched; /* bit mask of the probes that were read on any node; lint.c resets it */
 
-    int64_t last_reply_ms[GROUP_NODES_MAX];
+    int64_t answered_ms[GROUP_NODES_MAX], denied_ms[GROUP_NODES_MAX]; /* see group_answers */
 
     struct host_error *error[HOST_ACCOUNTS]; /* NULL: the account has never had an error */
     uint64_t resume_timer;                   /* timer that resumes the paused Lua tasks; 0: none */

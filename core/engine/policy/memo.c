@@ -86,6 +86,10 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
         return node->status.running;
     case READ_STATUS_WHY:
         return text_hash(TEXT_HASH, node->status.why);
+    case READ_SILENT:
+        return node->contact.silent;
+    case READ_WITNESSED_AGE:
+        return group_is_witnessed(group, read->node) ? (uint64_t)node->contact.since_ms + 1 : 0;
     case READ_CLEAR:
         return group_node_is_clear(node);
     case READ_REQUESTED_MOVE: /* hashes the reason for the move, which changes with every alarm */
@@ -104,6 +108,10 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
 
 static bool is_time_dependent(const struct policy *policy, enum host_read_kind what)
 {
+    if (what == READ_WITNESSED_AGE) {
+        return policy->group->owner != GROUP_NOBODY &&
+               group_is_witnessed(policy->group, policy->group->owner);
+    }
     return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
            what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0) ||
            (what == READ_DOWN_AGE && policy->group->down_since_ms != GROUP_NEVER_MS);

@@ -464,6 +464,21 @@ void policy_bind_servers(struct policy *policy, struct server_member *members)
     policy->member = members;
 }
 
+void policy_record_answer(struct policy *policy, int node, const struct world_result *result)
+{
+    if (result->outcome != WORLD_UNKNOWN || result->terminated) {
+        policy->answered_ms[node] = world_now_ms(policy->world);
+    } else if (result->denied) {
+        policy->denied_ms[node] = world_now_ms(policy->world);
+    }
+}
+
+void policy_get_answers(const struct policy *policy, int node, struct group_answers *answers)
+{
+    *answers = (struct group_answers){.answered_ms = policy->answered_ms[node],
+                                      .denied_ms = policy->denied_ms[node]};
+}
+
 struct server_member *policy_get_member(const struct policy *policy, int node)
 {
     return policy->member != NULL ? &policy->member[node] : NULL;

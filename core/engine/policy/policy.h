@@ -318,9 +318,10 @@ void policy_add_evidence(const struct policy *policy, struct group_event *event)
 /* Cancels a task and its requests, without calling its `done` callback. */
 void policy_cancel_task(struct policy_task *task);
 
-/* Returns when `node` last answered a script's command, with any result; 0: never. This shows that
- * the node is reachable while a status check is still in progress. */
-int64_t policy_last_reply_ms(const struct policy *policy, int node);
+/* Records the result of a command on `node`. The commands of scripts are recorded already. */
+void policy_record_answer(struct policy *policy, int node, const struct world_result *result);
+/* Fills in when the node's login last answered, even to a status check that is still running. */
+void policy_get_answers(const struct policy *policy, int node, struct group_answers *answers);
 
 /* Builds a request that fails as soon as the probed service exits on `node`. Strings are borrowed.
  * Returns false if the service can't be watched. */

@@ -151,6 +151,22 @@ static void read_external_probe(lua_State *L, int index, int probe)
     }
 }
 
+/* Returns true if the HTTP request connects to `address`. */
+static bool has_host(const struct world_request *request, const char *address)
+{
+    const char *host = strstr(request->u.http.url, "://");
+
+    if (request->u.http.connect_to != NULL) {
+        return strcmp(request->u.http.connect_to, address) == 0;
+    }
+    if (host == NULL) {
+        return false;
+    }
+    host += host[3] == '[' ? 4 : 3;
+    return strncmp(host, address, strlen(address)) == 0 &&
+           strchr("]:/?", host[strlen(address)]) != NULL;
+}
+
 /* Returns true if the probe connects to the node's own address. */
 static bool uses_node_address(const struct policy *policy, const struct policy_probe *probe)
 {
@@ -159,6 +175,9 @@ static bool uses_node_address(const struct policy *policy, const struct policy_p
                        : request->kind == WORLD_MAIL ? request->u.mail.host
                                                      : NULL;
 
+    if (!probe->scripted && request->kind == WORLD_HTTP) {
+        return has_host(request, policy->site->node[0].address);
+    }
     return !probe->scripted && (request->kind == WORLD_SSH ||
                                 (host != NULL && strcmp(host, policy->site->node[0].address) == 0));
 }

@@ -459,6 +459,8 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "truncated");
     lua_pushboolean(L, result->terminated);
     lua_setfield(L, -2, "terminated");
+    lua_pushboolean(L, result->denied);
+    lua_setfield(L, -2, "denied");
     lua_pushboolean(L, result->refused);
     lua_setfield(L, -2, "refused");
     lua_pushboolean(L, result->unreachable);

@@ -361,9 +361,7 @@ static void record_reply(struct policy_task *task, const struct world_result *re
     if (has_result && task->sets_pace) {
         server_record_pace(policy_get_member(policy, node), result->latency_us / 1000);
     }
-    if (has_result) {
-        policy->last_reply_ms[node] = world_now_ms(policy->world);
-    }
+    policy_record_answer(policy, node, result);
 }
 
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
@@ -608,11 +606,6 @@ struct policy_task *policy_start_task(
     policy_done_fn *done, void *arg, struct baton_error *error)
 {
     return policy_start_check(policy, entry, index, node, deadline_ms, NULL, done, arg, error);
-}
-
-int64_t policy_last_reply_ms(const struct policy *policy, int node)
-{
-    return policy->last_reply_ms[node];
 }
 
 void policy_cancel_task(struct policy_task *task)

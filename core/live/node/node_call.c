@@ -273,11 +273,13 @@ static void on_job_done(struct session_job *job, struct frame_response *response
     struct node_call *call = (struct node_call *)((char *)job - offsetof(struct node_call, job));
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = -1, .detail = call->detail};
 
+    result.denied = job->denied;
     if (response != NULL) {
         copy_output(call, response, &result);
     }
     if (response != NULL && error == NULL) {
         interpret_response(call, response, &result);
+        result.denied = result.outcome == WORLD_UNKNOWN && !result.terminated;
         record_share_login(
             call, response->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
                   : result.outcome == WORLD_OK            ? LOCKOUT_ACCEPTED

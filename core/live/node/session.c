@@ -198,6 +198,7 @@ static void on_ended(struct channel *channel, int code, const char *error, bool 
             session, "%s on %s ended during the command, with exit %d", pool->script->name,
             pool->node, code);
     } else {
+        channel->denied = true; /* for example by sudo */
         wsman_convert_clixml(&err->text, &err->len);
         child_last_line(err->text, err->len, line, sizeof line);
         set_error(
@@ -239,6 +240,7 @@ static void close_failed_session(struct session *session)
         DL_FOREACH(pool->waiting, job)
         {
             job->failed = others == 0 || job->new_login;
+            job->denied = job->failed && session->channel.denied;
         }
         fail_marked_jobs(pool, session->error);
     }

@@ -32,6 +32,7 @@ struct session_job {
      * sent, and incomplete if `error` is not NULL. The callback may free or resubmit the job. */
     void (*done)(struct session_job *job, struct frame_response *response, const char *error);
     const char *login; /* login method; valid during `done` if there is no error */
+    bool denied;       /* the node has refused the login or the script; valid during `done` */
 
     struct session_pool *pool; /* session pool in which the job is queued, or NULL */
     struct session *session;   /* session that is running the job, or NULL */

@@ -27,6 +27,7 @@ struct channel {
     bool expects_data; /* output is awaited, so a transport that polls must poll */
     /* Set by the transport: */
     void *handle;
+    bool denied; /* before `on_end`: the error is about credentials, not about the connection */
     const char *login; /* login method for messages: "by NTLM, encrypted, on port 5985" */
 };
 

@@ -181,7 +181,7 @@ bool ssh_login_is_stalled(const struct ssh_master *master)
            live_uptime_us() - master->started_us >= SYN_US;
 }
 
-static bool was_refused(const struct ssh_login *login)
+bool ssh_login_was_refused(const struct ssh_login *login)
 {
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         if (strstr(login->errors, refusals[i]) != NULL) {
@@ -202,7 +202,7 @@ void ssh_login_back_off(struct ssh_endpoint *endpoint, const char *why)
     if (why != NULL) {
         append_error(login, why);
     }
-    if (was_refused(login)) {
+    if (ssh_login_was_refused(login)) {
         pause_s = pause_refused_s[login->refusals];
         login->refusals += login->refusals < last;
     }

@@ -149,6 +149,8 @@ bool ssh_login_start(struct ssh_master *master, child_done_fn *done);
 /* Returns true if the SYN has been unanswered for so long that a new attempt would connect sooner.
  * sshd has not seen this connection, so abandoning it incurs no penalty. */
 bool ssh_login_is_stalled(const struct ssh_master *master);
+/* Returns true if sshd has answered, but one side has not accepted the keys of the other. */
+bool ssh_login_was_refused(const struct ssh_login *login);
 /* Records a failed login and sets the back-off. `why` is added to ssh's errors, unless NULL. */
 void ssh_login_back_off(struct ssh_endpoint *endpoint, const char *why);
 /* Returns the remaining back-off, or 0 if a login may begin. */

@@ -62,6 +62,7 @@ static void on_login_failed(struct ssh_waiter *waiter, bool answered)
 
     (void)answered;
     ssh_explain_login(ssh->endpoint, ssh->node, earlier, error, sizeof error);
+    ssh->channel->denied = ssh_login_was_refused(&ssh->endpoint->login);
     ssh->channel->on_end(ssh->channel, -1, error, true);
 }
 

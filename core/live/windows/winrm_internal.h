@@ -80,6 +80,8 @@ void winrm_link_send(struct winrm_link *link, const struct wsman_message *messag
 bool winrm_link_has_timer(const struct winrm_link *link);
 /* Cancels the current message without calling `done`. */
 void winrm_link_cancel(struct winrm_link *link);
+/* Returns true if the last request has failed without any response from the host. */
+bool winrm_link_is_unanswered(const struct winrm_link *link);
 const char *winrm_link_describe_login(const struct winrm_link *link);
 
 /* ---- winrm_http.c ---------------------------------------------------------------------------- */

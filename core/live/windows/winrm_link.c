@@ -47,7 +47,8 @@ struct winrm_link {
     /* State of the current message: */
     struct wsman_message message;
     char message_id[WSMAN_ID_MAX];
-    int logins; /* number of logins started for this message */
+    bool unanswered; /* the last HTTP request got neither a response nor a certificate */
+    int logins;      /* number of logins started for this message */
     char why[2 * WINRM_WHY_MAX];
     winrm_response_fn *done;
     void *arg;
@@ -570,6 +571,7 @@ static void on_request_done(struct winrm_http *http, CURLcode code)
             : "Check that the server is up, WinRM is running and the firewall allows it";
     char why[WINRM_WHY_MAX] = "";
 
+    link->unanswered = code != CURLE_OK && code != CURLE_PEER_FAILED_VERIFICATION;
     if (code != CURLE_OK) {
         format_transfer_error(link, code, why, sizeof why);
     }
@@ -602,6 +604,11 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *do
     link->done = done;
     link->arg = arg;
     return link;
+}
+
+bool winrm_link_is_unanswered(const struct winrm_link *link)
+{
+    return link->unanswered;
 }
 
 void winrm_link_free(struct winrm_link *link)

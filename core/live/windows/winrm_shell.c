@@ -223,6 +223,7 @@ static void handle_fault(struct winrm_shell *shell, const struct wsman_response 
     snprintf(
         why, sizeof why, "%.240s%s", answer->why,
         gone ? ". Was the server, or WinRM, restarted? See its event log" : "");
+    shell->channel->denied = shell->action == WSMAN_CREATE;
     report_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
 }
 
@@ -258,6 +259,7 @@ static void on_response(void *arg, const struct wsman_response *answer, const ch
     if (shell->closed) {
         continue_deletion(shell, answer, why);
     } else if (answer == NULL) {
+        shell->channel->denied = !winrm_link_is_unanswered(shell->link);
         report_end(shell, -1, why, false);
     } else if (shell->action == WSMAN_RECEIVE && (ok || answer->fault == WSMAN_FAULT_AGAIN)) {
         handle_output(shell, answer);

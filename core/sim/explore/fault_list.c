@@ -26,6 +26,7 @@ static const struct fault_spec specs[] = {
     {SIM_VETO, 0},           {SIM_FILL_DISK, 0},
     {SIM_POSTPONE, 1.5},     {SIM_POSTPONE, 12},
     {SIM_HIDE_PORTS, 0},     {SIM_OCCUPY_PORTS, 0},
+    {SIM_BLOCK_LOGIN, 0},
 };
 #define N_FAULT_SPECS (sizeof specs / sizeof specs[0])
 

@@ -101,6 +101,14 @@ static bool is_port_watched(const struct group *group)
     return false;
 }
 
+static bool separates(const struct sim_fault *cut, int one, int other)
+{
+    if (cut->place == one) {
+        return cut->other == other;
+    }
+    return cut->place == other && cut->other == one;
+}
+
 /* Only the first fault of a settled group is judged: two harmless ones may look like a failure. */
 bool invariants_is_harmless(const struct player *player, const struct scenario_action *action)
 {
@@ -127,8 +135,15 @@ bool invariants_is_harmless(const struct player *player, const struct scenario_a
                    0;
     case SIM_HIDE_PORTS:
         return true;
-    case SIM_CUT:
     case SIM_REFUSE_LOGIN:
+        return sim->home == GROUP_NOBODY;
+    case SIM_BLOCK_LOGIN:
+        return sim->home == GROUP_NOBODY && is_port_watched(group);
+    case SIM_CUT: /* With a fence, a long cut from the controller costs a failover. */
+        if (group->rules.n_fences > 0 &&
+            separates(fault, sim->controller_place, SIM_NODE + owner)) {
+            return false;
+        }
         return sim->home == GROUP_NOBODY && fault->other != SIM_SHARE && is_port_watched(group);
     default: /* Any fault of a standby, except a second address, which takes clients away. */
         return fault->place >= SIM_NODE && fault->place != SIM_NODE + owner &&

@@ -57,8 +57,9 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
     hash = hash_mix(hash, (uint64_t)min_int(n->status.run, g->rules.status_fall + 1));
     hash = hash_mix(
         hash, (uint64_t)n->status.belief | (uint64_t)n->failures.instance_reported << 2 |
-                  (uint64_t)n->failures.abandoned << 3 | (uint64_t)n->health.missed << 4 |
-                  (uint64_t)n->health.answered << 5 | (uint64_t)n->status.met << 6 |
+                  (uint64_t)n->failures.abandoned << 3 |
+                  (uint64_t)(n->contact.ping.count > 0) << 4 |
+                  (uint64_t)n->contact.drops_pings << 5 | (uint64_t)n->status.met << 6 |
                   (uint64_t)n->failures.proven << 7 | (uint64_t)n->failures.given_up << 8 |
                   (uint64_t)n->status.shutting_down << 9 | (uint64_t)n->status.whole << 10 |
                   (uint64_t)(n->status.listener[0] != '\0') << 11 |
@@ -80,6 +81,10 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
         if (n->failures.repairs[i] > 0) {
             hash = hash_elapsed_time(hash, now_ms, n->failures.first_repair_ms[i]);
         }
+    }
+    hash = hash_mix(hash, (uint64_t)n->contact.silent << 1 | group_is_witnessed(g, node));
+    if (n->contact.status.count > 0 && !group_is_silent(g, node)) {
+        hash = hash_elapsed_time(hash, now_ms, n->contact.status.first_ms);
     }
     return hash_probes(hash, g, node, now_ms);
 }

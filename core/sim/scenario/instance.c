@@ -161,6 +161,7 @@ enum baton_err instance_create_controller(
     }
     setup.on_record = controller_trace_on_record;
     setup.record_arg = instance;
+    setup.add_answers = second_group_add_answers;
     if (instance->pool != NULL) {
         setup.hands_over = hands_over;
         setup.waited_ms = pool_get_age_ms(instance->pool);

@@ -157,9 +157,10 @@ struct run {
     struct world_pair *param;
     struct run_settings *settings; /* settings after the last config edit; NULL: no edit yet */
     struct {
-        struct run *run;  /* simulation of the second group; NULL if there is none */
-        int64_t ahead_ms; /* the second group's clock minus this run's clock */
-        int copied;       /* number of the second group's timeline entries processed */
+        struct run *run;   /* simulation of the second group; NULL if there is none */
+        struct run *first; /* in that simulation: the first group's; otherwise NULL */
+        int64_t ahead_ms;  /* the second group's clock minus this run's clock */
+        int copied;        /* number of the second group's timeline entries processed */
     } second;
     struct sim *sim;
     int n_instances;
@@ -213,6 +214,8 @@ void edit_declare_resources(struct run *run, const struct policy_table *table);
 void edit_fini(struct run *run);
 
 /* second_group.c */
+/* Implements `add_answers` of controller_setup; `arg` is a run_instance. */
+void second_group_add_answers(void *arg, int node, struct group_answers *answers);
 /* Runs a scenario action in the second simulated group, which its first action creates. */
 enum baton_err second_group_run_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);

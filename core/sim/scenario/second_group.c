@@ -79,6 +79,7 @@ static enum baton_err start_second_group(struct run *run, int node, struct baton
         (err = advance_second_group(run, error)) != BATON_OK) {
         return err;
     }
+    run->second.run->second.first = run;
     run->second.copied = run->second.run->timeline.n_entries;
     trace_add_entry(
         run, &(struct run_entry){.kind = RUN_LOG, .node = setup.second_node, .level = WORLD_INFO},
@@ -151,4 +152,28 @@ enum baton_err second_group_step(struct run *run, struct baton_error *error)
     err = advance_second_group(run, error);
     import_timeline(run);
     return err == BATON_OK ? copy_power_states(run->second.run, run, error) : err;
+}
+
+/* Converts a time of the other group's clock, which is `ahead_ms` ahead. 0 means never. */
+static int64_t convert_time_ms(int64_t at_ms, int64_t ahead_ms)
+{
+    return at_ms != 0 && at_ms > ahead_ms ? at_ms - ahead_ms : 0;
+}
+
+void second_group_add_answers(void *arg, int node, struct group_answers *answers)
+{
+    const struct run *run = ((const struct run_instance *)arg)->run;
+    const struct run *first = run->second.first;
+    const struct run *other = first != NULL ? first : run->second.run;
+    int64_t ahead_ms = first != NULL ? -first->second.ahead_ms : run->second.ahead_ms;
+    struct group_answers theirs;
+
+    if (other == NULL || run_get_group(other) == NULL) {
+        return;
+    }
+    group_get_answers(run_get_group(other), node, &theirs);
+    theirs.answered_ms = convert_time_ms(theirs.answered_ms, ahead_ms);
+    theirs.denied_ms = convert_time_ms(theirs.denied_ms, ahead_ms);
+    theirs.witnessed_ms = convert_time_ms(theirs.witnessed_ms, ahead_ms);
+    group_merge_answers(answers, &theirs);
 }

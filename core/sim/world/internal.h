@@ -79,10 +79,11 @@ enum event_end {
     END_VETO,
     END_UNFENCED,
     END_NO_HOOK,
-    END_NO_PROGRAM,   /* the command is for the other operating system */
-    END_LOGIN_DENIED, /* the login was refused */
-    END_EXPIRED,      /* the node rejected the request, because its deadline had passed */
-    END_SUPERSEDED,   /* the node rejected the request, because it has seen a newer one */
+    END_NO_PROGRAM,    /* the command is for the other operating system */
+    END_LOGIN_DENIED,  /* the login was refused */
+    END_LOGIN_BLOCKED, /* the connection for the login was rejected */
+    END_EXPIRED,       /* the node rejected the request, because its deadline had passed */
+    END_SUPERSEDED,    /* the node rejected the request, because it has seen a newer one */
     END_POWERED,
     END_ADDRESS_PRESENT, /* the queried IP address is configured on the node */
     END_ADDRESS_ABSENT,

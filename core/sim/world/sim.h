@@ -82,7 +82,8 @@ enum sim_fault_kind {
     SIM_HANG,           /* a node or the controller freezes, and keeps its state */
     SIM_HANG_DISK,      /* a node's disk hangs: logins and services fail, but the kernel responds */
     SIM_FILL_NODE_DISK, /* a node's disk is full, so its services can't do their work */
-    SIM_REFUSE_LOGIN,   /* a node rejects logins, and otherwise works */
+    SIM_REFUSE_LOGIN,   /* a node refuses the credentials, and otherwise works */
+    SIM_BLOCK_LOGIN,    /* a firewall rejects connections to a node's login port */
     SIM_REPLACE,        /* another machine answers under the name of a node */
     SIM_DELAY_WRITES,   /* a node's writes stay in its cache until a sync */
     SIM_SHUT_DOWN,      /* a node stops its resources, waits 10 s and powers off */
@@ -152,7 +153,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          71
+#define SIM_FAULTS          72
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -319,6 +320,7 @@ struct sim_node {
     bool on, hung;
     int boots;
     bool disk_hangs, disk_full, locked; /* node faults until SIM_RECOVER; locked: refuses logins */
+    bool blocks_login;                  /* see SIM_BLOCK_LOGIN; implies `locked` */
     bool hides_ports, ports_occupied;   /* likewise */
     bool packages_locked;               /* likewise */
     int64_t upgrade_ms;                 /* a package upgrade runs until this time */

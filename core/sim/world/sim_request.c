@@ -43,8 +43,10 @@ static bool is_login_port(const struct sim *sim, int port)
  * TCP handshake, which also succeeds for a hung service. */
 static enum event_end connect_result(const struct sim *sim, int place, int port, bool connect_only)
 {
-    return is_login_port(sim, port) ? END_ANSWERED
-                                    : ports_connect(sim, place - SIM_NODE, port, connect_only);
+    if (is_login_port(sim, port)) {
+        return sim->node[place - SIM_NODE].blocks_login ? END_REFUSED : END_ANSWERED;
+    }
+    return ports_connect(sim, place - SIM_NODE, port, connect_only);
 }
 
 void sim_request_connect(struct sim *sim, struct event *event)
@@ -281,7 +283,8 @@ static void send_to_node(struct sim *sim, struct event *event, const char *node)
     }
     if (event->node != GROUP_NOBODY && event->to != event->from && sim->node[event->node].locked) {
         event->effect = event->is_query = false;
-        sim_response_end(sim, event, END_LOGIN_DENIED);
+        sim_response_end(
+            sim, event, sim->node[event->node].blocks_login ? END_LOGIN_BLOCKED : END_LOGIN_DENIED);
         return;
     }
     if (event->effect && sim->n_injected > 0) {

@@ -26,6 +26,7 @@ static enum world_outcome event_outcome(const struct event *event)
     case END_UNKNOWN_TEXT:
     case END_NO_HOOK:
     case END_LOGIN_DENIED:
+    case END_LOGIN_BLOCKED:
     case END_EXPIRED:
     case END_SUPERSEDED:
         return WORLD_UNKNOWN;
@@ -84,6 +85,8 @@ static const char *format_detail(
         return event->payload->text;
     case END_LOGIN_DENIED:
         return "ssh: Permission denied (publickey)";
+    case END_LOGIN_BLOCKED:
+        return "ssh: Connection refused";
     case END_EXPIRED:
         return WORLD_LATE;
     case END_SUPERSEDED:
@@ -167,6 +170,7 @@ static void complete_request(struct sim *sim, struct event *ending)
     if (event.u.done != NULL) {
         result.outcome = event_outcome(&event);
         result.code = event.code;
+        result.denied = event.end == END_LOGIN_DENIED;
         result.refused = event.end == END_REFUSED;
         result.detail = format_detail(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;

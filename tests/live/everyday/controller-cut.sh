@@ -1,5 +1,5 @@
 #!/bin/bash
-# The controller loses its link to the active node. However the service is probed, nothing may move.
+# The controller loses its link to the active node. However the service is probed, a short cut moves nothing.
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

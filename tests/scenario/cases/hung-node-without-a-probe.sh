@@ -33,7 +33,7 @@ configure smartermail-nlb.lua windows
 moves "Windows hangs" 0.5 'hang_disk "server01"' || exit
 configure_database
 moves "Linux hangs" 0.5 'hang_disk "server01"' || exit
-moves "the login fails at once, and the service hangs" 0.5 'refuse_login "server01", jam_service "server01"' || exit
+moves "the login is rejected at once, and the service hangs" 0.5 'block_login "server01", jam_service "server01"' || exit
 
 # The service has no port.
 RESOURCES="<unit name='worker.service'/>" configure default.lua

@@ -6,7 +6,7 @@ return scenario "a service that answers the standby is left alone, until it hang
     at(200, hang_service "server01"),
     expect.logged("restart in place done", { by = 230 }),
     at(300, cut("controller", "server01")),
-    expect.serves("server01", { from = 230, to = 499 }),
-    at(500, crash_service "server01"),
-    expect.serves("server02", { by = 530 }),
+    expect.serves("server01", { from = 230, to = 319 }),
+    at(320, crash_service "server01"),
+    expect.serves("server02", { by = 345 }),
 }

@@ -104,7 +104,35 @@ TEST(a_slow_server_gets_no_more_work)
     ck_assert_int_eq(count_held_after(4000), 3);
 }
 
-TEST(nothing_waits_for_a_silent_server)
+static int count_members(const struct server_member *own)
+{
+    const struct server_member *other = NULL;
+    int count = 0;
+
+    while ((other = server_next_member(own, other)) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+TEST(groups_with_different_logins_share_a_machine)
+{
+    struct server_member same = {0}, other = {0};
+
+    server_join(
+        &servers, &same, &(struct site_node){.address = "10.9.0.1", .endpoint_hash = 7}, 0, 0);
+    server_join(&servers, &other, &(struct site_node){.address = "10.9.0.2"}, 0, 0);
+    ck_assert_int_eq(count_members(&same), GROUPS + 1);
+    ck_assert_int_eq(count_members(&member[3]), GROUPS + 1);
+    ck_assert_int_eq(count_members(&other), 1);
+    same.shares_address = true;
+    ck_assert_int_eq(count_members(&same), 1);
+    server_leave(&same);
+    server_leave(&other);
+    ck_assert_int_eq(count_members(&member[3]), GROUPS);
+}
+
+TEST(nothing_waits_in_a_stalled_queue)
 {
     acquire(0, GROUPS, SERVER_CHECK, 0);
     server_record_answer(&member[0], true, 1);

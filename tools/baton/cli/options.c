@@ -27,7 +27,7 @@ const struct option_row option_rows[] = {
     {"drill", "fence", FLAG(test_fence), "test the fence: the active node is RESET, not stopped"},
     {"drill", "yes", FLAG(yes), "with --fence: accept the reset without being asked"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
-    {"failover", "force", FLAG(force), "move even to an unhealthy node; needs --reason"},
+    {"failover", "force", FLAG(force), "accept an unhealthy target or a fence; needs --reason"},
     {"failover,failback,drill,resume,stop,start,restart", "reason", TEXT(reason, "TEXT"),
      "recorded in the history"},
     {"pause", "reason", TEXT(reason, "TEXT"), "why the group is paused; shown in baton status"},

@@ -103,8 +103,8 @@ static bool is_fence_allowed(const struct situation *now, const struct situation
     int node = facts->server[DECISION_IN_THE_WAY];
 
     if (!now->may_fence || now->held || node == GROUP_NOBODY ||
-        node == facts->server[DECISION_NEXT] || !(now->server[node].silent || node == now->stuck) ||
-        !has_alternative(now, node)) {
+        node == facts->server[DECISION_NEXT] ||
+        !(now->server[node].fenceable || node == now->stuck) || !has_alternative(now, node)) {
         return false;
     }
     if ((facts->set & DECISION_SERVES) == 0) {

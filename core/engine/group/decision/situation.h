@@ -17,7 +17,7 @@ struct situation_server {
     bool in_grace;  /* the server has begun to fail, but not often enough in a row to count */
     bool unhealthy; /* the policy considers the server unhealthy */
     bool clear;
-    bool silent;         /* the server has been unreachable for long enough to be fenced */
+    bool fenceable;      /* the server is not seen, and is silent or has a failed instance */
     bool backs_off;      /* a start has failed, and the retry is not due yet */
     bool maintenance;    /* an operator has put the server into maintenance */
     bool lacks;          /* a requirement for starting the service is not met */

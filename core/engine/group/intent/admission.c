@@ -88,6 +88,14 @@ enum baton_err admission_check_intent(
     node = row->operation == DECISION_NOTIFY    ? facts.server[row->server]
            : target->status.listener[0] != '\0' ? intent.target
                                                 : now.stuck;
+    if (node != GROUP_NOBODY && group_find_paused_neighbour(g, node) != NULL &&
+        g->node[node].status.listener[0] == '\0') {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the paused group %s still answers on %s. To fence that server anyway, add --force and "
+            "--reason",
+            group_find_paused_neighbour(g, node), g->node[node].name);
+    }
     if (node != GROUP_NOBODY) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not confirmed stopped: %s", g->node[node].name,
@@ -231,7 +239,7 @@ enum baton_err group_check_takeover(
     const struct fsm_row *row;
     struct baton_error refused;
     enum group_move_kind kind = event == FSM_PROMOTE ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK;
-    struct group_intent intent = {kind, node, false, false};
+    struct group_intent intent = {.kind = kind, .target = node};
     unsigned facts = node_conditions(group, node, &intent);
     bool last;
 

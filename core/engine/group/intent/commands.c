@@ -21,15 +21,15 @@ enum baton_err commands_propose_move(
             g->node[node].health.ok == GROUP_YES) {
             /* Although the failover is refused, an unreachable owner now gets fenced or
              * reported. */
-            failures_mark_abandoned(g, g->owner, !facts_is_reachable(g, g->owner));
+            failures_mark_abandoned(g, g->owner, facts_is_owner_lost(g));
         }
         return err;
     }
     transition_format_reason(g, transition, ev->u.propose.why, why);
     intent_begin_move(
         g, fx,
-        (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false,
-                              false},
+        (struct group_intent){.kind = promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK,
+                              .target = node},
         why);
     if (g->alerts.wants == g->intent.kind) {
         alert_cancel_move(g);
@@ -68,7 +68,10 @@ static enum baton_err begin_operator_move(
             error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
             n->name, n->maintenance.why, g->name, n->name);
     }
-    if (admission_check_intent(g, (struct group_intent){kind, node, true, fences}, error) !=
+    if (force) {
+        g->fence_ms = 0; /* A fence that has failed is tried again at once. */
+    }
+    if (admission_check_intent(g, (struct group_intent){kind, node, true, fences, force}, error) !=
         BATON_OK) {
         return BATON_REFUSED;
     }
@@ -89,7 +92,7 @@ static enum baton_err begin_operator_move(
     for (int i = 0; i < g->n_nodes; i++) {
         failures_reset_stops(g, i);
     }
-    intent_begin_move(g, fx, (struct group_intent){kind, node, true, fences}, why);
+    intent_begin_move(g, fx, (struct group_intent){kind, node, true, fences, force}, why);
     if (g->blocked == GROUP_BLOCKED_ASK) {
         blocked_clear(g, fx, why);
     }
@@ -174,7 +177,7 @@ static enum baton_err execute_confirm_stopped(
             error, BATON_REFUSED, "%s can't be confirmed stopped: it still runs the service (%s)",
             n->name, n->status.why);
     }
-    if (n->status.running == GROUP_UNSURE && facts_is_reachable(g, node)) {
+    if (!n->identity.stranger && (facts_appears_to_serve(g, node) || group_is_witnessed(g, node))) {
         return baton_fail(
             error, BATON_REFUSED,
             "the service still answers on %s: stop it there or switch the server off, and try "

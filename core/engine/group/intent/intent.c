@@ -49,8 +49,9 @@ void intent_restore_move(struct group *g, const struct group_open_move *open)
 {
     if (group_move_changes_owner((enum group_move_kind)open->kind) &&
         open->target != GROUP_NOBODY && !g->shadow) {
-        g->intent = (struct group_intent){(enum group_move_kind)open->kind, open->target,
-                                          open->by_operator, false};
+        g->intent = (struct group_intent){.kind = (enum group_move_kind)open->kind,
+                                          .target = open->target,
+                                          .by_operator = open->by_operator};
         g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
         move_init(g, g->intent.kind, open->target, RESUMED);
         g->move.id = open->id;
@@ -84,7 +85,7 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
     g->intent = (struct group_intent){0};
     move_end(g, fx, fulfilled, why);
     if (g->owner != GROUP_NOBODY) {
-        failures_mark_abandoned(g, g->owner, !facts_is_reachable(g, g->owner));
+        failures_mark_abandoned(g, g->owner, facts_is_owner_lost(g));
         node_update_health(g, g->owner);
     }
 }
@@ -100,7 +101,7 @@ static void format_cancel_reason(
         effects_format_text(
             why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
             node_unconfirmed_reason(g, node));
-    } else if (!facts_is_reachable(g, target)) {
+    } else if (!facts_is_seen(g, target)) {
         effects_format_text(
             why, GROUP_TEXT_MAX, "%s can't be reached: %s", g->node[target].name,
             node_unconfirmed_reason(g, target));

@@ -92,7 +92,7 @@ void wanted_release_stopped(struct group *g, struct group_effects *fx)
  */
 static void start_at_home(struct group *g, struct group_effects *fx, const char *why)
 {
-    struct group_intent intent = {GROUP_MOVE_START, g->home, true, false};
+    struct group_intent intent = {.kind = GROUP_MOVE_START, .target = g->home, .by_operator = true};
 
     g->was_owned = false;
     if (g->home != GROUP_NOBODY && g->node[g->home].health.ok != GROUP_NO &&

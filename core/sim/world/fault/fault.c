@@ -12,6 +12,7 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_HANG_DISK, "hang_disk", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_FILL_NODE_DISK, "fill_node_disk", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_REFUSE_LOGIN, "refuse_login", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
+    { SIM_BLOCK_LOGIN, "block_login", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_REPLACE, "replace", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_DELAY_WRITES, "delay_writes", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_SHUT_DOWN, "shut_down", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },

@@ -32,6 +32,7 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     if (fault->kind == SIM_RECOVER) {
         sim->node[node].disk_hangs = sim->node[node].disk_full = sim->node[node].locked = false;
         sim->node[node].delays_writes = sim->node[node].packages_locked = false;
+        sim->node[node].blocks_login = false;
         sim->node[node].hides_ports = sim->node[node].ports_occupied = false;
         sim->node[node].reboots = sim->node[node].shuts_down;
     }
@@ -57,6 +58,8 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].disk_full = true;
     } else if (fault->kind == SIM_REFUSE_LOGIN) {
         sim->node[node].locked = true;
+    } else if (fault->kind == SIM_BLOCK_LOGIN) {
+        sim->node[node].locked = sim->node[node].blocks_login = true;
     } else if (fault->kind == SIM_HANG) {
         if (sim->node[node].on && !sim->node[node].hung) {
             sim->node[node].hung_at_ms = sim->now_ms;

@@ -146,6 +146,7 @@ static const struct {
     [SIM_HANG_DISK] = {"", " has a disk that hangs", NULL},
     [SIM_FILL_NODE_DISK] = {"", " has a full disk", NULL},
     [SIM_REFUSE_LOGIN] = {"", " refuses the login", NULL},
+    [SIM_BLOCK_LOGIN] = {"", " rejects connections to its login port", NULL},
     [SIM_REPLACE] = {"", " is replaced by another machine", NULL},
     [SIM_DELAY_WRITES] = {"", " keeps written data in its page cache, unflushed", NULL},
     [SIM_SHUT_DOWN] = {"", " shuts down", NULL},

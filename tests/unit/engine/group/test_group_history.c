@@ -292,7 +292,10 @@ TEST_EACH(any_answer_of_a_node_delays_its_fence, 2)
     s.node[0].up = false;
     fixture_advance(&s, 4000);
     if (_i == 0) {
-        group_record_response(s.group, 0, s.now_ms);
+        struct group_answers answers[GROUP_NODES_MAX] = {{.answered_ms = s.now_ms}};
+        struct group_event tick = {.now_ms = s.now_ms, .answers = answers};
+
+        group_process_event(s.group, &tick, &(struct group_effects){0}, NULL);
     } else {
         fixture_report_probe(&s, 0, 0, GROUP_OK, 1);
     }

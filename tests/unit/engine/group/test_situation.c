@@ -17,8 +17,8 @@ static const struct situation_server kinds[] = {
     {.seen = true, .clear = true},
     {.seen = true, .clear = true, .unhealthy = true},
     {.clear = true},
-    {.silent = false},
-    {.silent = true},
+    {.fenceable = false},
+    {.fenceable = true},
 };
 #define KINDS   (int)(sizeof kinds / sizeof kinds[0])
 
@@ -44,8 +44,8 @@ static const char *format_situation(const struct situation *now, const struct de
         used += (size_t)snprintf(
             text + used, sizeof text - used, "; server %d:%s%s%s%s%s%s%s", i,
             s->seen ? " seen" : "", s->serves ? " serves" : "", s->unhealthy ? " unhealthy" : "",
-            s->clear ? " clear" : "", s->silent ? " silent" : "", s->backs_off ? " backs off" : "",
-            s->fails > 0 ? " failed" : "");
+            s->clear ? " clear" : "", s->fenceable ? " fenceable" : "",
+            s->backs_off ? " backs off" : "", s->fails > 0 ? " failed" : "");
     }
     return text;
 }
@@ -244,7 +244,7 @@ TEST(unreachable_owner_is_fenced)
     struct situation now = three;
 
     now.owner = 0;
-    now.server[0] = (struct situation_server){.silent = true};
+    now.server[0] = (struct situation_server){.fenceable = true};
     assert_decision(&now, 62, 0);
     now.may_fence = true;
     assert_decision(&now, 52, 0);
