@@ -31,5 +31,11 @@ run_in_unit() {
         --setenv=HOME="${HOME:-/root}" --setenv=BATON_COMMAND="$line" --unit "$@" /bin/sh -c 'eval "$$BATON_COMMAND"'
 }
 
-# True if the unit $1 has a process.
-unit_has_processes() { $systemd && find_cgroup "$1" system.slice && has_processes; }
+# True if the unit $1 has a process. A login without root creates no unit, but must see one that root has started.
+# shellcheck disable=SC3067
+unit_has_processes() {
+    if ! $systemd && [ -O /run/systemd/system ]; then
+        return 1
+    fi
+    find_cgroup "$1" system.slice && has_processes
+}

@@ -9,9 +9,17 @@ with_unit=$(LAB_LOGIN=root lab_group_xml "${LAB_QUICK[@]}" | sed "s,$LAB_FLOATIN
 use_own_commands
 lab_guard "${LAB_QUICK[@]}"
 
+is_seen_without_root() {
+    local script
+    lab_on server01 systemd-run --unit started-by-root sleep 60
+    script=$(cat "$LAB_ROOT"/lua/scripts/{linux/cgroup,commands/unit,commands/status}.sh)
+    lab_on server01 runuser -u nobody -- sh -c "$script" sh started-by-root 'exit 3' | grep '^failed.* is left'
+}
+check "a login without root does not take root's instance for stopped" is_seen_without_root
+
 LAB_LOGIN=root lab_configure "${LAB_QUICK[@]}" || lab_broken "can't change the login"
 require "another login is accepted" lab_baton reload
-lab_on server01 'rm ~admin/.ssh/authorized_keys' || lab_broken "can't lock the old login out"
+lab_on server01 usermod --expiredate 1 admin || lab_broken "can't lock the old login out"
 require "the group is ready with the new login" wait_for 60 lab_all_well server01
 check "the resource has not changed" not lab_log_has "keeps its previous configuration"
 lab_configure_groups <<<"$with_unit" || lab_broken "can't name the unit"
