@@ -23,16 +23,11 @@ static int count_hooks(const char *hooks_directory, const char *event)
     return count;
 }
 
-static bool is_hook_level(const struct group_action_rules *level)
-{
-    return strcmp(level->name, "hook fence") == 0;
-}
-
 /* Returns the first fence level that can stop an unreachable server's writes; -1 if none can. */
 static int find_write_fence(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (!is_hook_level(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0) {
+        if (!rules->fence[i].is_fence_hook || count_hooks(hooks_directory, "fence") > 0) {
             return i;
         }
     }
@@ -44,7 +39,7 @@ static int find_write_fence(const char *hooks_directory, const struct group_rule
 static bool lacks_fence_hook(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (is_hook_level(&rules->fence[i])) {
+        if (rules->fence[i].is_fence_hook) {
             return find_write_fence(hooks_directory, rules) < 0;
         }
     }

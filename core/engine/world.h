@@ -293,6 +293,9 @@ struct world_fencing_token {
     uint64_t token;
 };
 
+/* The `code` of a command that was not run, because WinRM has refused the account. */
+#define WORLD_ACCOUNT_REFUSED 401
+
 struct world_result {
     enum world_outcome outcome;
     int64_t latency_us;

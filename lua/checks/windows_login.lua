@@ -53,6 +53,8 @@ end
 
 local ACCOUNT = script_file "windows/account.ps1"
 
+local ACCOUNT_REFUSED = 401 -- WORLD_ACCOUNT_REFUSED of core/engine/world.h
+
 local UAC_OFF = "New-ItemProperty HKLM:\\SOFTWARE\\Microsoft\\Windows\\CurrentVersion\\Policies\\System "
     .. "LocalAccountTokenFilterPolicy -Value 1 -Type DWord -Force"
 
@@ -74,9 +76,11 @@ function windows_login.check_login(node)
                 result.code == 3 and add or UAC_OFF .. "; if the account is not an administrator at all: " .. add)
     end
     -- WinRM usually refuses an account that UAC filters before any script runs.
-    local is_refused = result.detail:find "make it an administrator" or result.detail:find "not an administrator"
-    return false, result.detail, is_refused and ("if it is a local account and an administrator already, UAC filters "
-        .. "it. On %s, in an elevated PowerShell: %s"):format(node.name, UAC_OFF) or nil
+    if result.unknown and result.code == ACCOUNT_REFUSED then
+        return false, result.detail, ("if it is a local account and an administrator already, UAC filters it. On %s, "
+            .. "in an elevated PowerShell: %s"):format(node.name, UAC_OFF)
+    end
+    return false, result.detail
 end
 
 return windows_login

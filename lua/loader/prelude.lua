@@ -130,9 +130,10 @@ function hook(event)
         name = "hook " .. event,
         deadline = 30,
         run = function(node) return run_hook_programs(event, node, 30) end,
-        powers_off = event == "fence",
     }
     if event == "fence" then
+        fields.is_fence_hook = true
+        fields.powers_off = true
         -- Many fence scripts cut the power whatever their arguments, so the status query is a separate event.
         fields.is_off = function(node) return run_hook_programs("fence-status", node, 3) end
     end

@@ -16,6 +16,7 @@ local STOP = NODE .. script_file "nlb/stop.ps1"
 local DRAIN = NODE .. script_file "nlb/drain.ps1"
 local AUTOSTART = NODE .. script_file "nlb/autostart.ps1"
 local FACTS = NODE .. script_file "nlb/facts.ps1"
+local INTERFACES = script_file "nlb/clusters.ps1" .. "\n" .. script_file "nlb/interfaces.ps1"
 
 local ONLY_INTERFACE = ""
 
@@ -29,23 +30,42 @@ local UNREADY = {
         "correct the node's Host Properties in Network Load Balancing Manager; then nlb.exe reload" },
 }
 
+-- Returns what to do if NLB is not bound to the group's interface, or nil if it is or the node does not answer. Waits.
+local function advise_on_binding(node, interface)
+    local result = powershell.run(node, { timeout = 20 }, INTERFACES)
+    if result.unknown then
+        return nil
+    end
+    local bound = {}
+    for name in result.out:gmatch "[^\r\n]+" do
+        if name:lower() == interface:lower() then
+            return nil
+        end
+        table.insert(bound, name)
+    end
+    if result.failed or #bound == 0 then
+        return ("on %s: Install-WindowsFeature NLB, RSAT-NLB; then add the server to the cluster"):format(node.name)
+    elseif interface == ONLY_INTERFACE and #bound == 1 then
+        return nil
+    end
+    return ('name this group\'s interface in the configuration: <set name="interface" value="%s"/> of the policy, or '
+        .. "interface= of <nlb>"):format(bound[1])
+end
+
 local function check_ready(r, node)
     local state, detail = resource.await_status(r, node)
     if UNREADY[state] then
         return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
-    elseif detail:find "^NLB is bound to" then
-        local fix = detail:find "several" and "name this group's interface" or "name the group's NLB network interface"
-        return false, detail, ('%s in the configuration: <set name="interface" value="%s"/> of the policy, or '
-            .. "interface= of <nlb>"):format(fix, detail:match "'([^']*)'")
-    elseif detail:find "^NLB " then
-        return false, detail, ("on %s: Install-WindowsFeature NLB, RSAT-NLB; then add the server to the cluster")
-            :format(node.name)
-    elseif state ~= "running" and state ~= "stopped" then
-        return nil, "can't say: " .. detail, state and ("on %s: nlb.exe query"):format(node.name)
-    elseif detail == "Suspended" then
-        return true, "its NLB node is suspended; Baton resumes it at a start"
+    elseif state == "running" then
+        return true, "its NLB node is started"
+    elseif state == "stopped" then
+        return true, ("its NLB node is %s; Baton resumes it at a start"):format(detail:lower())
     end
-    return true, state == "running" and "its NLB node is started" or "its NLB node is stopped"
+    local advice = state and advise_on_binding(node, r.interface)
+    if advice then
+        return false, detail, advice
+    end
+    return nil, "can't say: " .. detail, state and ("on %s: nlb.exe query"):format(node.name)
 end
 
 -- Drains the NLB node for at most `seconds`. The following stop ends the remaining connections.

@@ -47,12 +47,23 @@ test("nlb: connections drain for the configured minutes", function()
     local cluster, resource = host.require "nlb".node { drain = 5, stop_timeout = 30 }, host.require "resource"
     resource.stop(cluster, node, 30)
     contains(host.requests[1].command[3], "DrainStop | ")
-    equal(host.requests[2].query, "status:address") -- the method need not have waited
+    equal(host.requests[2].query, "status:address|nlb") -- the method need not have waited
     contains(host.requests[3].command[3], "-MethodName Stop | ")
     equal({ host.requests[1].timeout, host.requests[3].timeout, cluster.stop_timeout }, { 300, 30, 330 })
     node.state, host.requests = "Degraded", {}
     resource.stop(cluster, node, 30)
     contains(host.requests[1].command[3], "-MethodName Stop | ") -- a failover does not wait
+end)
+
+test("nlb: the advice for an unknown state depends on the bound interfaces, not on the error's text", function()
+    local cases = { [""] = "Install-WindowsFeature", ["LAN\r\n"] = 'value="LAN"', ["WAN\r\n"] = "nlb.exe query" }
+    for bound, wanted in pairs(cases) do
+        local answers = { "1 unknown: any text", bound }
+        local host = minihost.new { answer = function() return { out = table.remove(answers, 1) } end }
+        local cluster = host.require "nlb".node { interface = "WAN" }
+        local _, _, advice = cluster.checks[1].run(host.node("server01", { transport = "winrm" }))
+        contains(advice, wanted)
+    end
 end)
 
 test("nlb: preflight names a state that is neither started nor stopped", function()

@@ -165,7 +165,7 @@ end
 
 -- Responses for modules that send further scripts only after a successful one.
 local ANSWERS = { preflight = {}, file_server = {}, shared_folder = {}, permit_windows = {},
-    smartermail_checks = { out = "domainlist.xml\r\n" } }
+    nlb = { out = "1 unknown: not bound" }, smartermail_checks = { out = "domainlist.xml\r\n" } }
 
 local list = io.popen("grep -rlE 'require \"(powershell|cross_platform)\"' " .. minihost.root .. "/lua")
 for file in list:lines() do

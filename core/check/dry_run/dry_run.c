@@ -17,6 +17,7 @@ struct play {
     struct scenario *scenario;
     struct run_setup edited;
     struct run *run;
+    bool has_bad_arguments; /* the events are known, but the scenario language rejects them */
 };
 
 static void play_fini(struct play *play)
@@ -69,6 +70,7 @@ static enum baton_err set_scene(
     if (err == BATON_OK) {
         err = simulation_read_scenario(
             dry_run->simulation, FILE_NAME, whole, strlen(whole), &play->scenario, error);
+        play->has_bad_arguments = err != BATON_OK;
     }
     free(whole);
     simulation_fill_setup(dry_run->simulation, &setup);
@@ -101,18 +103,16 @@ static enum baton_err find_scene(
     return err;
 }
 
-/* Removes the place in the generated scenario from an error. Returns false if it has none. */
-static bool strip_location(struct baton_error *error)
+/* Removes the place in the generated scenario from an error. */
+static void strip_location(struct baton_error *error)
 {
-    bool has_location = strncmp(error->text, FILE_NAME ":", sizeof FILE_NAME) == 0;
-
-    if (has_location) {
+    if (strncmp(error->text, FILE_NAME ":", sizeof FILE_NAME) == 0) {
         text_copy(error->text, sizeof error->text, strchr(error->text, ' ') + 1);
     }
-    return has_location;
 }
 
-static void advise(const struct simulation *simulation, struct baton_error *error)
+static void advise(
+    const struct simulation *simulation, const struct play *play, struct baton_error *error)
 {
     struct text_buffer out = {error->text, sizeof error->text, strlen(error->text)};
     char nodes[512];
@@ -120,7 +120,7 @@ static void advise(const struct simulation *simulation, struct baton_error *erro
     if (simulation->config != NULL && simulation->config->n_groups > 1) {
         text_append(&out, " (in the group %s; see --group)", simulation->site.group);
     }
-    if (strstr(error->text, "there are") == NULL) {
+    if (play->has_bad_arguments) {
         text_append(
             &out, ". The nodes are: %s; baton-scenario(7) has the arguments of each event",
             names_join(NODES_OF(&simulation->site), nodes, sizeof nodes));
@@ -230,8 +230,9 @@ json_t *dry_run_play(struct dry_run *dry_run, struct baton_error *error)
 
     if (err == BATON_OK && run_until_quiet(play.run, dry_run->awaits_failback, error) == BATON_OK) {
         report = build_report(dry_run, &play);
-    } else if (strip_location(error)) {
-        advise(dry_run->simulation, error);
+    } else {
+        strip_location(error);
+        advise(dry_run->simulation, &play, error);
     }
     play_fini(&play);
     return report;

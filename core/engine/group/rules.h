@@ -82,6 +82,7 @@ struct group_action_rules {
     /* A fence level that switches the server off, for all groups on it: a hash that identifies the
      * switch. Otherwise 0. */
     uint64_t power_switch;
+    bool is_fence_hook; /* the action runs the programs in hooks/fence.d */
 };
 
 struct group_remediation_rules {

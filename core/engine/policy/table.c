@@ -31,8 +31,8 @@ static const char *read_action(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
-        "name",     "run",   "status", "effect",     "deadline",
-        "attempts", "retry", "is_off", "powers_off", NULL,
+        "name",  "run",    "status",     "effect", "deadline",      "attempts",
+        "retry", "is_off", "powers_off", "",       "is_fence_hook", NULL,
     };
     bool has_run, has_status;
     const char *effect;
@@ -47,6 +47,7 @@ static const char *read_action(
     lua_getfield(L, index, "powers_off");
     rules->power_switch = lua_toboolean(L, -1) ? text_hash(TEXT_HASH, lua_tostring(L, -1)) | 1 : 0;
     lua_pop(L, 1);
+    rules->is_fence_hook = table_get_bool(L, index, "is_fence_hook", false);
     has_run = table_has_function(L, index, "run", "function(node)");
     has_status = table_has_function(L, index, "status", "function(node)");
     if (!has_run && !has_status) {

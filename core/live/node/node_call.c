@@ -276,6 +276,8 @@ static void on_job_done(struct session_job *job, struct frame_response *response
     result.denied = job->denied;
     if (response != NULL) {
         copy_output(call, response, &result);
+    } else if (job->account_refused) {
+        result.code = WORLD_ACCOUNT_REFUSED;
     }
     if (response != NULL && error == NULL) {
         interpret_response(call, response, &result);

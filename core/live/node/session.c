@@ -241,6 +241,7 @@ static void close_failed_session(struct session *session)
         {
             job->failed = others == 0 || job->new_login;
             job->denied = job->failed && session->channel.denied;
+            job->account_refused = job->failed && session->channel.account_refused;
         }
         fail_marked_jobs(pool, session->error);
     }

@@ -34,6 +34,8 @@ struct session_job {
     const char *login; /* login method; valid during `done` if there is no error */
     bool denied;       /* the node has refused the login or the script; valid during `done` */
 
+    bool account_refused; /* see WORLD_ACCOUNT_REFUSED; valid during `done` */
+
     struct session_pool *pool; /* session pool in which the job is queued, or NULL */
     struct session *session;   /* session that is running the job, or NULL */
     bool failed;

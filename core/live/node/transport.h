@@ -26,6 +26,7 @@ struct channel {
     void (*on_end)(struct channel *channel, int code, const char *error, bool unread);
     bool expects_data; /* output is awaited, so a transport that polls must poll */
     /* Set by the transport: */
+    bool account_refused; /* before `on_end`: see WORLD_ACCOUNT_REFUSED */
     void *handle;
     bool denied; /* before `on_end`: the error is about credentials, not about the connection */
     const char *login; /* login method for messages: "by NTLM, encrypted, on port 5985" */

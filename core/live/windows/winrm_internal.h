@@ -78,6 +78,8 @@ void winrm_link_free(struct winrm_link *link);
 void winrm_link_send(struct winrm_link *link, const struct wsman_message *message);
 /* Returns true if the WinRM connection is waiting for a timer, which needs the event loop. */
 bool winrm_link_has_timer(const struct winrm_link *link);
+/* Returns true if the current message has failed because of the account or its password. */
+bool winrm_link_is_account_refused(const struct winrm_link *link);
 /* Cancels the current message without calling `done`. */
 void winrm_link_cancel(struct winrm_link *link);
 /* Returns true if the last request has failed without any response from the host. */

@@ -50,6 +50,7 @@ struct winrm_link {
     bool unanswered; /* the last HTTP request got neither a response nor a certificate */
     int logins;      /* number of logins started for this message */
     char why[2 * WINRM_WHY_MAX];
+    bool account_refused;
     winrm_response_fn *done;
     void *arg;
 };
@@ -183,6 +184,7 @@ static void fail_password(struct winrm_link *link, bool remembered)
 {
     const char *advice = lockout_advice(link->host->winrm->live->lockout, remembered);
 
+    link->account_refused = true;
     if (link->fallback_reason[0] != '\0') {
         fail_connection(
             link,
@@ -624,11 +626,17 @@ void winrm_link_send(struct winrm_link *link, const struct wsman_message *messag
     generate_message_id(link->message_id);
     link->message.message_id = link->message_id;
     link->logins = 0;
+    link->account_refused = false;
     if (link->logged_in) {
         send_message(link);
     } else {
         begin_authentication(link);
     }
+}
+
+bool winrm_link_is_account_refused(const struct winrm_link *link)
+{
+    return link->account_refused;
 }
 
 bool winrm_link_has_timer(const struct winrm_link *link)

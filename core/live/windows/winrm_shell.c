@@ -77,6 +77,9 @@ static void report_end(struct winrm_shell *shell, int code, const char *why, boo
 
     snprintf(text, sizeof text, "winrm: %s: %s", shell->host->name, why != NULL ? why : "");
     shell->ended = true;
+    if (winrm_link_is_account_refused(shell->link)) {
+        shell->channel->account_refused = true;
+    }
     shell->channel->on_end(shell->channel, code, why != NULL ? text : NULL, unread);
 }
 
@@ -215,6 +218,7 @@ static void handle_fault(struct winrm_shell *shell, const struct wsman_response 
     bool gone = answer->fault == WSMAN_FAULT_GONE;
     char why[WINRM_WHY_MAX];
 
+    shell->channel->account_refused = answer->fault == WSMAN_FAULT_DENIED;
     if (gone && shell->action == WSMAN_SEND && !shell->has_received) {
         discard_stdin(shell); /* The program failed to start; its stderr has the reason. */
         advance_shell(shell);

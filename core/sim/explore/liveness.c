@@ -89,8 +89,7 @@ static bool has_working_fence(const struct sim *sim, const struct group_rules *r
     for (int i = 0; i < rules->n_fences; i++) {
         found =
             found || (i + 1 != rules->self_fence && is_silent_enough(sim, &rules->fence[i], node) &&
-                      !(strcmp(rules->fence[i].name, "hook fence") == 0 &&
-                        sim_lacks_hook(&sim->hooks, "fence")));
+                      !(rules->fence[i].is_fence_hook && sim_lacks_hook(&sim->hooks, "fence")));
     }
     return found && sim->fence == SIM_FENCE_WORKS;
 }

@@ -229,6 +229,7 @@ char *new_format_authorized_key(
 struct new_output {
     char out[NEW_OUTPUT_SIZE];
     char last_error[512]; /* The last line of stderr. */
+    bool account_refused; /* Only for WinRM. */
 };
 
 /* Runs a program and returns whether it exited with 0. Does not set the wizard's error. */

@@ -74,6 +74,8 @@ static void on_result(void *arg, uint64_t request, const struct world_result *re
 
     (void)request;
     answer->is_done = true;
+    answer->output->account_refused =
+        result->outcome == WORLD_UNKNOWN && result->code == WORLD_ACCOUNT_REFUSED;
     answer->is_ok = result->outcome == WORLD_OK;
     text_copy(answer->output->last_error, sizeof answer->output->last_error, result->detail);
     for (size_t i = 0; i < result->out_len; i++) {
@@ -114,10 +116,11 @@ static bool run_script(
  * which refers to a configuration that does not exist yet. */
 static bool set_winrm_error(
     struct wizard *wizard, const struct new_server *server, const char *what,
-    const char *last_error)
+    const struct new_output *output)
 {
-    if (strstr(last_error, "<secret>") == NULL && strstr(last_error, "an administrator") == NULL) {
-        return new_fail(wizard, BATON_IO, "%s: can't %s: %s", server->host, what, last_error);
+    if (!output->account_refused) {
+        return new_fail(
+            wizard, BATON_IO, "%s: can't %s: %s", server->host, what, output->last_error);
     }
     return new_fail(
         wizard, BATON_REFUSED,
@@ -140,11 +143,11 @@ bool new_run_powershell(
     bool ok;
 
     output->last_error[0] = '\0';
+    output->account_refused = false;
     ok = new_write_private(wizard, password, wizard->password) &&
          write_temporary_config(wizard, server, config) &&
          context_init(&context, config, &wizard->error) == BATON_OK &&
-         (run_script(&context, env, 3, output) ||
-          set_winrm_error(wizard, server, what, output->last_error));
+         (run_script(&context, env, 3, output) || set_winrm_error(wizard, server, what, output));
     context_fini(&context);
     unlink(config);
     unlink(password);

@@ -16,16 +16,20 @@ enum progress {
 
 static enum progress judge_stop(const json_t *group, int64_t waited_ms)
 {
-    const json_t *headline = json_object_get(group, "headline");
+    const json_t *node;
+    size_t i;
 
     (void)waited_ms;
     if (!json_bool_at(group, "stopped")) {
         return IDLE;
     }
-    if (strcmp(json_text_at(headline, "state"), "is stopped") == 0) {
-        return json_is_null(json_object_get(group, "active_node")) ? DONE : IDLE;
+    json_array_foreach(json_object_get(group, "nodes"), i, node)
+    {
+        if (!json_bool_at(node, "clear")) {
+            return json_bool_at(json_object_get(group, "headline"), "busy") ? RUNNING : FAILED;
+        }
     }
-    return strcmp(json_text_at(headline, "state"), "is being stopped") == 0 ? RUNNING : FAILED;
+    return json_is_null(json_object_get(group, "active_node")) ? DONE : IDLE;
 }
 
 /* Returns the node whose start has failed within the last `waited_ms`, or NULL. */

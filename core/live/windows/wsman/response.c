@@ -21,8 +21,8 @@ static const struct {
     enum wsman_fault kind;
     const char *message;
 } faults[] = {
-    {5, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
-    {2147942405u, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
+    {5, WSMAN_FAULT_DENIED, NO_ADMINISTRATOR},
+    {2147942405u, WSMAN_FAULT_DENIED, NO_ADMINISTRATOR},
     {995, WSMAN_FAULT_OTHER, "the command was aborted before it finished"},
     {1115, WSMAN_FAULT_OTHER, "the host is shutting down"},
     {1726, WSMAN_FAULT_OTHER,

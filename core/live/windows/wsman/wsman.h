@@ -50,8 +50,9 @@ char *wsman_format_envelope(const struct wsman_message *message, size_t *len);
 /* Classes of WinRM faults, by how the caller should react. */
 enum wsman_fault {
     WSMAN_FAULT_OTHER = 0,
-    WSMAN_FAULT_AGAIN, /* the Receive timed out without output, and must be repeated */
-    WSMAN_FAULT_GONE,  /* the shell or command is gone, or has closed its stdin */
+    WSMAN_FAULT_AGAIN,  /* the Receive timed out without output, and must be repeated */
+    WSMAN_FAULT_GONE,   /* the shell or command is gone, or has closed its stdin */
+    WSMAN_FAULT_DENIED, /* the account is not an administrator */
 };
 
 struct wsman_stream { /* output from one response; malloc'd, or NULL if empty */

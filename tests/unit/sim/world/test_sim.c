@@ -1034,7 +1034,7 @@ TEST(every_field_that_the_parser_knows_is_produced)
     };
     char text[16384], parser[16384] = "", name[32], word[40];
     struct text_buffer fields = {text, sizeof text, 0};
-    FILE *file = fopen(SOURCE_DIR "/lua/runtime/status_request.lua", "r");
+    FILE *file = fopen(SOURCE_DIR "/lua/resources/status_request.lua", "r");
     const char *entry;
     int len = 0;
 
