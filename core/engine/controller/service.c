@@ -264,6 +264,9 @@ static void assess_node(const struct controller *c, int node, struct controller_
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
     }
+    if (group_is_witnessed(g, node) && g->rules.n_fences > 0) {
+        add_finding(service, SERVICE_IN_DOUBT, "Only other nodes reach %s", n->name);
+    }
     assess_probes(c, true, service);
     has_requirements = service->level == SERVICE_UP;
     for (int i = 0; i < g->rules.n_resources; i++) {

@@ -72,7 +72,7 @@ static bool was_running(const struct group *g, int node)
     return node == g->owner && !group_node_is_clear(n) && n->status.whole;
 }
 
-/* Returns true for an owner that gives no status on a server that is not silent, and against which
+/* Returns true for an owner that gives no status on a server that answers, and against which
  * there is no other evidence. */
 bool facts_is_only_unknown(const struct group *g, int node)
 {
@@ -84,7 +84,7 @@ bool facts_is_only_unknown(const struct group *g, int node)
         }
     }
     return g->node[node].status.running == GROUP_UNSURE && was_running(g, node) &&
-           !group_is_silent(g, node);
+           group_is_node_reachable(g, node);
 }
 
 /* Returns true if an owner without a current status counts as serving during the move `intent`.

@@ -343,6 +343,8 @@ static void end_unanswered_stop(struct group *g, struct group_effects *fx, const
     const struct group_operation *op = &g->operation;
 
     belief_invalidate_status(g, op->node, op->step.detail);
+    silence_miss_status(g, op->node, op->step.began_ms);
+    silence_update(g, fx, op->node);
     if (failures_count_unanswered(g, op->node, op->began_ms)) {
         end_failed_stop(g, fx, why);
     } else {

@@ -202,6 +202,7 @@ enum group_outcome silence_apply_probe(
         count_connection(g, node, &contact->login, outcome, rules->fall);
     } else if (is_direct_probe(rules) && outcome == GROUP_OK && !ev->u.observed.warning) {
         contact->witnessed_ms = 0;
+        record_sign_of_life(contact, g->now_ms);
         silence_record_answer(g, node, g->now_ms);
     } else if (rules->response_timeout_ms > 0) {
         track_witness(g, fx, ev);
@@ -213,7 +214,8 @@ static enum group_answer judge_silence(const struct group *g, int node)
 {
     const struct group_contact *contact = &g->node[node].contact;
     bool has_status = g->node[node].status.running != GROUP_UNSURE;
-    bool was_heard = contact->heard_ms != 0 || contact->server.denied_ms != 0;
+    int64_t asked_ms = contact->status.first_ms; /* 0 if no status check was missed */
+    bool was_heard = contact->heard_ms > asked_ms || contact->server.denied_ms > asked_ms;
 
     if (contact->ping.is_lost) {
         return GROUP_YES;

@@ -101,7 +101,7 @@ struct group_misses {
 
 /* Whether a node's server is silent. A time of 0 means never. */
 struct group_contact {
-    enum group_answer silent; /* UNSURE: no contact yet, or the login probe has just failed */
+    enum group_answer silent; /* UNSURE: no contact yet, or an attempt has just failed */
     int64_t since_ms;
     struct group_answers server; /* as in the last event */
     struct group_misses ping, login, status;

@@ -16,9 +16,10 @@
 static enum world_outcome event_outcome(const struct event *event)
 {
     switch ((enum event_end)event->end) {
+    case END_STATUS:
+        return event->code == 500 ? WORLD_FAIL : WORLD_OK; /* see start_http_request */
     case END_DONE:
     case END_ANSWERED:
-    case END_STATUS:
     case END_CLOCK:
     case END_ADDRESS_PRESENT:
     case END_OK_TEXT:

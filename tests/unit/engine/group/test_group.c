@@ -485,8 +485,8 @@ static void fail_owner_heartbeat(void)
 {
     s.group->rules.n_fences = 1;
     s.group->rules.probe[0].role = GROUP_ROLE_HEARTBEAT;
-    s.group->node[0].health.probe[0].status = GROUP_FAIL;
-    s.group->node[0].health.probe[0].since_ms = s.now_ms;
+    fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
+    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 3);
     s.steps_in_trace = true;
     mark_owner_unhealthy("alive failed 3/3");
 }

@@ -299,7 +299,7 @@ TEST_EACH(any_answer_of_a_node_delays_its_fence, 2)
     } else {
         fixture_report_probe(&s, 0, 0, GROUP_OK, 1);
     }
-    fail_over(1);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "a test", NULL), BATON_OK);
     ck_assert_int_eq(measure_fence_delay(), 3000 + s.step_ms);
 }
 

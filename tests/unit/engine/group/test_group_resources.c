@@ -244,6 +244,8 @@ TEST(a_start_is_not_waited_for_on_a_node_that_has_died)
     move_to(1);
     fixture_advance(&s, 2000);
     fixture_power_off(&s, 1);
+    s.group->rules.probe[0].role = GROUP_ROLE_LOGIN;
+    fixture_report_probe(&s, 1, 0, GROUP_FAIL, 3);
     fixture_advance(&s, 8000);
     ck_assert(fixture_is_running(&s, 0));
 }
