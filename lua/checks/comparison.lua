@@ -1,11 +1,12 @@
 --- Preflight checks that compare each standby with the active node, where the service is known to work.
 
-local remote = require "remote"
-local tables = require "tables"
+local remote       = require "remote"
+local tables       = require "tables"
+local unit_scripts = require "unit_scripts"
 
 local comparison = {}
 
-local ACCOUNTS = table.concat({ script_file "linux/cgroup.sh", script_file "systemd/state.sh",
+local ACCOUNTS = table.concat({ unit_scripts.READ_SERVICE,
     script_file "preflight/accounts.sh" }, "\n")
 local SOFTWARE = script_file "preflight/software.sh"
 

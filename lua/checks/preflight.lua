@@ -10,6 +10,7 @@ local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
 local tables         = require "tables"
+local unit_scripts   = require "unit_scripts"
 local windows_login  = tables.find(group.nodes, remote.is_windows) and require "windows_login" or {}
 
 local preflight = {}
@@ -377,7 +378,7 @@ local function list_systemd_units(spec)
     return tables.list_field(spec.resources, "unit")
 end
 
-local UNIT_STATE = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
+local UNIT_STATE = unit_scripts.READ_SERVICE
 local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
 
 -- Makes a check of the units repeat its last pass while they are unchanged. Returns the check, or nil if there is none.

@@ -26,10 +26,31 @@ local GRANT  = script_file "permit/common.sh" .. '\ngrant_permit_of "$4" || exit
 local REVOKE = script_file "permit/common.sh" .. '\nrevoke_permit_of "$4"\n'
 local INIT   = script_file "commands/init.sh" .. "\n"
 
+local INIT_START = script_file "commands/init_start.sh" .. "\n" .. GRANT .. START
+
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
 local function summarize(line, command)
     return { command = command, summary = not line:find "\n" and line or nil }
+end
+
+local function make_scripts(unit, lines)
+    return {
+        start = remote.shell(REPORTING_START, unit, lines.start, lines.status),
+        stop = remote.shell(REPORTING_STOP, unit, lines.stop, lines.status),
+        kill = remote.shell(KILL, unit, lines.kill, lines.status),
+        status = remote.shell(STATUS, unit, lines.status),
+    }
+end
+
+local function make_init_scripts(unit, lines, init)
+    local init_unit, for_unit = init .. ".service", require("systemd").scripts
+    return {
+        start = remote.shell(INIT_START, init_unit, for_unit.status, unit, lines.start, lines.status, init),
+        stop = remote.shell(REVOKE .. STOP, unit, lines.stop, lines.status, init),
+        kill = remote.shell(INIT .. KILL, init_unit, for_unit.kill, unit, lines.kill, lines.status),
+        status = remote.shell(INIT .. STATUS, init_unit, for_unit.status, unit, lines.status),
+    }
 end
 
 --- Returns the name of a resource's transient unit, without ".service".
@@ -66,22 +87,17 @@ function commands.new(options)
         return resource.new(spec, options)
     end
     local unit = commands.unit_name(name)
-    local function make_command(verb, script, ...)
-        if options.init then
-            return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)
-        end
-        return remote.shell(script, ...)
+    lines.kill = options.kill or lines.kill or lines.stop
+    local scripts
+    if options.init then
+        scripts = make_init_scripts(unit, lines, options.init)
+    else
+        scripts = make_scripts(unit, lines)
     end
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
-        start = summarize(lines.start, options.init
-            and remote.shell(GRANT .. START, unit, lines.start, lines.status, options.init)
-            or remote.shell(REPORTING_START, unit, lines.start, lines.status)),
-        stop = summarize(lines.stop, options.init
-            and remote.shell(REVOKE .. STOP, unit, lines.stop, lines.status, options.init)
-            or remote.shell(REPORTING_STOP, unit, lines.stop, lines.status)),
-        kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
-        status = make_command("status", STATUS, unit, lines.status),
+        start = summarize(lines.start, scripts.start), stop = summarize(lines.stop, scripts.stop),
+        kill = scripts.kill, status = scripts.status,
     }, options)
 end
 commands.new = require("origin").track("commands.new", commands.new)

@@ -6,7 +6,7 @@ local resource = require "resource"
 local container = {}
 
 local CONTROL = script_file "linux/packages.sh" .. "\n" .. script_file "container/common.sh" .. "\n"
-    .. script_file "container/control.sh"
+    .. script_file "container/status.sh" .. "\n" .. script_file "container/control.sh"
 
 local function make_resource(kind, name, target, options)
     if options.runtime and options.runtime ~= "docker" and options.runtime ~= "podman" then

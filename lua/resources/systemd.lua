@@ -1,20 +1,24 @@
 --- The resource kind for a systemd unit, also a .mount or a .target. The resource includes the units that stop with
 --- that unit, trigger it or are triggered by it.
 
-local remote   = require "remote"
-local resource = require "resource"
+local remote       = require "remote"
+local resource     = require "resource"
+local unit_scripts = require "unit_scripts"
 
 local systemd = {}
 
-local STATE   = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
-local PERMIT  = script_file "permit/common.sh" .. "\n"
-local JOURNAL = script_file "systemd/journal.sh" .. "\n"
+local SERVICE  = unit_scripts.READ_SERVICE
+local REPORT   = SERVICE .. script_file "systemd/report.sh" .. "\n"
+local PERMIT   = script_file "permit/common.sh" .. "\n"
+local JOURNAL  = script_file "systemd/journal.sh" .. "\n"
+local STOP_JOB = script_file "systemd/stop_job.sh" .. "\n"
+local PACKAGES = script_file "linux/packages.sh" .. "\n"
 
-local START   = STATE .. PERMIT .. JOURNAL .. script_file "systemd/start.sh"
-local STOP    = STATE .. PERMIT .. script_file "systemd/stop.sh"
-local KILL    = STATE .. PERMIT .. script_file "systemd/kill.sh"
-local STATUS  = STATE .. PERMIT .. script_file "linux/packages.sh" .. "\n" .. script_file "systemd/status.sh"
-local EXPLAIN = STATE .. JOURNAL .. script_file "systemd/explain.sh"
+local START   = REPORT .. PERMIT .. JOURNAL .. script_file "systemd/start.sh"
+local STOP    = REPORT .. PERMIT .. STOP_JOB .. script_file "systemd/stop.sh"
+local KILL    = SERVICE .. PERMIT .. STOP_JOB .. script_file "systemd/kill.sh"
+local STATUS  = REPORT .. PERMIT .. PACKAGES .. script_file "systemd/status.sh"
+local EXPLAIN = SERVICE .. JOURNAL .. script_file "systemd/explain.sh"
 
 --- The status and kill scripts for the unit $1, for other resource kinds whose processes run in a unit.
 systemd.scripts = { status = STATUS, kill = KILL }

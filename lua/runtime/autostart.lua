@@ -1,8 +1,9 @@
 --- Finds out whether a resource starts at boot, for preflight and for the power-on after a fence. A unit that
 --- needs the permit does not, even if it is enabled.
 
-local permit = require "permit"
-local remote = require "remote"
+local permit       = require "permit"
+local remote       = require "remote"
+local unit_scripts = require "unit_scripts"
 
 local autostart = {}
 
@@ -11,7 +12,7 @@ autostart.TIMEOUT = 10
 
 local TRACK_EVERY = 60 -- seconds
 
-local IS_ENABLED = table.concat({ script_file "linux/cgroup.sh", script_file "systemd/state.sh",
+local IS_ENABLED = table.concat({ unit_scripts.READ_SERVICE,
     script_file "systemd/boot.sh", script_file "container/common.sh", script_file "permit/common.sh",
     script_file "preflight/is_enabled.sh" }, "\n")
 

@@ -1,13 +1,14 @@
 --- Ends a second instance of the service. It is killed, because an orderly stop would write to the data of the first.
 
-local listeners = require "listeners"
-local remote    = require "remote"
-local resource  = require "resource"
-local tables    = require "tables"
+local listeners    = require "listeners"
+local remote       = require "remote"
+local resource     = require "resource"
+local tables       = require "tables"
+local unit_scripts = require "unit_scripts"
 
 local eviction = {}
 
-local EVICT = table.concat({ script_file "linux/cgroup.sh", script_file "systemd/state.sh",
+local EVICT = table.concat({ unit_scripts.READ_SERVICE,
     script_file "permit/common.sh", script_file "linux/evict.sh" }, "\n")
 
 --- Returns true if resource `i` on the node would be a second instance: another node runs it, or owns it and may.

@@ -4,11 +4,12 @@
 --- its stop and kill revoke it, so a move needs no further request. Each status reports the permit and any missing
 --- file, and this module corrects what is wrong. baton-nodes(7) lists the files.
 
-local origin   = require "origin"
-local remote   = require "remote"
-local rescue   = require "rescue"
-local shutdown = require "shutdown"
-local tables   = require "tables"
+local origin       = require "origin"
+local remote       = require "remote"
+local rescue       = require "rescue"
+local shutdown     = require "shutdown"
+local tables       = require "tables"
+local unit_scripts = require "unit_scripts"
 
 local permit_windows = tables.find(group.nodes, remote.is_windows) and require "permit_windows"
 
@@ -19,8 +20,8 @@ local RELEASE = script_file "permit/release.sh" .. "\n"
 local CHANGE  = COMMON .. script_file "permit/change.sh"
 local REMOVE  = COMMON .. RELEASE .. script_file "permit/remove.sh" .. "\n"
 local COMMAND = script_file "permit/command.sh"
-local INSTALL = table.concat({ script_file "shutdown/prepare.sh", script_file "linux/cgroup.sh",
-    script_file "systemd/state.sh", script_file "permit/members.sh", RELEASE, script_file "permit/install.sh" }, "\n")
+local INSTALL = table.concat({ script_file "shutdown/prepare.sh", unit_scripts.READ_SERVICE,
+    script_file "permit/members.sh", RELEASE, script_file "permit/install.sh" }, "\n")
 
 local OVERTAKEN = 3 -- the exit code of change.sh if the status was out of date
 

@@ -231,17 +231,19 @@ end)
 test("service: a stop is deliberate while it is pending, or while Windows Installer runs", function()
     local fetch, powershell = resource.make_status_checker { service }, host.require "powershell"
     model "mail.status = 'Stopped'"
-    equal(fetch(node)[1].upgrading, nil)
+    equal(fetch(node)[1].package_lock, nil)
     powershell.run(node, {}, "$global:installer = [Threading.Mutex]::new($false, 'Global\\_MSIExecute')")
-    equal(fetch(node)[1].upgrading, nil, "any user can create the mutex")
+    equal(fetch(node)[1].package_lock, nil, "any user can create the mutex")
     model "host.services.msiserver = { status = 'Running', display = 'Windows Installer' }"
-    equal(fetch(node)[1].upgrading, nil, "any user can start the idle installer")
+    equal(fetch(node)[1].package_lock, nil, "any user can start the idle installer")
     model "host.services.msiserver.accepts_stop = false"
-    equal(fetch(node)[1].upgrading, true)
+    equal(fetch(node)[1].package_lock, true)
+    equal(fetch(node)[1].stopped_by_job, true)
+    equal(fetch(node)[1].crashed, nil)
     powershell.run(node, {}, "$global:installer.Dispose()")
     model "mail.status, host.faults['stop-service'] = 'Running', 'hung'"
     waits("stop", service)
-    equal(fetch(node)[1].restarting, true)
+    equal(fetch(node)[1].job, true)
 end)
 
 -- Returns "own", "other" or "unknown" for the listener on the service's port.

@@ -3,8 +3,16 @@
 # any queued job belong to that unit. $2 is the status or kill script for a unit.
 if [ -d /run/systemd/system ]; then
     unit_status=$(sh -c "$2" sh "$1") || exit
-    case $unit_status in starting* | stopping* | failed*) printf '%s\n' "$unit_status" && exit 0 ;; esac
-    # shellcheck disable=SC2034  # for status.sh
-    for flag in ${unit_status%%:*}; do case $flag in started=* | upgrading | unclean) flags="${flags:-} $flag" ;; esac; done
+    case $unit_status in
+    starting* | stopping* | failed*)
+        printf '%s\n' "$unit_status"
+        exit 0
+        ;;
+    esac
+    for field in ${unit_status%%:*}; do
+        case $field in
+        started=* | job | crashed | stopped_by_job | package_lock) fields="${fields:-} $field" ;; # for status.sh
+        esac
+    done
 fi
 shift 2

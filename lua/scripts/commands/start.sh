@@ -1,8 +1,15 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
 # Runs the start command, unless the status command $3 reports that the service is already running.
-! sh -c "$3" >/dev/null 2>&1 </dev/null || exit 0
-$systemd || { find_tag "$3"; set_tag; run_directly; exit; }
+if sh -c "$3" >/dev/null 2>&1 </dev/null; then
+    exit 0
+fi
+if ! $systemd; then
+    find_tag "$3"
+    set_tag
+    run_directly
+    exit
+fi
 start_unit() { run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1; }
 error=$(start_unit "$1") && exit 0
 case $error in

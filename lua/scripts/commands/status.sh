@@ -2,33 +2,40 @@
 # shellcheck disable=SC2154  # follows unit.sh
 # Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state. The command
 # may hang together with the service, so it is killed after $status_timeout, which the status request sets.
+was_started() { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }
+
+# Prints $1 and the command's output as one line, so that no line of that output is parsed as a state.
+print_with_output() { printf '%s\n' "$1${output:+: $output}" | paste -s -d ' ' -; }
+
 output=$(${status_timeout:+timeout -s KILL "$status_timeout"} sh -c "$line" 2>&1 </dev/null)
 code=$?
 if unit_has_processes "$stop_unit"; then
-    echo 'stopping: the stop command runs'
+    echo 'stopping job: the stop command runs'
 elif [ $code = 0 ]; then
-    ! $systemd || unit_has_processes "$unit" || true 2>/dev/null >"$outside"
-    echo "running${flags:-}: the status command exits with 0"
+    if $systemd && ! unit_has_processes "$unit"; then
+        true 2>/dev/null >"$outside"
+    fi
+    echo "running${fields:-}: the status command exits with 0"
 elif [ $code = 137 ]; then
     state=unknown
-    if [ -e "$outside" ] || unit_has_processes "$unit"; then state='failed timed_out'; fi
+    if [ -e "$outside" ] || unit_has_processes "$unit"; then
+        state='failed timed_out'
+    fi
     echo "$state: the status command does not answer"
 elif unit_has_processes "$unit"; then
     case $(systemctl is-active -- "$unit") in
-    activating) echo 'starting: the start command runs' ;;
-    deactivating) echo "stopping: $left" ;;
+    activating) echo 'starting job: the start command runs' ;;
+    deactivating) echo "stopping job: $left" ;;
     *) echo "failed: the status command exits with $code, but $left" ;;
     esac
 elif [ $code = 3 ]; then
-    echo "stopped${flags:-}: the status command exits with 3"
-elif $systemd && { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }; then
-    
+    echo "stopped${fields:-}: the status command exits with 3"
+elif $systemd && was_started; then
     echo "failed: it was started, but the status command exits with $code"
 elif [ $code = 1 ]; then
     # LSB status 1: the program is dead, and its pid file exists. After a power cut that file may be all that is left.
-    printf '%s\n' "unknown crashed: the status command exits with 1 (a stale pid file?)${output:+: $output}" | paste -s -d ' ' -
+    print_with_output 'unknown crashed: the status command exits with 1 (a stale pid file?)'
 else
-    # The output is joined into one line, so that none of its lines is parsed as a state.
-    printf '%s\n' "the status command exits with $code${output:+: $output}" | paste -s -d ' ' - >&2
+    print_with_output "the status command exits with $code" >&2
     exit 1
 fi

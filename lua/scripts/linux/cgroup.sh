@@ -7,14 +7,20 @@ find_cgroup() {
     cgroup=${3:-}
     if [ -z "$cgroup" ]; then
         cgroup=/$1 slice=${2%.slice}
+        # systemd escapes a name that could be taken for a file of the kernel.
         case $1 in [_.]* | cpu.* | cpuset.* | io.* | memory.* | pids.* | cgroup.*) cgroup=/_$1 ;; esac
         while [ -n "${slice#-}" ]; do
             cgroup=/$slice.slice$cgroup
-            case $slice in *-*) slice=${slice%-*} ;; *) slice= ;; esac
+            case $slice in
+            *-*) slice=${slice%-*} ;;
+            *) slice='' ;;
+            esac
         done
     fi
     for root in /sys/fs/cgroup /sys/fs/cgroup/unified /sys/fs/cgroup/systemd; do
-        [ ! -e "$root/cgroup.procs" ] || break
+        if [ -e "$root/cgroup.procs" ]; then
+            break
+        fi
     done
     cgroup=$root$cgroup
 }
@@ -26,12 +32,14 @@ list_cgroup() { find "$cgroup" -name cgroup.procs -exec cat {} + 2>/dev/null; }
 has_processes() {
     [ -d "$cgroup" ] || return 1
     if [ -e "$cgroup/cgroup.events" ]; then
-        { read -r _ populated <"$cgroup/cgroup.events"; } 2>/dev/null && [ "$populated" = 1 ] || return 1
+        read -r _ populated 2>/dev/null <"$cgroup/cgroup.events" || return 1
+        [ "$populated" = 1 ] || return 1
     else
         [ -n "$(list_cgroup)" ] || return 1
     fi
     left='a process is left'
-    { read -r pid <"$cgroup/cgroup.procs" && read -r program <"/proc/$pid/comm"; } 2>/dev/null || return 0
+    read -r pid 2>/dev/null <"$cgroup/cgroup.procs" || return 0
+    read -r program 2>/dev/null <"/proc/$pid/comm" || return 0
     case $program in *[![:alnum:]\ ._:/@+-]*) program='?' ;; esac # A name must not add a line to the status.
     left="process $pid ($program) is left"
 }

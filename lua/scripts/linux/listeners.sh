@@ -12,7 +12,8 @@ read_start_time() {
     stat=$(cat "/proc/$1/stat") || return # The name may contain a newline.
     # shellcheck disable=SC2086  # split into fields
     set -- ${stat##*) }
-    born=${20} && [ "$1:${18}" != Z:1 ]
+    process_state=$1 threads=${18} born=${20}
+    [ "$process_state" != Z ] || [ "$threads" != 1 ]
 } 2>/dev/null
 
 # record_processes UID VERDICT PID…
@@ -53,7 +54,9 @@ list_holders() {
 # order, so both byte orders are printed. Any IPv6 address counts as a wildcard.
 read_proc_listeners() {
     set -- "$(printf %04X "$1")" /proc/net/tcp
-    [ ! -e /proc/net/tcp6 ] || set -- "$@" /proc/net/tcp6
+    if [ -e /proc/net/tcp6 ]; then
+        set -- "$@" /proc/net/tcp6
+    fi
     awk -v port="$1" '
         function hex_digit(at) { return index("123456789ABCDEF", substr($2, length($2) - 13 + at, 1)) }
         function hex_byte(n) { return hex_digit(2 * n - 1) * 16 + hex_digit(2 * n) }
@@ -73,17 +76,30 @@ is_relevant() {
         printf '%s\n' "$details" | grep -Eq 'cgroup:.*/(session-[^/]*[.]scope|(sshd?|crond?)(@[^/]*)?[.]service)( |$)'
 }
 
+# Sets $address to the bare IP address of an endpoint such as "[::ffff:10.0.0.1]%eth0:25".
+parse_address() {
+    address=${1%:*}
+    address=${address%\%*}
+    address=${address#\[}
+    address=${address%\]}
+    address=${address#::ffff:}
+}
+
 # Sets $sockets to lines "UID INODE ADDRESS", and $session_users to the UIDs that listen in a login session. A socket
 # has the UID of its creator, which a setuid program that inherits it does not change.
 read_sockets() {
     sockets='' session_users=''
     listing=$(ss -Hltne "sport = :$port" 2>/dev/null) || listing=$(read_proc_listeners "$port") || exit 1
     while read -r _ _ _ local _ details && [ -n "$local" ]; do
-        address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
-        address=${address%\]}
+        parse_address "$local"
         is_relevant || continue
         uid=0 inode=${details#*ino:}
-        case ${details%%ino:*} in *uid:*) uid=${details#*uid:} uid=${uid%% *} ;; esac
+        case ${details%%ino:*} in
+        *uid:*)
+            uid=${details#*uid:}
+            uid=${uid%% *}
+            ;;
+        esac
         case $details in *cgroup:*/session-*) session_users="${session_users% "$uid"} $uid" ;; esac
         sockets="$sockets$uid ${inode%% *} $address
 "
@@ -110,4 +126,6 @@ print_port_status() {
     fi
 }
 
-[ $# -gt 2 ] || print_port_status
+if [ $# -le 2 ]; then
+    print_port_status
+fi

@@ -4,7 +4,8 @@
 # True if a process of root has a write lock on the file $1. Any user can lock a file that it may read, or one with the
 # same inode number on another file system.
 is_locked_by_root() (
-    [ -e "$1" ] && inode=$(stat -L -c %i "$1") || exit
+    [ -e "$1" ] || exit
+    inode=$(stat -L -c %i "$1") || exit
     holders=$(awk -v inode="$inode" '$4 == "WRITE" && $6 ~ ":" inode "$" { print $2 ":" $5 }' /proc/locks)
     set +f
     for entry in $holders; do
@@ -15,18 +16,21 @@ is_locked_by_root() (
             exit 0
         fi
         for descriptor in "/proc/$holder"/fd/*; do
-            [ ! "$descriptor" -ef "$1" ] || exit 0
+            if [ "$descriptor" -ef "$1" ]; then
+                exit 0
+            fi
         done
     done
     exit 1
 )
 
-# True while a package manager changes this machine: it holds the lock of its database, or dpkg has just left a package
-# unconfigured, as between two of its runs.
-is_upgrading() {
+# True while root holds the lock of a package manager. apt keeps lock-frontend between its runs of dpkg. The lock of
+# pacman is the existence of a file.
+has_package_lock() {
     for lock in /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/rpm/.rpm.lock /lib/apk/db/lock; do
-        ! is_locked_by_root $lock || return 0
+        if is_locked_by_root $lock; then
+            return 0
+        fi
     done
-    [ ! -e /var/lib/pacman/db.lck ] || return 0
-    [ -n "$(find /var/lib/dpkg/status -mmin -1)" ] && grep -Eq '^Status: .* (unpacked|half-installed)$' /var/lib/dpkg/status
+    [ -e /var/lib/pacman/db.lck ]
 } 2>/dev/null

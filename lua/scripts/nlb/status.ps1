@@ -2,9 +2,9 @@
 switch ($node.StatusCode) {
     $null { throw 'Windows reports no StatusCode of an NLB node' }
     1005 { 'stopped: Stopped' }
-    1006 { 'starting: Converging' }
+    1006 { 'starting job: Converging' }
     { @(1007, 1008) -contains $_ } { 'running: Converged' }
-    1009 { 'stopping: Draining' }
+    1009 { 'stopping job: Draining' }
     1013 { 'stopped: Suspended' }
     default { "failed: NLB reports the status code $_" }
 }

@@ -15,7 +15,9 @@ MONITOR_STOPPED_EVERY=60 # seconds
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 
 open_state() {
-    [ -d "$state" ] || { (umask 077 && mkdir -p "$state") && mkdir -p /run/resource-agents; } 2>/dev/null
+    if [ ! -d "$state" ]; then
+        (umask 077 && mkdir -p "$state") && mkdir -p /run/resource-agents
+    fi 2>/dev/null
     [ -w "$state" ] && exec 9>>"$state/lock"
 }
 
@@ -27,7 +29,8 @@ read_state() {
         { read -r start_timeout stop_timeout monitor_timeout interval validate_timeout && read -r problem; } <"$state/meta"
     } 2>/dev/null
     monitor_timeout=$((monitor_timeout ? monitor_timeout : 20))
-    interval=$((configured_interval ? configured_interval : interval ? interval : 10))
+    interval=$((interval ? interval : 10))
+    interval=$((configured_interval ? configured_interval : interval))
 }
 
 # Sets $seconds to the timeout of a start or stop. Agents schedule their own escalation by it.
@@ -117,11 +120,18 @@ run_monitor() {
 
 # lock_agent ACTION: waits for the action that is running. A start or a stop kills a check that hangs.
 lock_agent() {
-    open_state || { echo "can't write $state: OCF agents need root" >&2 && exit 1; }
+    if ! open_state; then
+        echo "can't write $state: OCF agents need root" >&2
+        exit 1
+    fi
     until flock -w 1 9; do
         [ $? = 1 ] || exit 1
         read -r action <"$state/action"
-        case $1:$action in st*:monitor | st*:validate-all) read -r pid <"$state/pid" && kill -KILL "-$pid" ;; esac 2>/dev/null
+        case $1:$action in
+        start:monitor | start:validate-all | stop:monitor | stop:validate-all)
+            read -r pid <"$state/pid" && kill -KILL "-$pid"
+            ;;
+        esac 2>/dev/null
     done
     echo "$1" >"$state/action"
     [ "$1" = validate-all ] || : >"$state/result"
@@ -132,9 +142,18 @@ is_starting() { [ -h "/run/systemd/units/invocation:$unit" ] && $systemd && [ "$
 
 # Sets $code, $reason, $began, $watched, and $left_seconds until the next monitor is due. Fails if there is no result.
 read_result() {
-    { read -r code began ended watched && read -r reason; } 2>/dev/null <"$state/result" || return
+    {
+        read -r code began ended watched || return
+        read -r reason
+    } 2>/dev/null <"$state/result" || return
     read_clock
-    case $code:$mark in 0:*) left_seconds=$interval ;; *:started) left_seconds=0 ;; *) left_seconds=$MONITOR_STOPPED_EVERY ;; esac
+    if [ "$code" = 0 ]; then
+        left_seconds=$interval
+    elif [ "$mark" = started ]; then
+        left_seconds=0
+    else
+        left_seconds=$MONITOR_STOPPED_EVERY
+    fi
     left_seconds=$((ended + left_seconds - now))
     for pid in $watched; do [ -e "/proc/$pid" ] || left_seconds=0; done
 }
@@ -151,12 +170,12 @@ print_result() {
         word=running detail='monitor exits with 0'
     elif [ "$code" = 137 ] && [ "$mark" = started ]; then
         word='failed timed_out'
-    elif unit_has_processes "$unit"; then
+    elif [ "$code" = 7 ] && unit_has_processes "$unit"; then
+        word='failed crashed' detail="the monitor action reports that it is not running, but $left"
+    elif [ "$code" = 7 ] && [ "$mark" = started ]; then
+        word='stopped crashed' detail='the monitor action reports that it is no longer running'
+    elif [ "$mark" = started ] || unit_has_processes "$unit"; then
         word=failed
-        [ "$code" != 7 ] || word='failed crashed' detail="the monitor action reports that it is not running, but $left"
-    elif [ "$mark" = started ]; then
-        word=failed
-        [ "$code" != 7 ] || word='stopped crashed' detail='the monitor action reports that it is no longer running'
     elif [ -n "$problem" ]; then
         word='stopped unready' detail=$problem
     else

@@ -3,21 +3,36 @@
 # Prints the status line. The monitor action may take longer than a status check may, so it runs in the background with
 # its own timeout, and meanwhile the previous result is printed with its age. It runs at low priority: on a slow node,
 # the monitor actions of many resources would make the status check time out.
+
+# wait_for_lock ARGUMENT…: flock, for as long as the status request allows.
 wait_for_lock() {
     read_clock
-    flock -w $((${wait_until:=$((now + 3600))} > now ? wait_until - now : 0)) "$@"
+    wait_until=${wait_until:-$((now + 3600))}
+    flock -w $((wait_until > now ? wait_until - now : 0)) "$@"
 }
 
-open_state || { echo 'unknown: OCF agents need root' && exit 0; }
-read_state
-# A stop ends with a monitor action, whose result the following status check may reuse.
-if read_result && [ "$left_seconds" -gt 0 ] && { ${may_reuse:-false} || [ "$code:$((now - ended <= 1))" = 7:1 ]; }; then
-    print_result
-    exit
-fi
-action='' is_late=true
-read -r action 2>/dev/null <"$state/action"
-if flock -n 9 || { [ "$action" = validate-all ] && wait_for_lock 9; }; then
+is_result_reusable() {
+    if ! read_result || [ "$left_seconds" -le 0 ]; then
+        return 1
+    fi
+    if ${may_reuse:-false}; then
+        return 0
+    fi
+    # A stop ends with a monitor action, whose result the following status check may reuse.
+    [ "$code" = 7 ] && [ $((now - ended)) -le 1 ]
+}
+
+# Fails if another action runs. Only a validation is waited for.
+lock_for_monitor() {
+    if [ "$action" = validate-all ]; then
+        wait_for_lock 9
+    else
+        flock -n 9
+    fi
+}
+
+# Begins the monitor action, unless a start or stop has outlived its request. Sets $action to the one that runs.
+begin_monitor() {
     if [ ! -s "$state/result" ] && is_starting; then
         action=start
     elif unit_has_processes "$stop_unit"; then
@@ -25,20 +40,48 @@ if flock -n 9 || { [ "$action" = validate-all ] && wait_for_lock 9; }; then
     else
         action=monitor
         echo monitor >"$state/action"
-        (read_meta_data; run_monitor '' nice; save_result) </dev/null >/dev/null 2>&1 &
+        (
+            read_meta_data
+            run_monitor '' nice
+            save_result
+        ) </dev/null >/dev/null 2>&1 &
     fi
+}
+
+has_job() { [ "$action" = start ] || [ "$action" = stop ]; }
+
+if ! open_state; then
+    echo 'unknown: OCF agents need root'
+    exit 0
 fi
-exec 9>&-
-case $action in start | stop) ;; *) ! wait_for_lock "$state/lock" true || is_late=false ;; esac
 read_state
-if read_result; then
-    ! $is_late || left_seconds=0
+if is_result_reusable; then
     print_result
     exit
 fi
-case $action in start | stop) ;; *) read -r action <"$state/action" ;; esac
+
+action=''
+read -r action 2>/dev/null <"$state/action"
+if lock_for_monitor; then
+    begin_monitor
+fi
+exec 9>&-
+is_late=true
+if ! has_job && wait_for_lock "$state/lock" true; then
+    is_late=false
+fi
+
+read_state
+if read_result; then
+    if $is_late; then
+        left_seconds=0
+    fi
+    print_result
+    exit
+fi
+has_job || read -r action <"$state/action"
 case $action in
-start) echo "starting start_timeout=$start_timeout: the agent's start runs" ;;
-stop) echo "stopping stop_timeout=$stop_timeout: the agent's stop runs" ;;
+start) echo "starting job start_timeout=$start_timeout: the agent's start runs" ;;
+stop) echo "stopping job stop_timeout=$stop_timeout: the agent's stop runs" ;;
 *) echo "unknown: the agent's monitor has not ended yet" ;;
 esac

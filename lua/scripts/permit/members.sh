@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows systemd/state.sh; several variables are lists
+# shellcheck disable=SC2154,SC2086  # follows systemd/members.sh; several variables are lists
 # Finds the units that need a drop-in. systemd knows a member only while it is loaded, so unit files are searched too.
 UNIT_PATH='/etc/systemd/system /run/systemd/system /run/systemd/generator /usr/local/lib/systemd/system /lib/systemd/system'
 
@@ -42,14 +42,12 @@ add_disk_check() {
 }
 
 # list_members UNIT…: prints those units with their members and triggers.
-# shellcheck disable=SC2034  # $each is for read_state
 list_members() (
-    members='' each=add_disk_check
+    members=''
     for name; do
-        read_state "$name"
+        read_service "$name" add_disk_check
         # The name may be an alias, and find_guard looks for it.
-        main=${seen%% *}
-        add_member "${name%".${main##*.}"}.${main##*.}"
+        add_member "${name%".${main_unit##*.}"}.${main_unit##*.}"
         for member in $seen $(list_declared_members "$seen") $(for one in $seen; do list_namesakes "$one"; done); do
             add_member "$member"
         done

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2046,SC2013  # follows systemd/state.sh; $1 and $seen are lists
+# shellcheck disable=SC2154,SC2086,SC2046,SC2013  # follows systemd/members.sh; $1 and $seen are lists
 # Prints "KIND NAME ID" for the local users and groups, and "uses KIND NAME" for those that write the data of the units
 # $1. These are the accounts in the unit files, and those of the processes that own files in the directories $2, $3 …
 units=$1 owners=''
@@ -10,7 +10,7 @@ print_use() { # user|group NAME-OR-ID
 }
 awk -F: '$3 < 1000 || FNR < 200 { print FILENAME ~ /group/ ? "group" : "user", $1, $3 }' /etc/passwd /etc/group
 for unit in $units; do
-    read_state "$unit" || exit
+    read_service "$unit" || exit
     for account in $(systemctl show -p User,Group -- $seen | sed -n 's/^U\(.*=.\)/u\1/p; s/^G\(.*=.\)/g\1/p' | sort -u); do
         print_use "${account%=*}" "${account#*=}"
     done

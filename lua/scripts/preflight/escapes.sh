@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2317  # follows state.sh
+# shellcheck disable=SC2154,SC2034,SC2317  # follows members.sh
 # Finds processes that may keep running while the unit $1 counts as stopped. $2 is not empty if the resource has a port,
 # which would reveal them. $3 lists the units of the group, and $4 those of its requirements. Prints the first finding
 # and the advice, one line each, or nothing.
@@ -25,24 +25,23 @@ inspect_unit() {
 # unless a wrapper starts it.
 is_own_daemon() {
     case $1 in *.service) ;; *) return 1 ;; esac
-    properties=$NL$(systemctl show -p LoadState,Type,UnitFileState,TriggeredBy,WantedBy,RequiredBy -- "$1")$NL || exit 1
-    get_property LoadState && [ "$value" = loaded ] && get_property Type && [ "$value" != oneshot ] || return 1
-    get_property UnitFileState && [ "$value" = disabled ] || is_in "$1" "$wrapped" || return 1
-    for key in TriggeredBy WantedBy RequiredBy; do
-        get_units $key
-        for user in $value; do is_in "$user" "$seen" || return 1; done
-    done
+    read_properties "$1" LoadState,Type,UnitFileState,TriggeredBy,WantedBy,RequiredBy
+    if ! has_property LoadState loaded || has_property Type oneshot; then
+        return 1
+    fi
+    has_property UnitFileState disabled || is_in "$1" "$wrapped" || return 1
+    are_all_seen TriggeredBy WantedBy RequiredBy
 }
 
-has_port=${2:-} started='' wrapped='' each=inspect_unit
-read_state "$1"
-case ${seen%% *} in
+has_port=${2:-} started='' wrapped=''
+read_service "$1" inspect_unit
+case $main_unit in
 "$1" | "$1".service) ;;
 *) report_finding "$1 is only an alias, which systemctl disable removes" \
-    "name the unit ${seen%% *} in the configuration" ;;
+    "name the unit $main_unit in the configuration" ;;
 esac
 for unit in ${4:-}; do
-    is_in "${seen%% *}" "$(systemctl list-dependencies --all --plain --full -- "$unit" | tr '\n' ' ')" &&
+    is_in "$main_unit" "$(systemctl list-dependencies --all --plain --full -- "$unit" | tr '\n' ' ')" &&
         report_finding "the requirement $unit starts $1, also on a standby" "remove that dependency"
 done
 known="$seen ${3:-} ${4:-}"

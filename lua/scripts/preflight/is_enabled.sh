@@ -6,7 +6,7 @@
 # mount points and devices of the group's disks that have no permit, one on each line, and $5 its guarded units.
 is_guarded() {
     case $1 in
-    has) [ -s "/etc/systemd/system/${seen%% *}.d/$DROP_IN" ] ;;
+    has) [ -s "/etc/systemd/system/$main_unit.d/$DROP_IN" ] ;;
     gets) controls_systemd && [ -w /etc/systemd/system ] ;;
     *) false ;;
     esac

@@ -6,12 +6,30 @@
 # Runs the command that consists of the next $1 arguments. An `sh -c` script is evaluated, to save starting a shell.
 run_command() {
     words='' i=1
-    while [ "$i" -le "$1" ]; do words="$words \"\${$((i += 1))}\""; done
+    while [ "$i" -le "$1" ]; do
+        i=$((i + 1))
+        words="$words \"\${$i}\""
+    done
     eval "set -- $words"
-    [ "$1 $2 $4" = 'sh -c sh' ] || exec "$@"
+    if [ "$1 $2 $4" != 'sh -c sh' ]; then
+        exec "$@"
+    fi
     script=$3
     shift 4
     eval "$script"
+}
+
+# print_numbered NUMBER TEXT: prints each line of the text after the number.
+print_numbered() {
+    newline='
+'
+    rest=$2
+    while [ -n "$rest" ]; do
+        line=${rest%%"$newline"*}
+        printf '%s %s\n' "$1" "$line"
+        rest=${rest#"$line"}
+        rest=${rest#"$newline"}
+    done
 }
 
 # shellcheck disable=SC2034,SC2154  # for the checks; status_request.lua sets $status_timeout
@@ -27,12 +45,8 @@ while [ $# -gt 0 ]; do
     output=$(exec </dev/null 2>&1; run_command "$@") # Without exec, a background job would inherit saved streams.
     code=$?
     shift $(($1 + 1))
-    while [ -n "$output" ]; do
-        line=${output%%"
-"*}
-        printf '%s %s\n' "$item" "$line"
-        output=${output#"$line"}
-        output=${output#?}
-    done
-    [ $code = 0 ] || echo "$item exit $code"
+    print_numbered "$item" "$output"
+    if [ $code != 0 ]; then
+        echo "$item exit $code"
+    fi
 done

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154,SC3013  # follows permit/common.sh; dash, bash and BusyBox have -nt
 # Prints the boot ID, whether the shutdown unit $1 has run the stop list, and the state of the files of the group $2.
-# status_request.lua describes the flags.
+# status_request.lua describes the fields.
 is_complete() {
     for file in "/run/$1/members" "/run/$1/stop" "/run/$1/shut-down" "/run/$1/files"/*; do
         [ -s "$file" ] || return
@@ -9,22 +9,39 @@ is_complete() {
     [ -h "/run/systemd/units/invocation:$1.service" ]
 }
 
+# A soft reboot keeps /run and the ID of the boot, so the file alone proves nothing.
+has_run_stop_list() {
+    [ -e "/run/$1/stopped" ] || return 1
+    case $(systemctl is-system-running 2>&1) in
+    running | degraded | starting) return 1 ;;
+    *) return 0 ;;
+    esac
+}
+
 read -r boot </proc/sys/kernel/random/boot_id
-grant=
-{ read -r grant <"/run/baton-watcher/$2/grant"; } 2>/dev/null
-flags=${grant:+ grant=$grant}
+grant=''
+read -r grant 2>/dev/null <"/run/baton-watcher/$2/grant"
+fields=${grant:+ grant=$grant}
 if controls_systemd; then
     read_stamp "$2"
-    flags="$flags stamp=$stamp"
-    [ ! -e "$PERMITS/$2" ] || flags="$flags permit"
-    is_complete "$1" || flags="$flags incomplete"
-    [ ! /run/systemd -nt "/run/$1/members" ] || flags="$flags reloaded"
+    fields="$fields stamp=$stamp"
+    if [ -e "$PERMITS/$2" ]; then
+        fields="$fields permit"
+    fi
+    if ! is_complete "$1"; then
+        fields="$fields incomplete"
+    fi
+    if [ /run/systemd -nt "/run/$1/members" ]; then
+        fields="$fields reloaded"
+    fi
 fi
-rest="$flags: $boot"
-[ -e "/run/$1/stopped" ] || { echo "running$rest" && exit 0; }
-# A soft reboot keeps /run and the ID of the boot.
-case $(systemctl is-system-running 2>&1) in running | degraded | starting) echo "running$rest" && exit 0 ;; esac
-echo "stopped$rest"
+if ! has_run_stop_list "$1"; then
+    echo "running$fields: $boot"
+    exit 0
+fi
+echo "stopped$fields: $boot"
 # The resources are checked before this script runs, so only a request that finds "seen" began after the stop.
-[ ! -e "/run/$1/seen" ] || : >"/run/$1/fetched"
+if [ -e "/run/$1/seen" ]; then
+    : >"/run/$1/fetched"
+fi
 : >"/run/$1/seen"

@@ -53,7 +53,7 @@ check_ports() {
 }
 
 set -f
-export BATON_STOP_LIST=yes # for systemd/state.sh
+export BATON_STOP_LIST=yes # for systemd/stop_job.sh
 case $1 in
 stop)
     for number in $resources; do

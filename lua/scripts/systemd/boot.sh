@@ -1,15 +1,28 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows state.sh, and another script follows
+# shellcheck disable=SC2154,SC2034  # follows members.sh, and another script follows
 # find_enabled_units UNIT: sets $enabled to the units of that service that start at boot: the unit itself, and enabled
 # members or triggers, such as a socket, that a unit outside the service wants.
 find_enabled_units() {
-    read_state "$1"
+    read_service "$1"
     enabled=''
     for member in $seen; do
-        case $(systemctl is-enabled -- "$member" 2>/dev/null) in enabled*) ;; *) continue ;; esac
-        properties=$NL$(systemctl show -p WantedBy,RequiredBy -- "$member")$NL || exit 1
-        get_units WantedBy && users=$value && get_units RequiredBy
-        [ "$member" != "${seen%% *}" ] || users=boot
-        for user in $users $value; do is_in "$user" "$seen" || { enabled="$enabled $member" && break; }; done
+        if is_enabled "$member" && is_wanted_at_boot "$member"; then
+            enabled="$enabled $member"
+        fi
     done
+}
+
+is_enabled() {
+    case $(systemctl is-enabled -- "$1" 2>/dev/null) in
+    enabled*) return 0 ;;
+    *) return 1 ;;
+    esac
+}
+
+is_wanted_at_boot() {
+    if [ "$1" = "$main_unit" ]; then
+        return 0
+    fi
+    read_properties "$1" WantedBy,RequiredBy
+    ! are_all_seen WantedBy RequiredBy
 }

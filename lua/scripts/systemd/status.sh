@@ -1,35 +1,66 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2317,SC2086  # follows state.sh, permit/common.sh and linux/packages.sh; $busy is a list
-# Prints the state of the unit $1, and whether somebody restarts or upgrades it.
-note_unit() {
-    busy=$busy${job:+ $id}
-    get_property Result
-    [ "${value:-success}" = success ] || [ -n "$job" ] || failed="$failed $id"
-    is_in "$id" "${seen%% *} $needed" && get_property InactiveExitTimestampMonotonic && started=$((started + ${value:-0}))
+# shellcheck disable=SC2154,SC2034  # follows report.sh, permit/common.sh and linux/packages.sh
+# Prints the report of the unit $1. If the service has ended on a node where it may run, the report also tells how.
+UNIT_FAILED=d9b373ed55a64feb8242e02dbe79a49c # the ID of systemd's message "Failed with result"
+
+# read_last_job UNIT: sets $last_job to start, stop or unknown, and $is_failure_logged. Only the journal remembers a
+# job. Any user can log the same fields, except _PID.
+read_last_job() {
+    last_job=unknown is_failure_logged=false
+    entries=$(journalctl -q -b -n 2 -o export _PID=1 "UNIT=$1" JOB_TYPE=start JOB_TYPE=stop + \
+        _PID=1 "UNIT=$1" MESSAGE_ID=$UNIT_FAILED 2>/dev/null)
+    IFS=$NL
+    for entry in $entries; do
+        case $entry in
+        JOB_TYPE=*) last_job=${entry#*=} ;;
+        "MESSAGE_ID=$UNIT_FAILED") is_failure_logged=true ;;
+        esac
+    done
+    unset IFS
 }
 
-# Many programs, such as a JVM, exit with an error when they are stopped. Only the journal remembers the last job.
-# Any user can log the same fields, except _PID.
-was_told_to_stop() {
-    journalctl -q -n 1 -o export _PID=1 "UNIT=$1" JOB_TYPE=start JOB_TYPE=stop 2>/dev/null | grep -qx JOB_TYPE=stop
+# has_crashed UNIT: for a failed unit. Many programs, such as a JVM, exit with an error when they are stopped.
+has_crashed() {
+    read_last_job "$1"
+    case $last_job in
+    stop) return 1 ;;
+    start) $is_failure_logged ;; # A journal that lacks the failure lags, and may lack a stop job too.
+    *) return 0 ;;
+    esac
+}
+
+add_ending() {
+    for unit in $failed_units; do
+        if has_crashed "$unit"; then
+            fields="$fields crashed"
+            return
+        fi
+    done
+    if [ -z "$failed_units" ]; then
+        read_last_job "$ended_unit"
+    fi
+    if [ "$last_job" = stop ]; then
+        fields="$fields stopped_by_job"
+    fi
+}
+
+# Sets $ended_unit to the essential unit that keeps the service from running.
+# shellcheck disable=SC2317  # read_report calls it
+find_ended_unit() {
+    if [ -z "$ended_unit" ] && [ "$state" != running ]; then
+        ended_unit=$id
+    fi
 }
 
 may_start() { ! find_guard "$1" || [ -e "$PERMITS/$guard" ]; }
 
-read_state_with_jobs() {
-    each=note_unit busy='' failed='' started=0
-    read_state "$1"
-    jobs=${busy:+$(systemctl list-jobs --no-legend -- $busy)}
-}
-
-read_state_with_jobs "$1"
-# The stop may end between the two requests. Its job is then gone or a start, and a restart would look like a failure.
-case $state:${busy:+busy}:$jobs in *' stop '* | *' restart '*) ;; stopping:busy:*) read_state_with_jobs "$1" ;; esac
-case $jobs in *' restart '*) flags=' restarting' ;; *) flags='' ;; esac
-if [ "$state" = running ]; then
-    flags="$flags started=$started"
-elif may_start "$1" && is_upgrading; then
-    flags="$flags upgrading"
-    for unit in $failed; do was_told_to_stop "$unit" || flags="$flags unclean"; done
+ended_unit=''
+read_report "$1" find_ended_unit
+if [ -n "$ended_unit" ] && ! $has_job && may_start "$1"; then
+    add_ending
+    if has_package_lock; then
+        fields="$fields package_lock"
+        is_cacheable=false
+    fi
 fi
-print_state
+print_report

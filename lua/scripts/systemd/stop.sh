@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2034,SC2317  # follows state.sh and permit/common.sh; $present is a list
-# Stops the unit $1 with its members and triggers, and prints its state. A stop job replaces a queued start job.
+# shellcheck disable=SC2154,SC2086,SC2034,SC2317  # follows report.sh, stop_job.sh and permit/common.sh; lists
+# Stops the unit $1 with its members and triggers, and prints its report. A stop job replaces a queued start job.
 
 # Prints a process that keeps the mount unit $1 busy.
 print_mount_user() {
@@ -12,21 +12,30 @@ print_mount_user() {
 } 2>/dev/null
 
 # With KillMode=process, a child that serves an idle connection outlives its unit.
-terminate_leftovers() { [ "$unit_state" != failed ] || signal_cgroup TERM; }
+terminate_leftovers() {
+    if [ "$unit_state" = failed ]; then
+        signal_cgroup TERM
+    fi
+}
 
 revoke_permit_of "$1"
 error=$(stop_units -- "$1" 2>&1)
 code=$?
-read_state "$1"
+read_report "$1"
 if [ -n "$present" ]; then
     # The stop of a target does not wait for its members, and a trigger may have started the unit again.
     stop_units -- $present "$1" 2>/dev/null
-    each=terminate_leftovers
-    read_state "$1"
+    read_report "$1" terminate_leftovers
 fi
 # The stop of a unit that is not installed fails with 5.
-case $code:$state:$1 in
-0:* | 5:stopped:*) print_state && exit ;;
+if [ $code = 5 ] && [ "$state" = stopped ]; then
+    code=0
+fi
+if [ $code = 0 ]; then
+    print_report
+    exit
+fi
+case $1 in
 *.mount) error=$(print_mount_user "$1" || echo "$error") ;;
 esac
 printf '%s\n' "$error" >&2

@@ -22,9 +22,21 @@ function Test-Installation {
     ($installer.State -eq 'Running') -and (-not $installer.AcceptStop)
 }
 
+# Returns the error of the stopped service, or nothing. The code 1077 means that it has not run since the boot.
+function Format-ExitError {
+    if ($null -eq $service.ExitCode) { throw 'Windows reports no ExitCode of a service' }
+    $code = [int]$service.ExitCode
+    if ($code -eq 1066) {
+        "the service's own error $($service.ServiceSpecificExitCode)"
+    } elseif (@(0, 1077) -notcontains $code) {
+        "error $($code): $((New-Object ComponentModel.Win32Exception $code).Message)"
+    }
+}
+
 if (-not $service) { return "stopped: the host has no service $name" }
 if ($null -eq $service.State) { throw 'Windows reports no State of a service' }
-$restarts = 0; $dueMs = 0
+$restarts = 0
+$dueMs = 0
 $key = 'HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\' + $name
 if ($null -ne [Microsoft.Win32.Registry]::GetValue($key, 'FailureActions', $null)) {
     $uptimeMs = [int64](1000 * ([Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency))
@@ -39,32 +51,33 @@ if ($null -ne [Microsoft.Win32.Registry]::GetValue($key, 'FailureActions', $null
         if ($leftMs -gt $dueMs) { $dueMs = $leftMs }
     }
 }
-$state = 'failed'; $detail = $service.State
-if ($detail -eq 'Running') { $state = 'running' }
-elseif (@('Start Pending', 'Continue Pending') -contains $detail) { $state = 'starting' }
-elseif ($detail -eq 'Stop Pending') { $state = 'stopping' }
-elseif ($detail -eq 'Stopped') {
+$state = 'failed'
+$fields = ''
+$detail = $service.State
+if ($service.State -eq 'Running') {
+    $state = 'running'
+    $fields = " started=$($service.ProcessId)"
+} elseif (@('Start Pending', 'Continue Pending') -contains $service.State) {
+    $state = 'starting'
+} elseif ($service.State -eq 'Stop Pending') {
+    $state = 'stopping'
+} elseif ($service.State -eq 'Stopped') {
     $leftovers = @(Get-Leftover)
+    $willRestart = ($dueMs -gt 0) -and ($service.StartMode -ne 'Disabled')
+    $exitError = Format-ExitError
     if ($leftovers.Count -gt 0) {
         $detail = "Stopped, but its process $leftovers still runs"
-    } elseif (($dueMs -gt 0) -and ($service.StartMode -ne 'Disabled')) {
+    } elseif ($willRestart) {
         if ($dueMs -le 10000) { $state = 'starting' }
         $detail = "the service has crashed; its recovery action restarts it in $([int]($dueMs / 1000)) s"
     } else {
-        if ($null -eq $service.ExitCode) { throw 'Windows reports no ExitCode of a service' }
-        $state = 'stopped'; $code = [int]$service.ExitCode
-        if ($code -eq 1066) {
-            $detail = "Stopped with the service's own error $($service.ServiceSpecificExitCode)"
-        } elseif (@(0, 1077) -notcontains $code) {
-            $detail = "Stopped with error $($code): $((New-Object ComponentModel.Win32Exception $code).Message)"
-        }
+        $state = 'stopped'
+        if ($exitError) { $detail = "Stopped with $exitError" }
     }
+    if ($exitError -or $willRestart) { $fields = ' crashed' } else { $fields = ' stopped_by_job' }
+    if (Test-Installation) { $fields += ' package_lock' }
 }
-# Windows has no restart request, so each stop may be the first half of one.
-$flags = ''
-if ($state -eq 'running') { $flags = " started=$($service.ProcessId)" }
-elseif ($state -eq 'stopping') { $flags = ' restarting' }
-elseif (($detail -eq 'Stopped') -and (Test-Installation)) { $flags = ' upgrading' }
+if (@('starting', 'stopping') -contains $state) { $fields = ' job' }
 $startType = @{ Auto = 2; Manual = 3; Disabled = 4 }["$($service.StartMode)"]
-if ($startType) { $flags += " start_type=$startType" }
-"$state restarts=$restarts$($flags): $detail"
+if ($startType) { $fields += " start_type=$startType" }
+"$state restarts=$restarts$($fields): $detail"

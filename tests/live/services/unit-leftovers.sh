@@ -3,6 +3,7 @@
 # stopped.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
+lab_load scripts
 lab_enter systemd "$@"
 LAB_SERVERS=(server01)
 lab_up records
@@ -10,9 +11,8 @@ lab_serve_on server01 >/dev/null || lab_broken "can't start the service"
 
 on_server() { lab_on server01 "$@"; }
 write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
-# shellcheck disable=SC2086  # a list of files
-run_scripts() { on_server timeout 60 sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat linux/cgroup.sh linux/packages.sh permit/common.sh $1)" sh "${@:2}" 2>&1; }
-unit() { run_scripts "systemd/state.sh systemd/$1.sh" "$2"; }
+run_with_functions() { run_scripts "$UNIT_FUNCTIONS $1" "${@:2}" 2>&1; }
+unit() { run_with_functions "systemd/$1.sh" "$2"; }
 reports_stopped() { "$@" | grep '^stopped'; }
 is_left() { on_server pgrep -xf "sleep $1"; }
 is_seen() { is_left "$2" && not reports_stopped unit status "$1"; }
@@ -78,10 +78,10 @@ check "the member whose file was removed is stopped" not is_left 2013
 check "the masked member is stopped" not is_left 2014
 
 check "the output of a failed status command is not a status" not reports_stopped \
-    run_scripts 'commands/unit.sh commands/status.sh' baton-own 'echo running: db; echo stopped: web; exit 1'
+    run_with_functions 'commands/unit.sh commands/status.sh' baton-own 'echo running: db; echo stopped: web; exit 1'
 
 
-find_escapes() { run_scripts 'systemd/state.sh preflight/escapes.sh' "$@"; }
+find_escapes() { run_with_functions preflight/escapes.sh "$@"; }
 reports() { find_escapes "$1" "${@:3}" | grep -F "$2"; }
 write_unit wrapper.service '[Unit]' Wants=loose@2015.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
 write_unit mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs LazyUnmount=yes
@@ -116,7 +116,7 @@ write_unit limited.service '[Unit]' StartLimitIntervalSec=1h StartLimitBurst=2 '
     'ExecStartPre=test -e /run/repaired' 'ExecStart=sleep 2018'
 on_server systemctl start --no-block limited && wait_for 30 on_server systemctl is-failed limited &&
     on_server touch /run/repaired || lab_broken "can't reach the start limit"
-check "systemd's start limit does not bar a start" run_scripts 'systemd/state.sh systemd/journal.sh systemd/start.sh' limited
+check "systemd's start limit does not bar a start" unit start limited
 
 
 write_unit requisite@.service '[Unit]' Requisite=base.service After=base.service "${SLOW[@]}"
@@ -130,7 +130,7 @@ check "preflight finds a unit that opens a login, also with a port" reports pam 
 check "preflight finds a unit that refuses a stop" reports refuses RefuseManualStop
 
 listeners() { run_scripts linux/listeners.sh 8091 127.0.0.1; }
-identify() { run_scripts 'linux/listeners.sh linux/identify.sh' 8091 127.0.0.1 '' '' identify; }
+identify() { run_scripts 'linux/cgroup.sh linux/listeners.sh linux/identify.sh' 8091 127.0.0.1 '' '' identify; }
 lab_write server01 /opt/prefork <<'END'
 import os, socket, subprocess
 server = socket.create_server(("127.0.0.1", 8091))

@@ -2,6 +2,7 @@
 # Tests the status that the resource scripts report for units and services that are easy to misjudge, on a real systemd.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
+lab_load scripts
 lab_enter systemd "$@"
 LAB_SERVERS=(server01)
 lab_up records
@@ -9,9 +10,7 @@ lab_on server01 systemctl --quiet enable records && lab_serve_on server01 >/dev/
 
 on_server() { lab_on server01 "$@"; }
 write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
-# shellcheck disable=SC2086  # a list of files
-run_scripts() { on_server sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat $1)" sh "${@:2}"; }
-unit() { run_scripts "linux/cgroup.sh linux/packages.sh systemd/state.sh permit/common.sh systemd/journal.sh systemd/$1.sh" "$2"; }
+unit() { run_scripts "$UNIT_FUNCTIONS systemd/$1.sh" "$2"; }
 commands() { run_scripts "linux/cgroup.sh commands/unit.sh commands/tag.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
 prints() { # PATTERN COMMAND…
     local output

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # state.sh and boot.sh set lists of units
+# shellcheck disable=SC2154,SC2086  # members.sh and boot.sh set lists of units
 # The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh and of
 # lua/scripts/systemd, and is followed by the call of one function.
 # A report consists of lines of "KIND TEXT".
@@ -112,7 +112,7 @@ test_self_fencing() {
 
 # control_unit VERB "UNIT…"
 control_unit() {
-    [ "$1" != stop ] || { read_state "$2" && set -- stop "$2 $present"; }
+    [ "$1" != stop ] || { read_service "$2" && set -- stop "$2 $present"; }
     systemctl "$1" -- $2
 }
 

@@ -24,7 +24,10 @@
 
 EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
 EMBED_TEXT(new_cgroup_sh, BATON_CGROUP_SH);
-EMBED_TEXT(new_unit_state_sh, BATON_UNIT_STATE_SH);
+EMBED_TEXT(new_properties_sh, BATON_PROPERTIES_SH);
+EMBED_TEXT(new_failed_stop_sh, BATON_FAILED_STOP_SH);
+EMBED_TEXT(new_unit_sh, BATON_UNIT_SH);
+EMBED_TEXT(new_members_sh, BATON_MEMBERS_SH);
 EMBED_TEXT(new_unit_boot_sh, BATON_UNIT_BOOT_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 EMBED_TEXT(new_keys_sh, BATON_KEYS_SH);
@@ -409,8 +412,9 @@ bool new_ssh_run(
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
-        new_cgroup_sh, new_unit_state_sh, new_unit_boot_sh, new_keys_sh, new_server_sh, call);
+        "%s\n%s\n%s%s%s%s%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
+        new_cgroup_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh, new_members_sh,
+        new_unit_boot_sh, new_keys_sh, new_server_sh, call);
     bool ok = run_as_user(wizard, server, command, input, output);
 
     frame_free_string(input);

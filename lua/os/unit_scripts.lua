@@ -1,0 +1,14 @@
+--- The shell functions that read the state of a systemd unit, for the scripts that follow them.
+
+local unit_scripts = {}
+
+--- Defines read_service (see systemd/members.sh) and the functions that it uses. Ends with a newline.
+unit_scripts.READ_SERVICE = table.concat({
+    script_file "linux/cgroup.sh",
+    script_file "systemd/properties.sh",
+    script_file "systemd/failed_stop.sh",
+    script_file "systemd/unit.sh",
+    script_file "systemd/members.sh",
+}, "\n") .. "\n"
+
+return unit_scripts
