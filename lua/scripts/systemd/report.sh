@@ -67,10 +67,12 @@ collect_essential_facts() {
 }
 
 collect_facts() {
+    "$report_visitor"
     if [ "$id" = "$main_unit" ] && [ "$state" = stopped ] && ! has_property LoadState loaded; then
         detail="the unit $id is $value"
         fields="$fields unready"
         is_cacheable=false
+        return
     fi
     if is_essential; then
         collect_essential_facts
@@ -83,7 +85,6 @@ collect_facts() {
     get_timeout Stop
     stop_timeout=$((seconds > stop_timeout ? seconds : stop_timeout))
     watch_unit
-    "$report_visitor"
 }
 
 read_report() {

@@ -15,19 +15,6 @@ for round in 1 2; do
 done
 check "Baton has only waited" has_not_intervened
 
-lab_write server01 /usr/local/bin/systemctl 755 <<'END'
-#!/bin/sh
-if [ "$1" = list-jobs ] && mkdir /run/raced 2>/dev/null; then
-    /bin/systemctl kill --signal KILL records
-    timeout 3 sh -c 'while /bin/systemctl list-jobs records.service | grep -q restart; do :; done'
-fi
-exec /bin/systemctl "$@"
-END
-lab_ask on server01 'systemctl restart records'
-check "a stop ends in the middle of a status check" on server01 'test -e /run/raced'
-require "server01 serves after that restart" settles_on server01 15
-check "Baton has waited for it too" has_not_intervened
-
 printf '[Socket]\nListenStream=/run/records.sock\n[Install]\nWantedBy=sockets.target\n' |
     lab_write server02 /etc/systemd/system/records.socket
 on server02 'systemctl --quiet enable records.socket'

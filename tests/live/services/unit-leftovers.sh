@@ -10,7 +10,6 @@ lab_up records
 lab_serve_on server01 >/dev/null || lab_broken "can't start the service"
 
 on_server() { lab_on server01 "$@"; }
-write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
 run_with_functions() { run_scripts "$UNIT_FUNCTIONS $1" "${@:2}" 2>&1; }
 unit() { run_with_functions "systemd/$1.sh" "$2"; }
 reports_stopped() { "$@" | grep '^stopped'; }

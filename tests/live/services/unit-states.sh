@@ -9,7 +9,6 @@ lab_up records
 lab_on server01 systemctl --quiet enable records && lab_serve_on server01 >/dev/null || lab_broken "can't start the service"
 
 on_server() { lab_on server01 "$@"; }
-write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
 unit() { run_scripts "$UNIT_FUNCTIONS systemd/$1.sh" "$2"; }
 commands() { run_scripts "linux/cgroup.sh commands/unit.sh commands/tag.sh systemd/journal.sh commands/$1.sh" baton-own "${@:2}"; }
 prints() { # PATTERN COMMAND…
