@@ -13,67 +13,127 @@ local status_cache = {}
 local AGE_MAX = 3600 -- seconds; a random part of it, so that the full checks of many groups don't coincide
 local UNCONFIRMED_MAX = 20 -- seconds; see shows_nothing
 
--- Returns what the fingerprint must cover to show that a status is outdated, and the seconds for which it may be used;
--- nil if caching is impossible. Port listeners are included only if a resource is not running.
-local function list_words(items, answer, addresses)
-    local words, all_run, seconds = {}, true, math.huge
-    for i, item in ipairs(items) do
-        if item.command then
-            local state, flags = (answer[i] or ""):match "^(%l+)([^:]* watch=[^:]*):"
-            if not state then
-                return nil
-            end
-            for name, value in flags:gmatch " (%l+)=(%S+)" do
-                words[#words + 1] = name == "watch" and value ~= "0" and "pid=" .. value
-                    or (name == "unit" or name == "up") and name .. "=" .. value or nil
-            end
-            words[#words + 1] = (flags:find " units" or not flags:find " unit=") and "units" or nil
-            seconds = math.min(seconds, tonumber(flags:match " expires=(%d+)") or seconds)
-            all_run = all_run and state == "running"
-        elseif item.port and (answer[i] or ""):find "^stopping" then
-            return nil
-        elseif item.port and not all_run then
-            words[#words + 1] = "port=" .. item.port
-        elseif item.node and words[1] then
-            words[#words + 1] = ("unit=shutdown.target unit=%s-watcher.service"):format(shutdown.UNIT_PREFIX)
-            if (answer[i] or ""):find " stamp=" then
-                words[#words + 1] = ("permit=%s files=%s"):format(group.name, shutdown.UNIT)
-            end
+---@class Watch  what the fingerprint must cover to show that a response is outdated
+---@field words string[]       for read_fingerprint in node.sh
+---@field up string[]          the services that the response shows as started
+---@field seconds number       how long the response may be reused
+---@field all_run boolean      every resource runs
+---@field all_stopped boolean  every resource is stopped, and no port has a listener
+
+---@class CacheEntry
+---@field answer table          the lines of each item, and `requested_at`
+---@field watch Watch
+---@field command string[]      requests the fingerprint
+---@field fingerprint? string   from just before the response
+---@field expires number
+
+local function add_word(watch, key, value)
+    table.insert(watch.words, key .. "=" .. value)
+end
+
+local function watch_resource(watch, report)
+    for _, pid in ipairs(report.watch) do
+        if pid ~= "0" then
+            add_word(watch, "pid", pid)
         end
     end
-    if #words == 0 then
+    for _, unit in ipairs(report.unit or {}) do
+        add_word(watch, "unit", unit)
+    end
+    for _, unit in ipairs(report.up or {}) do
+        add_word(watch, "up", unit)
+        table.insert(watch.up, unit)
+    end
+    if report.units or not report.unit then
+        table.insert(watch.words, "units")
+    end
+    watch.seconds = math.min(watch.seconds, report.expires or math.huge)
+    if report.state ~= "running" then
+        watch.all_run = false
+    end
+end
+
+local function watch_node(watch, report)
+    add_word(watch, "unit", "shutdown.target")
+    add_word(watch, "unit", shutdown.UNIT_PREFIX .. "-watcher.service")
+    if report.stamp then
+        add_word(watch, "permit", group.name)
+        add_word(watch, "files", shutdown.UNIT)
+    end
+end
+
+local function is_watchable(item, report)
+    if item.command then
+        return report.watch ~= nil and not report.job
+    end
+    return report.state ~= "stopping" -- The fingerprint does not show the exit of a former listener.
+end
+
+-- Returns the Watch for a response, or nil if the response can't be cached.
+local function make_watch(items, answer, addresses)
+    if not items[1].command then
         return nil
     end
-    for _, status in ipairs(addresses) do
-        words[#words + 1] = ("ip=%s@%s"):format(status.address:match "^[^/]+", status.interface)
+    local watch = { words = { "systemd" }, up = {}, seconds = math.huge, all_run = true, all_stopped = true }
+    for i, item in ipairs(items) do
+        local report = status_request.parse_line(answer[i] or "") or {}
+        if not is_watchable(item, report) then
+            return nil
+        elseif item.command then
+            watch_resource(watch, report)
+        elseif item.node then
+            watch_node(watch, report)
+        elseif not watch.all_run then
+            add_word(watch, "port", item.port)
+        end
+        if not item.node and report.state ~= "stopped" then
+            watch.all_stopped = false
+        end
     end
-    return "systemd " .. table.concat(words, " "), math.min(seconds, AGE_MAX * (1 + random()) / 2)
+    for _, entry in ipairs(addresses) do
+        add_word(watch, "ip", entry.address:match "^[^/]+" .. "@" .. entry.interface)
+    end
+    return watch
+end
+
+local function make_entry(answer, watch, fingerprint)
+    local seconds = math.min(watch.seconds, AGE_MAX * (1 + random()) / 2)
+    return { answer = answer, watch = watch, fingerprint = fingerprint, expires = now() + seconds,
+        command = { "baton:fingerprint", table.concat(watch.words, " ") } }
 end
 
 -- Returns the fingerprint in a response, or nil if it is useless: the node has no systemd, or a service that the cached
 -- status shows as running is not started. That service may also have been stopped at the time of the last fingerprint.
-local function read_fingerprint(result, words)
-    for word in words:gmatch " (up=%S+)" do
-        if not result.out:find("\n" .. word .. " ", 1, true) then
+local function read_fingerprint(result, watch)
+    if not result.ok or not result.out:find("\nsystemd ", 1, true) then
+        return nil
+    end
+    for _, unit in ipairs(watch.up) do
+        if not result.out:find("\nup=" .. unit .. " ", 1, true) then
             return nil
         end
     end
-    return result.ok and result.out:find("\nsystemd ", 1, true) and result.out or nil
+    return result.out
 end
 
-local function is_all_stopped(items, answer)
-    for i, item in ipairs(items) do
-        if not (item.node or (answer[i] or ""):find "^stopped") then
+-- Returns true if the fingerprint has no trace of a unit, a listener or an address. That confirms the status "stopped"
+-- without an earlier fingerprint, except that a reload of systemd may have been missed.
+local function shows_nothing(fingerprint)
+    for line in fingerprint:gmatch "[^\n]+" do
+        if not (line:find "^systemd " or line:find "^ip=%S+ no$") then
             return false
         end
     end
     return true
 end
 
--- Returns true if the fingerprint has no trace of a unit, a listener or an address. That confirms the status "stopped"
--- without an earlier fingerprint, except that a reload of systemd may have been missed.
-local function shows_nothing(fingerprint)
-    return (fingerprint .. "\n"):gsub("\nip=%S+ no%f[\n]", ""):find "^\nsystemd [^\n]*\n$" ~= nil
+-- Returns true if the fingerprint shows that the node has not changed since the entry's response.
+local function confirm_entry(entry, fingerprint)
+    if not entry.fingerprint and entry.watch.all_stopped and shows_nothing(fingerprint) then
+        entry.fingerprint = fingerprint
+        entry.expires = math.min(entry.expires, now() + UNCONFIRMED_MAX)
+    end
+    return fingerprint == entry.fingerprint
 end
 
 --- Returns a function that sends the status request for these items to a node, and waits. The function may return a
@@ -83,40 +143,47 @@ end
 ---@param addresses { address: string, interface: string }[]  a change of these invalidates the cache
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
 function status_cache.make_requester(items, addresses)
-    local requests, cached = { [true] = {}, [false] = {} }, {}
+    local entries = {} ---@type table<Node, CacheEntry>
+    local requests = { [true] = {}, [false] = {} } -- by `may_reuse`, and then by node
+
+    local function request_status(node, timeout, may_reuse)
+        local built = requests[may_reuse]
+        built[node] = built[node] or status_request.build(items, node, timeout, may_reuse)
+        return node:exec(built[node])
+    end
+
     return function(node, timeout, reuse_since)
-        local last, began, fingerprint = cached[node], now(), nil
+        local entry, began = entries[node], now()
         local may_reuse = reuse_since ~= nil
-        if last and reuse_since and reuse_since < math.huge then
-            local result = node:exec { command = { "baton:fingerprint", last.words }, timeout = timeout,
-                query = "fingerprint", per_server = true }
+        local fingerprint
+        if entry and may_reuse and reuse_since < math.huge then
+            local result = node:exec { command = entry.command, timeout = timeout, query = "fingerprint",
+                per_server = true }
             if result.unknown then
                 return nil, result
             end
-            fingerprint = read_fingerprint(result, last.words)
-            if fingerprint and not last.fingerprint and shows_nothing(fingerprint)
-                and is_all_stopped(items, last.answer) then
-                last.fingerprint, last.expires = fingerprint, math.min(last.expires, began + UNCONFIRMED_MAX)
-            end
-            local is_same = fingerprint and fingerprint == last.fingerprint and last.at > reuse_since
-            if is_same and began < last.expires then
-                return last.answer
+            fingerprint = read_fingerprint(result, entry.watch)
+        end
+        if fingerprint then
+            local is_unchanged = confirm_entry(entry, fingerprint) and entry.answer.requested_at > reuse_since
+            if is_unchanged and began < entry.expires then
+                return entry.answer
             end
             -- On the local node a status check runs in a transient systemd unit, which itself changes the fingerprint.
-            may_reuse = is_same or not fingerprint or node.transport ~= "ssh"
+            may_reuse = is_unchanged or node.transport ~= "ssh"
         end
-        local built = requests[may_reuse]
-        built[node] = built[node] or status_request.build(items, node, timeout, may_reuse)
-        local result = node:exec(built[node])
-        cached[node] = nil
+
+        local result = request_status(node, timeout, may_reuse)
+        entries[node] = nil
         if not result.ok then
             return nil, result
         end
         local answer = status_request.split_output(result.out)
         answer.requested_at = began
-        local words, seconds = list_words(items, answer, addresses)
-        cached[node] = words and { words = words, answer = answer, fingerprint = fingerprint, at = began,
-            expires = now() + seconds }
+        local watch = make_watch(items, answer, addresses)
+        if watch then
+            entries[node] = make_entry(answer, watch, fingerprint)
+        end
         return answer
     end
 end

@@ -120,17 +120,32 @@ local function make_port_command(port, node)
     return remote.shell(LISTENERS, port, table.concat(addresses, " "))
 end
 
-local function build_linux_request(items, node, sudo, timeout, may_reuse)
-    local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_FRACTION) .. BATCH
-    local args = { "sudo", "-n", "sh", "-c", script, "sh", may_reuse and "true" or "false" }
-    for _, item in ipairs(items) do
-        local command = item.command or item.node and shutdown.status
-            or make_port_command(item.port, node)
-        local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- Drop sudo: already root.
-        args[#args + 1] = #command - first + 1
-        table.move(command, first, #command, #args + 1, args)
+local function make_item_command(item, node)
+    if item.node then
+        return shutdown.status
+    elseif item.port then
+        return make_port_command(item.port, node)
     end
-    return { command = table.move(args, sudo and 1 or 3, #args, 1, {}) }
+    return item.command
+end
+
+-- The whole request runs as root, so its commands need no sudo of their own.
+local function strip_sudo(command)
+    if param.sudo and command[1] == "sudo" and command[2] == "-n" then
+        return { table.unpack(command, 3) }
+    end
+    return command
+end
+
+local function build_linux_request(items, node, timeout, may_reuse)
+    local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_FRACTION) .. BATCH
+    local words = remote.shell(script, may_reuse and "true" or "false")
+    for _, item in ipairs(items) do
+        local command = strip_sudo(make_item_command(item, node))
+        table.insert(words, #command)
+        table.move(command, 1, #command, #words + 1, words)
+    end
+    return { command = words }
 end
 
 --- Builds a reusable status request for `node:exec`.
@@ -140,8 +155,12 @@ end
 ---@param may_reuse? boolean  the node may report cached results that have not expired
 ---@return table request
 function status_request.build(items, node, timeout, may_reuse)
-    local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux_request(items, node, param.sudo, timeout, may_reuse)
+    local request
+    if remote.is_windows(node) then
+        request = require("windows").status_request(items)
+    else
+        request = build_linux_request(items, node, timeout, may_reuse)
+    end
     request.timeout = timeout
     local sim_names = {}
     for i, item in ipairs(items) do
@@ -158,7 +177,11 @@ function status_request.split_output(output)
     local answer = {}
     for number, text in ("\n" .. output):gmatch "\n(%d+) ([^\r\n]*)" do
         local item = tonumber(number)
-        answer[item] = answer[item] and answer[item] .. "\n" .. text or text
+        if answer[item] then
+            answer[item] = answer[item] .. "\n" .. text
+        else
+            answer[item] = text
+        end
     end
     return answer
 end

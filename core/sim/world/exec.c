@@ -456,7 +456,7 @@ static bool query_facts(
     }
     if (strcmp(action, "status") == 0) {
         status_build_output(sim, event);
-    } else if (strcmp(action, "fingerprint") == 0 && event->payload->text != NULL) {
+    } else if (strcmp(action, "fingerprint") == 0) {
         fingerprint_build_output(sim, event);
     } else if (strncmp(action, "connect:", 8) == 0) {
         sim_request_connect(sim, event);

@@ -136,6 +136,9 @@ void fingerprint_build_output(struct sim *sim, struct event *event)
     char text[OUTPUT_MAX], *rest = NULL;
     struct text_buffer out = {text, sizeof text, 0};
 
+    if (event->payload->text == NULL) {
+        return; /* a policy's own query of the same name */
+    }
     text[0] = '\0';
     for (char *word = strtok_r(event->payload->text, " ", &rest); word != NULL;
          word = strtok_r(NULL, " ", &rest)) {

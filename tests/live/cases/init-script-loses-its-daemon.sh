@@ -1,0 +1,28 @@
+#!/bin/bash
+# init-script-loses-its-daemon.sh BUILD [unit|commands]: the daemon of an init script is killed, and its unit stays
+# "active (exited)". As with a DHCP server, no probe notices that.
+# shellcheck source=tests/live/cases/common
+. "$(dirname "$0")/common"
+lab_enter systemd "$@"
+lab_up records
+install_init_script() {
+    lab_write "$1" /etc/init.d/legacy 755 <<END && lab_on "$1" systemctl daemon-reload
+#!/bin/sh
+case \$1 in
+start) $START_DAEMON ;;
+stop) start-stop-daemon --stop --retry 5 --pidfile /run/records.pid ;;
+esac
+END
+}
+lab_each install_init_script
+case ${2:-unit} in
+unit) element='<unit name="legacy.service"/>' ;;
+commands) element='<commands name="legacy" init="legacy"/>' ;;
+esac
+lab_configure_elements <<<"<resources><address ip='$LAB_FLOATING/24' interface='$LAB_INTERFACE'/>$element</resources>"
+require "batond starts" lab_start_batond
+require "the group is guarded" wait_for 60 lab_all_well server01
+require "the service answers" lab_await_write 30
+lab_on server01 start-stop-daemon --stop --retry KILL/5 --pidfile /run/records.pid || lab_broken "can't kill the daemon"
+check "Baton restarts the service" wait_for 30 lab_log_has 'restart in place done'
+check "server01 serves again" wait_for 15 lab_served_by server01
