@@ -128,7 +128,7 @@ local function start_added(list)
 end
 
 -- Returns a remediation that mounts a share again on any node on which its probe finds it unmounted.
-local function mount(list, name, path)
+local function mount(name, path)
     return {
         on = "any", attempts = 1, within = 30, requirement = true,
         when = function(node)
@@ -312,7 +312,7 @@ local BUILTIN = {
         for _, name in ipairs(remote.on_windows() and {} or list.shared_requirements) do
             local p = list.probes[name]
             if p.kind == "share" and p.mounted ~= false then
-                items[#items + 1] = mount(list, name, p.path or group.share)
+                items[#items + 1] = mount(name, p.path or group.share)
             end
         end
         return items

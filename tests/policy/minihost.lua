@@ -219,7 +219,7 @@ function minihost.new(options)
     function host.node(name, fields)
         local node = { name = name, address = "10.9.0.1", priority = #env.group.nodes + 1, transport = "ssh",
             state = "Standby", state_for = 100, healthy = true, health_for = 100, health_why = "", owns_group = false,
-            running = false }
+            running = false, silent = false }
         for key, value in pairs(fields or {}) do
             node[key] = value
         end

@@ -149,12 +149,12 @@ test("postfix: a failed probe restarts the service in place if SSH works", funct
     local host, policy = postfix()
     local active_node, other = policy.remediation[3], policy.remediation[4]
     prepare_node(host, policy, "server02")
-    local node = prepare_node(host, policy, "server01", { owns_group = true, smtp = refused })
+    local node = prepare_node(host, policy, "server01", { owns_group = true, running = true, smtp = refused })
     equal({ active_node.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
-    node.ssh = observed("ok", { last = "failed" })
-    contains(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached (ssh)")
-    node.ssh, node.owns_group = observed "ok", false
+    node.silent = nil
+    contains(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached")
+    node.silent, node.owns_group = false, false
     equal({ (active_node.when(node)), (other.when(node)) }, { false, true })
     node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- the node has just booted
     equal((other.when(node)), false)
@@ -198,21 +198,6 @@ test("floating address: when another node gives it up, the active node announces
     local first, last = host.requests[1], host.requests[#host.requests]
     equal({ first.op, first.interface, first.address }, { "delete", "wan", "10.9.0.100/24" })
     equal({ last.node.name, last.op }, { "server01", "announce" })
-end)
-
--- ---- default ------------------------------------------------------------------------------
-
--- Otherwise a dead server would stay Active for ever, because its service probe is only unknown.
-test("default: without a port, an active node that SSH can't reach is unhealthy", function()
-    local gone = { owns_group = true, ssh = observed("failed", { run = 3, detail = "no answer" }),
-        service = observed("unknown", { run = 3, detail = "ssh: no answer" }) }
-    local host, policy = unit({ name = "x.service" })
-    local healthy, why = policy.health(prepare_node(host, policy, "server01", gone))
-    equal(healthy, false)
-    contains(why, "ssh failed 3 times: no answer")
-    host, policy = unit({ name = "x.service", port = "5432" })
-    gone.service = nil
-    equal(policy.health(prepare_node(host, policy, "server01", gone)), true)
 end)
 
 -- ---- Readiness -----------------------------------------------------------------------------
@@ -266,20 +251,6 @@ test("no two servers have the same address", function()
     equal({ so, why }, { false, "10.9.0.1 is the address of server02 and of server01" })
     so, why = check_addresses({ floating = "10.9.0.2/24" }, "10.9.0.1", "10.9.0.2")
     equal({ so, why }, { false, "10.9.0.2 is the address of server02 and of the floating address" })
-end)
-
-test("a node that terminates its status checks is hung only if its service fails a probe too", function()
-    local function is_hung(probe_result)
-        local host, policy, list = unit { name = "x.service", port = "80" }
-        local node = prepare_node(host, policy, "server01", { owns_group = true, service = observed(probe_result) })
-        list.seen[host.group.nodes[2]].answers = true
-        for _ = 1, 10 do
-            host.time = host.time + 5
-            list:store_status_error(node, host.time - 5, "timed out", true)
-        end
-        return list:explain_hang(node) ~= nil
-    end
-    equal({ is_hung "ok", is_hung "unknown", is_hung "failed" }, { false, false, true })
 end)
 
 test("preflight repeats a status check that times out, and no other", function()

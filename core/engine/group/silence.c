@@ -120,8 +120,10 @@ void silence_miss_status(struct group *g, int node, int64_t requested_ms)
     struct group_contact *contact = &g->node[node].contact;
 
     if (contact->answered_ms <= requested_ms && contact->server.denied_ms < requested_ms) {
-        count_miss(contact, &contact->status, requested_ms);
-        contact->status.is_lost = requested_ms - contact->status.first_ms >= HUNG_MS;
+        struct group_misses *misses = &contact->status;
+
+        count_miss(contact, misses, requested_ms);
+        misses->is_lost = requested_ms - misses->first_ms >= HUNG_MS;
     }
 }
 

@@ -14,7 +14,7 @@ second='at(20, second_group "server01")'
 force='failover { force = true, reason = "clients complain" }'
 
 for heartbeat in 0 0.1; do
-    SETTINGS="<set name='heartbeat' value='$heartbeat'/>" configure_database
+    SETTINGS="<set name='heartbeat' value='$heartbeat'/>" configure_database linux
     play "the standby delays the failover" "$cut" 'expect.serves("server01", { from = 30, to = 104 })' \
         'expect.serves("server02", { from = 125 })'
     play "a short cut costs nothing" "$cut" 'at(100, restore_link("controller", "server01"))' "$stays"
