@@ -87,6 +87,11 @@ function assume.failover(seconds) end
 ---@return ScenarioAction
 function assume.forced(node) end
 
+--- Assumes that the last start or repair on this node did not cure the service.
+---@param node string
+---@return ScenarioAction
+function assume.unrepaired(node) end
+
 -- ---- Your own probes ----------------------------------------------------------------------------
 
 --- Makes a probe fail on a node, from now on.

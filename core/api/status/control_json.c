@@ -233,6 +233,9 @@ static json_t *node_to_json(
     set_member(
         object, "stop_error",
         node->failures.stops > 0 ? text_to_json(node->failures.stop_error) : json_null());
+    set_member(
+        object, "unrepaired",
+        group_is_unrepaired(group, index) ? text_to_json(node->standing.kept.why) : json_null());
     set_member(object, "listener", control_json_text(node->status.listener));
     set_boolean(object, "answers", group_is_node_reachable(group, index));
     if (group_find_paused_neighbour(group, index) != NULL) {

@@ -1,5 +1,7 @@
 #include "api/status/node_view.h"
 
+#include "base/text.h"
+
 #include <stdio.h>
 
 /* Returns a probe that is in use and has not passed, preferably a failed one; or -1. */
@@ -28,6 +30,15 @@ const struct group_node *node_view_get(
                         : node->fsm.state == FSM_DEGRADED    ? "a start or stop is not complete"
                                                              : NULL;
 
+    if (node->standing.kept.unrepaired && node->health.ok != GROUP_NO) {
+        *copy = *node;
+        copy->health.ok = GROUP_NO;
+        snprintf(
+            copy->health.why, sizeof copy->health.why, "unrepaired: %.240s",
+            node->standing.kept.why);
+        text_repair_utf8(copy->health.why);
+        return copy;
+    }
     if (node->health.ok != GROUP_YES || (doubt == NULL && probe < 0)) {
         return node;
     }

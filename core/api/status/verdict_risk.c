@@ -3,8 +3,7 @@
 
 #include "base/date.h"
 
-#define STATUS_UNKNOWN_MS 3000   /* how long status checks may fail before a warning */
-#define RECENT_MS         900000 /* how long a failed start is reported; as in Prometheus' rule */
+#define STATUS_UNKNOWN_MS 3000 /* how long status checks may fail before a warning */
 
 bool verdict_has_status_error(const json_t *node)
 {
@@ -129,25 +128,23 @@ static bool warn_unknown_health(const json_t *group, struct verdict *verdict)
     return false;
 }
 
-/* Reports a recent failed start. A standby's probes can pass although the service can't start on
- * it. */
-static bool warn_failed_start(const json_t *group, struct verdict *verdict)
+/* Reports an unrepaired standby. Its probes pass only because the service is stopped there. */
+static bool warn_unrepaired(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        const json_t *failure = json_object_get(node, "start_failure");
+        const char *name = get_string(node, "name"), *why = get_string(node, "unrepaired");
 
-        if (json_is_object(failure) && get_integer(failure, "age_ms") < RECENT_MS) {
-            warn_about(get_string(node, "name"), verdict);
+        if (why[0] != '\0' && !member_is_true(node, "owns_group")) {
+            warn_about(name, verdict);
             verdict->topic = VERDICT_FAILED_START;
-            APPEND(verdict->text, "A failover may fail.");
-            verdict_add_start_failure(node, verdict);
+            APPEND(verdict->text, "A failover may fail. %s is unrepaired: %s.", name, why);
             APPEND(
-                verdict->advice, "Repair %s. To test it: baton drill %s", get_string(node, "name"),
-                get_string(group, "name"));
+                verdict->advice, "Repair %s. Then try it: baton failover %s --to %s", name,
+                get_string(group, "name"), name);
             return true;
         }
     }
@@ -217,8 +214,8 @@ static bool warn_outside_instance(const json_t *group, struct verdict *verdict)
 bool verdict_warn_risk(const json_t *group, struct verdict *verdict)
 {
     return warn_unknown_status(group, verdict) || warn_self_fencing(group, verdict) ||
-           warn_outside_instance(group, verdict) || warn_readiness(group, verdict) ||
-           warn_unknown_health(group, verdict) || warn_failed_start(group, verdict) ||
+           warn_outside_instance(group, verdict) || warn_unrepaired(group, verdict) ||
+           warn_readiness(group, verdict) || warn_unknown_health(group, verdict) ||
            warn_broken_probe(group, verdict);
 }
 

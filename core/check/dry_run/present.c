@@ -208,6 +208,9 @@ static void write_node_past(const struct scene *scene, int node)
 
     write_call(scene, "assume.state_for", node, "#", "", g->now_ms - n->fsm.since_ms);
     write_call(scene, "assume.health_for", node, "#", "", g->now_ms - n->health.since_ms);
+    if (group_is_unrepaired(g, node)) {
+        write_fault(scene, "assume.unrepaired", node);
+    }
     if (g->forced == node) {
         write_fault(scene, "assume.forced", node);
     }

@@ -173,7 +173,8 @@ static bool has_ready_standby(const struct group *g)
         const struct group_node *n = &g->node[i];
 
         if (n->fsm.state == FSM_STANDBY && n->health.ok == GROUP_YES &&
-            n->status.running == GROUP_NO && n->maintenance.why[0] == '\0') {
+            !group_is_unrepaired(g, i) && n->status.running == GROUP_NO &&
+            n->maintenance.why[0] == '\0') {
             return true;
         }
     }

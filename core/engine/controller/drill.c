@@ -377,12 +377,19 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
     const struct group_node *other;
     int i;
 
+    *standby = GROUP_NOBODY;
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].health.ok == GROUP_YES &&
-            g->node[i].fsm.state == FSM_STANDBY) {
-            *standby = i;
-            return BATON_OK;
+        if (i == g->owner || g->node[i].health.ok != GROUP_YES ||
+            g->node[i].fsm.state != FSM_STANDBY) {
+            continue;
         }
+        *standby = i;
+        if (!group_is_unrepaired(g, i)) {
+            break;
+        }
+    }
+    if (*standby != GROUP_NOBODY) {
+        return BATON_OK;
     }
     other = &g->node[g->owner == 0];
     return baton_fail(

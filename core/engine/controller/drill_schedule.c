@@ -26,6 +26,7 @@ void drill_schedule_poll(struct controller *c)
     int64_t late_ms = current_wall_ms(c) - kept->at_ms;
     struct baton_error error = {0};
     char why[GROUP_TEXT_MAX], at[DATE_SIZE];
+    int standby;
 
     if (late_ms < 0) {
         drill_set_timer(c, -late_ms < SCHEDULE_POLL_MS ? -late_ms : SCHEDULE_POLL_MS);
@@ -39,6 +40,14 @@ void drill_schedule_poll(struct controller *c)
     }
     if (c->group->phase == GROUP_SETTLING) {
         drill_set_timer(c, DRILL_POLL_MS);
+        return;
+    }
+    if (drill_check_preconditions(c, &standby, &error) == BATON_OK &&
+        group_is_unrepaired(c->group, standby)) {
+        snprintf(
+            why, sizeof why, "%s is unrepaired; repair it, and then run: baton drill %s",
+            c->group->node[standby].name, c->group->name);
+        fail_scheduled_drill(c, why);
         return;
     }
     snprintf(why, sizeof why, "planned %.*s", GROUP_TEXT_MAX - 16, kept->why);

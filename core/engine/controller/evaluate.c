@@ -116,6 +116,20 @@ static struct controller_verdict *evaluate_guard(struct controller *c, int trans
     return why;
 }
 
+/* Lists the nodes by priority, with the unrepaired ones last. */
+static void order_targets(const struct group *g, int order[GROUP_NODES_MAX])
+{
+    int count = 0;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (int node = 0; node < g->n_nodes; node++) {
+            if (group_is_unrepaired(g, node) == (pass == 1)) {
+                order[count++] = node;
+            }
+        }
+    }
+}
+
 /* Evaluates the guards for each node except the owner, and proposes the moves that they allow. An
  * earlier transition goes before a preferred node. */
 static void evaluate_guards(struct controller *c)
@@ -123,12 +137,14 @@ static void evaluate_guards(struct controller *c)
     const struct group *g = c->group;
     struct group_event event = controller_make_event(c, GROUP_EV_GUARDS);
     bool changed = false;
-    int owner = g->owner;
+    int owner = g->owner, order[GROUP_NODES_MAX] = {0};
 
+    order_targets(g, order);
     memset(event.u.guards, 0, sizeof event.u.guards);
     c->n_why = 0;
     for (int t = 0; t < g->rules.n_transitions; t++) {
-        for (int node = 0; node < g->n_nodes; node++) {
+        for (int i = 0; i < g->n_nodes; i++) {
+            int node = order[i];
             struct controller_verdict *why;
 
             if (node == owner || (g->rules.transition[t].from == FSM_DEGRADED &&
@@ -213,8 +229,9 @@ int controller_find_failback(const struct controller *controller, int64_t *at_ms
         *at_ms =
             why->answer == GROUP_YES || why->again_ms < allowed_ms ? allowed_ms : why->again_ms;
         if (why->to == FSM_FAILING_BACK && n->fsm.state == FSM_STANDBY &&
-            n->health.ok == GROUP_YES && n->priority < g->node[g->owner].priority &&
-            *at_ms > g->now_ms && *at_ms != GROUP_NEVER_MS) {
+            !group_is_unrepaired(g, why->node) && n->health.ok == GROUP_YES &&
+            n->priority < g->node[g->owner].priority && *at_ms > g->now_ms &&
+            *at_ms != GROUP_NEVER_MS) {
             return why->node;
         }
     }

@@ -223,6 +223,9 @@ void executor_run_effects(struct controller *c, const struct group_effects *effe
         case GROUP_DO_NOTICE:
             emit_notice(c, &effect->u.record, ended);
             break;
+        case GROUP_DO_PROBE:
+            schedule_probes_now(c, effect->u.probes.node, effect->u.probes.set);
+            break;
         case GROUP_DO_STATUS_CHECK:
             schedule_status_check(c, effect->u.status_check.node);
             break;

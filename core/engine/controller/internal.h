@@ -276,6 +276,8 @@ void schedule_start_probes(struct controller *c);
 void schedule_stop_probes(struct controller *c);
 void schedule_close_tripwires(struct controller *c, int node); /* before a stop */
 void schedule_status_check(struct controller *c, int node);
+/* Runs a bit set of probes on the node at once. Their runs in progress are cancelled. */
+void schedule_probes_now(struct controller *c, int node, uint32_t probes);
 /* Returns the `checks` of struct group_queue. */
 unsigned schedule_delayed_checks(const struct controller *c);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */

@@ -490,6 +490,32 @@ void schedule_status_check(struct controller *c, int node)
     }
 }
 
+static void cancel_run(struct schedule_slot *slot)
+{
+    struct policy_task *task = slot->task;
+
+    controller_cancel_request(slot->controller, &slot->request);
+    controller_cancel_request(slot->controller, &slot->slow_request);
+    witness_cancel(slot);
+    end_run(slot);
+    if (task != NULL) {
+        policy_cancel_task(task);
+    }
+}
+
+void schedule_probes_now(struct controller *c, int node, uint32_t probes)
+{
+    for (int i = 0; i < c->n_slots; i++) {
+        struct schedule_slot *slot = &c->slot[i];
+
+        if (slot->node == node && slot->probe != CONTROLLER_STATUS_CHECK &&
+            (probes >> slot->probe & 1) != 0) {
+            cancel_run(slot);
+            start_probe(slot, false);
+        }
+    }
+}
+
 void schedule_alert_expiry(struct controller *c, int node, int probe)
 {
     int i;
@@ -570,14 +596,8 @@ void schedule_stop_probes(struct controller *c)
         struct schedule_slot *slot = &c->slot[i];
 
         controller_cancel_request(c, &slot->timer);
-        controller_cancel_request(c, &slot->request);
-        controller_cancel_request(c, &slot->slow_request);
         controller_cancel_request(c, &slot->wire);
-        witness_cancel(slot);
-        server_release(&slot->turn);
-        if (slot->task != NULL) {
-            policy_cancel_task(slot->task);
-        }
+        cancel_run(slot);
     }
     memory_free(c->slot);
     c->slot = NULL;

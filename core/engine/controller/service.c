@@ -280,6 +280,10 @@ static void assess_node(const struct controller *c, int node, struct controller_
         assess_parts(c, service);
     }
     assess_infrastructure(g, service);
+    if (group_awaits_cure(g, node) && n->health.ok != GROUP_NO) {
+        add_finding(
+            service, SERVICE_IN_DOUBT, "%s is unrepaired: %s", n->name, n->standing.kept.why);
+    }
 }
 
 void controller_assess_service(const struct controller *controller, struct controller_service *out)

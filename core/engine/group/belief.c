@@ -154,6 +154,7 @@ static void apply_resource_status(
             GROUP_CRASH_LOOP);
         if (!looped) {
             failures_exhaust_restarts(g, node);
+            standing_suspect(g, node, status.detail);
         }
     }
     r->status = status;
@@ -388,7 +389,7 @@ static void apply_status_reply(
         ((was_waiting && !belief_is_waiting(g, node)) ||
          (was_starting && n->status.whole && facts_service_health(g, node) != GROUP_NO))) {
         n->status.failing_ms = 0;
-        node_clear_stale_failures(g, node, false, -1);
+        node_clear_stale_failures(g, node);
     }
 }
 
@@ -462,5 +463,7 @@ void belief_apply_status(
     silence_record_answer(g, node, requested_ms);
     silence_update(g, fx, node);
     node_handle_response(g, node);
+    standing_handle_response(g, fx, node, requested_ms);
+    recheck_handle_response(g, node, requested_ms);
     node_update_health(g, node);
 }

@@ -63,6 +63,9 @@ void group_assume(struct group *group, const struct group_assumption *assumption
     case GROUP_ASSUME_FAILOVER:
         group_record_failover(group);
         break;
+    case GROUP_ASSUME_UNREPAIRED:
+        standing_assume(group, node);
+        break;
     case GROUP_ASSUME_FORCED:
         override_pin_node(group, &unused, node);
         break;

@@ -86,3 +86,11 @@ void effects_add_status_check(struct group_effects *fx, int node)
 {
     append_effect(fx, GROUP_DO_STATUS_CHECK)->u.status_check.node = node;
 }
+
+void effects_add_probes(struct group_effects *fx, int node, uint32_t probes)
+{
+    struct group_effect *effect = append_effect(fx, GROUP_DO_PROBE);
+
+    effect->u.probes.node = node;
+    effect->u.probes.set = probes;
+}

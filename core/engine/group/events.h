@@ -263,6 +263,7 @@ enum group_effect_kind {
     GROUP_DO_CANCEL,       /* cancel the running step; no reply is expected */
     GROUP_DO_NOTICE,       /* publish `record` without storing it in the journal */
     GROUP_DO_STATUS_CHECK, /* check the node's status now; reply with GROUP_EV_STATUS */
+    GROUP_DO_PROBE,        /* run probes anew; reply with GROUP_EV_OBSERVED for each */
 };
 
 struct group_effect {
@@ -278,6 +279,10 @@ struct group_effect {
         struct {
             int node;
         } status_check;
+        struct {
+            int node;
+            uint32_t set; /* one bit for each probe */
+        } probes;
     } u;
 };
 

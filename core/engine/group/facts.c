@@ -239,6 +239,19 @@ static int64_t next_stop_retry_ms(const struct group *g, int node)
                facts_has_unmet_requirement(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
 
+bool facts_is_return(const struct group *g, int node)
+{
+    return node == g->home && g->owner != GROUP_NOBODY && g->owner != node &&
+           group_awaits_cure(g, g->owner);
+}
+
+bool facts_in_start_backoff(const struct group *g, int node)
+{
+    const struct group_failures *f = &g->node[node].failures;
+
+    return f->starts > 0 && g->now_ms < f->start_backoff_ms && !facts_is_return(g, node);
+}
+
 /* Returns true if stopping the service has failed on the node, and the retry is not due yet. */
 bool facts_in_stop_backoff(const struct group *g, int node)
 {
@@ -290,6 +303,8 @@ static void gather_server(
     const struct group_node *n = &g->node[node];
     bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = is_seen(g, intent, node);
+    bool is_target = intent->kind != GROUP_MOVE_NONE && intent->target == node;
+    bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node);
 
     s->seen = seen && (n->status.listener[0] == '\0' || (!owns && n->status.running == GROUP_YES));
     s->fenceable = !seen && is_fenceable(g, intent, node);
@@ -300,7 +315,7 @@ static void gather_server(
     s->unhealthy = owns ? n->health.verdict == GROUP_NO && n->status.running != GROUP_NO
                         : n->health.ok != GROUP_YES;
     s->unhealthy |= owns && intent->forced && !commanded;
-    s->backs_off = !commanded && n->failures.starts > 0 && g->now_ms < n->failures.start_backoff_ms;
+    s->backs_off = !commanded && facts_in_start_backoff(g, node);
     s->stop_backs_off = facts_in_stop_backoff(g, node);
     s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
     s->maintenance = n->maintenance.why[0] != '\0' && !owns;
@@ -309,8 +324,10 @@ static void gather_server(
     s->starting =
         g->now_ms < start_deadline_ms(g, node) && !s->lacks && (!intent->by_operator || commanded);
     s->fails = n->failures.starts + has_restart_failed(g, node) + (n->identity.forgetful && !owns);
-    s->forbidden = !s->serves && !group_is_move_allowed(g, node) &&
-                   (intent->kind == GROUP_MOVE_NONE || intent->target != node);
+    if (s->fails == 0 && group_is_unrepaired(g, node)) {
+        s->fails = 1;
+    }
+    s->forbidden = !s->serves && !is_allowed && !is_target;
     s->rank = 1 + transition_find(g, node);
     s->ordered = g->wanted == GROUP_WANT_STOPPED || (owns && g->restart_why[0] != '\0');
     s->drilled = intent->fences && owns && node != intent->target;

@@ -88,7 +88,10 @@ void failures_mark_proven(struct group *g, int node)
 
     f->proven = true;
     f->given_up = false;
-    f->starts = f->start_timeouts = 0;
+    f->starts = 0;
+    for (int i = 0; i < g->n_nodes; i++) {
+        g->node[i].failures.start_timeouts = 0;
+    }
 }
 
 void failures_mark_given_up(struct group *g, int node)

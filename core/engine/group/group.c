@@ -49,6 +49,7 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
     }
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_restore(g, memory, i);
+        standing_restore(g, memory, i);
     }
     belief_restore(g, memory);
     intent_restore_move(g, &memory->open);
@@ -225,6 +226,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
     }
     shadow_rearm_reports(g);
     override_update(g, fx);
+    standing_update(g, fx);
     alert_expire_move(g, fx);
     maintenance_advance(g, fx);
     if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&

@@ -71,6 +71,7 @@ struct group_assumption {
         GROUP_ASSUME_ATTEMPT,   /* `remediation` was tried on the node */
         GROUP_ASSUME_FAILOVER,  /* the group has failed over; the oldest must come first */
         GROUP_ASSUME_FORCED,    /* an operator has forced the service onto the unhealthy node */
+        GROUP_ASSUME_UNREPAIRED,
     } kind;
     int node, remediation;
     int64_t at_ms; /* by the group's clock; may be negative */
@@ -95,6 +96,12 @@ enum baton_err group_set_rules(
  * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
 enum baton_err group_check_takeover(
     const struct group *group, int node, int transition, struct baton_error *error);
+
+/* Returns true if the node's last start or repair did not cure the service, and the failed check
+ * has not passed there since. The reason is in the node's `standing.kept.why`. */
+bool group_is_unrepaired(const struct group *group, int node);
+/* Like group_is_unrepaired, but also true until it is known whether the server has only died. */
+bool group_awaits_cure(const struct group *group, int node);
 
 /* Returns a bit set of the probes that have failed on `node`. */
 uint32_t group_failed_probes(const struct group *group, int node);

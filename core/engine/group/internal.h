@@ -7,6 +7,8 @@
  *   node.c        tracks a node's probes, health and state transitions
  *   silence.c     decides whether a node's server is silent
  *   failures.c    counts a node's failed starts, failed stops and repairs
+ *   standing.c    keeps a failure until its check passes, and knows which nodes are unrepaired
+ *   recheck.c     judges a start or repair by new checks
  *   owner.c      grants and releases the ownership of the group
  *   fencing_token.c  detects a second controller by the epochs that the nodes store
  *   intent/       handles requests of the policy, operators, alarms and maintenance
@@ -76,6 +78,7 @@ void effects_add_step(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step);
 void effects_add_status_check(struct group_effects *fx, int node);
+void effects_add_probes(struct group_effects *fx, int node, uint32_t probes);
 void effects_format_text(char *to, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -140,6 +143,43 @@ void failures_mark_given_up(struct group *g, int node);
 void failures_mark_abandoned(struct group *g, int node, bool abandoned);
 void failures_mark_reported(struct group *g, int node, bool reported);
 
+/* standing.c */
+void standing_restore(struct group *g, const struct group_memory *memory, int node);
+void standing_assume(struct group *g, int node); /* makes a simulated node unrepaired */
+/* Notes that a start or repair begins on the node. */
+void standing_begin_attempt(struct group *g, int node);
+/* Notes that a start or repair has not cured the service. Ignored unless `node` is the owner. */
+void standing_suspect(struct group *g, int node, const char *why);
+/* Ends the node's failure after a successful start, if the failed check has passed. */
+void standing_handle_start(struct group *g, struct group_effects *fx, int node);
+/* Confirms or drops a suspicion, by the response to a status check sent at `requested_ms`. */
+void standing_handle_response(
+    struct group *g, struct group_effects *fx, int node, int64_t requested_ms);
+/* Notes the move in g->intent, before it stops anything. */
+void standing_begin_move(struct group *g, struct group_effects *fx);
+/* Compares the failures with the latest results. Called after each event. */
+void standing_update(struct group *g, struct group_effects *fx);
+/* Returns the probe whose failure stands on the node, or -1. */
+int standing_find_probe(const struct group *g, int node);
+/* Returns true if the probe has failed, and the policy still calls the node healthy. */
+bool standing_is_tolerated(const struct group *g, int node, int probe);
+/* Returns true if clients can connect to the owner. The group must have one. */
+bool standing_accepts_connections(const struct group *g);
+/* Returns true if the owner accepts connections, and has not passed the check that failed on `node`
+ * since it took over. A failover to `node` would then only interrupt the clients. */
+bool standing_is_common(const struct group *g, int node);
+
+/* recheck.c */
+void recheck_begin(struct group *g, struct group_effects *fx);
+/* Repeats the probes if that is due. Returns true when the operation can be judged. */
+bool recheck_advance(struct group *g, struct group_effects *fx);
+/* Notes a probe's result. Returns true if that result judges the operation. */
+bool recheck_handle_probe(struct group *g, int node, int probe);
+void recheck_handle_response(struct group *g, int node, int64_t requested_ms);
+/* Returns the bit set of the service's probes that the operation has not cured. */
+uint32_t recheck_failed_probes(const struct group *g);
+int64_t recheck_next_wakeup_ms(const struct group *g);
+
 /* node.c */
 void node_init(struct group *g, int node);
 /* Adapts the node's probes to new `rules`. Call it before the group's rules are replaced. */
@@ -159,7 +199,9 @@ void node_adopt(struct group *g, struct group_effects *fx, int node, const char 
 void node_reset_failed_probes(struct group *g, int node);
 void node_reset_probes(struct group *g, int node);
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms);
+void node_clear_stale_failures(struct group *g, int node);
+/* Lets these probes count their consecutive results anew. A failed probe stays failed. */
+void node_restart_counts(struct group *g, int node, uint32_t probes);
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void node_handle_response(struct group *g, int node);
 void node_handle_return(struct group *g, struct group_effects *fx, int node);
@@ -251,6 +293,9 @@ int facts_find_lost_requirement(const struct group *g, int node);
 /* Returns true if a resource is starting outside an operation, and its timeout has passed. */
 bool facts_is_start_overdue(const struct group *g, int node);
 enum group_answer facts_service_health(const struct group *g, int node);
+/* Returns true if a move to `node` is the return from a failed move. */
+bool facts_is_return(const struct group *g, int node);
+bool facts_in_start_backoff(const struct group *g, int node);
 bool facts_needs_approval(const struct group *g);
 bool facts_is_held(const struct group *g);
 bool facts_in_stop_backoff(const struct group *g, int node);
@@ -286,6 +331,8 @@ void operation_apply_fence(struct group *g, struct group_effects *fx, int node);
 bool operation_needs_status(const struct group *g, int node);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
 bool operation_is_on_node(const struct group *g, int node);
+/* Ends a start or repair if its recheck is complete. Returns false if it has to wait. */
+bool operation_judge(struct group *g, struct group_effects *fx);
 /* Returns true during the stop or restart that an operator has ordered. */
 bool operation_is_ordered(const struct group *g);
 /* Returns true if no operation runs, or only a background remediation that may be interrupted. */

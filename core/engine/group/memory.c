@@ -55,6 +55,22 @@ static void replay_maintenance(
     }
 }
 
+static void replay_failure(struct group_failure *failure, const struct group_record *record)
+{
+    if (strcmp(record->name, GROUP_NOTE_UNREPAIRED) == 0) {
+        failure->unrepaired = true;
+        failure->check = (uint32_t)record->value[0];
+        failure->passed_epoch = 0;
+        SET_TEXT(failure->why, record->text);
+    } else if (strcmp(record->name, GROUP_NOTE_OWN_FAULT) == 0) {
+        failure->passed_epoch = record->epoch;
+    } else if (strcmp(record->name, GROUP_NOTE_RETRIED) == 0) {
+        failure->retried = true;
+    } else if (strcmp(record->name, GROUP_NOTE_REPAIRED) == 0) {
+        *failure = (struct group_failure){0};
+    }
+}
+
 static void replay_note(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
@@ -81,6 +97,7 @@ static void replay_note(
         memory->has_token[record->node] = false;
     } else if (record->node != GROUP_NOBODY) {
         replay_maintenance(memory, record, wall_ms);
+        replay_failure(&memory->failure[record->node], record);
     }
     if (all) {
         memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);

@@ -19,6 +19,11 @@
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* the maintenance has an end time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* a maintenance reminder was sent */
 
+#define GROUP_NOTE_UNREPAIRED  "unrepaired"       /* value[0] is the failed check */
+#define GROUP_NOTE_OWN_FAULT   "unrepaired-alone" /* that check has passed on the owner */
+#define GROUP_NOTE_RETRIED     "unrepaired-retry" /* an all-clear has tried the node */
+#define GROUP_NOTE_REPAIRED    "repaired"         /* the node is no longer unrepaired */
+
 /* Names the journal record that saves the resources' start commands (start_record.lua). */
 #define GROUP_NOTE_START_RECORD "start-record"
 

@@ -52,6 +52,7 @@ unsigned node_conditions(const struct group *g, int node, const struct group_int
 {
     const struct group_node *n = &g->node[node];
     bool has_other_owner = g->owner != GROUP_NOBODY && g->owner != node;
+    bool was_unrepaired = n->fsm.state == FSM_UNKNOWN && group_awaits_cure(g, node);
     unsigned facts = 0;
 
     facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
@@ -61,7 +62,7 @@ unsigned node_conditions(const struct group *g, int node, const struct group_int
     facts |=
         has_other_owner && g->node[g->owner].status.running != GROUP_UNSURE ? FSM_REACHABLE : 0;
     facts |= group_node_is_clear(n) ? FSM_CLEAR : 0;
-    facts |= node_runs_all_resources(g, node) ? FSM_VERIFIED : 0;
+    facts |= node_runs_all_resources(g, node) && !was_unrepaired ? FSM_VERIFIED : 0;
     facts |= intent->by_operator || intent->kind == GROUP_MOVE_MANUAL ? FSM_FORCED : 0;
     facts |= intent->kind == GROUP_MOVE_FAILBACK ? FSM_PLANNED_BACK : 0;
     facts |= move_is_planned(intent->kind) ? FSM_PLANNED : 0;
@@ -228,19 +229,25 @@ void node_reset_health(struct group *g, struct group_effects *fx, int node, cons
     effects_add_status_check(fx, node);
 }
 
-/* After a start, discards probe failures that only mean "not started yet", and a verdict based on
- * them. This covers owner-only probes, and probes that had failed by `health_ms` while the node was
- * a healthy standby. `all` selects every probe, for a restart on the same owner. */
-void node_clear_stale_failures(struct group *g, int node, bool all, int64_t health_ms)
+void node_restart_counts(struct group *g, int node, uint32_t probes)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        struct group_health *health = &g->node[node].health.probe[i];
+
+        if ((probes >> i & 1) != 0 && health->status != GROUP_FAIL) {
+            health->run = 0;
+        }
+    }
+}
+
+/* After somebody's restart or upgrade, discards the probe results from its duration. */
+void node_clear_stale_failures(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &n->health.probe[i];
-        bool tolerated = health->status == GROUP_FAIL && health->since_ms <= health_ms;
-
-        if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
+        if (g->rules.probe[i].on == GROUP_ON_OWNER) {
             any |= reset_failed_probe(g, node, i);
         }
     }
@@ -285,6 +292,12 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
+    bool is_recheck = recheck_handle_probe(g, ev->u.observed.node, ev->u.observed.probe);
+
+    if (outcome == GROUP_OK) {
+        h->passed_ms = g->now_ms;
+        needed = is_recheck ? 1 : needed;
+    }
     if (h->run >= needed && h->status != h->last) {
         h->status = h->last;
         h->since_ms = g->now_ms;
@@ -438,7 +451,8 @@ static void update_owner_state(struct group *g, struct group_effects *fx, int no
         node_apply_transition(g, fx, node, FSM_UNHEALTHY, n->health.why);
     } else if (
         n->fsm.state == FSM_DEGRADED && n->health.ok == GROUP_YES &&
-        node_runs_all_resources(g, node) && !operation_is_on_node(g, node)) {
+        node_runs_all_resources(g, node) && !operation_is_on_node(g, node) &&
+        !group_awaits_cure(g, node)) {
         node_apply_transition(g, fx, node, FSM_RECOVERED, n->health.why);
     }
 }

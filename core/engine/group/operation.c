@@ -8,6 +8,7 @@
  *   adopt    grant
  *   release  release
  *
+ * A start or repair is then judged by new checks (recheck.c).
  * A failed operation is not rolled back; the decision table is consulted again. */
 #include "internal.h"
 
@@ -256,6 +257,9 @@ void operation_begin(
           !g->rules.remediation[g->repair.remediation].requirement))) {
         add_step(op, GROUP_STEP_ARM, node, 0);
     }
+    if (row->operation == DECISION_START || row->operation == DECISION_REPAIR) {
+        standing_begin_attempt(g, node);
+    }
     switch (row->operation) {
     case DECISION_STOP:
         add_full_stop_steps(g, (facts->set & DECISION_SERVES) != 0);
@@ -383,7 +387,6 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
 {
     const struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
-    bool handover = g->intent.kind != GROUP_MOVE_NONE;
 
     if (is_fence_drill(g)) {
         fail_operation(g, fx, last);
@@ -395,11 +398,12 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
         if (only_restores_addresses(g)) {
             failures_refund_repair(g, op->node, g->move.remediation);
         }
-        if (op->step.kind != GROUP_STEP_GRANT) {
-            node_clear_stale_failures(
-                g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
+        if (op->step.kind == GROUP_STEP_GRANT || g->shadow) {
+            end_operation(g, fx, op->step.status == GROUP_STEP_DONE, last);
+        } else {
+            recheck_begin(g, fx);
+            operation_judge(g, fx);
         }
-        end_operation(g, fx, true, last);
     } else if (n->status.running == GROUP_YES) {
         end_failed_stop(g, fx, n->status.why);
     } else if (
@@ -454,6 +458,8 @@ static void handle_start_result(
         slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
     if (outcome == GROUP_UNKNOWN) {
         belief_invalidate_status(g, step->node, step->detail);
+    } else {
+        standing_suspect(g, step->node, why);
     }
     failures_count_start(g, step->node, slow && g->operation.start_ms == 0);
     fail_operation(g, fx, why);
@@ -573,6 +579,60 @@ static void format_step_result(const struct group *g, char why[GROUP_TEXT_MAX])
     }
 }
 
+/* Returns true, and writes the reason, if the recheck shows that the service still fails. */
+static bool explain_failed_recheck(const struct group *g, char why[GROUP_TEXT_MAX])
+{
+    const struct group_operation *op = &g->operation;
+    const struct group_node *n = &g->node[op->node];
+    uint32_t failed = recheck_failed_probes(g);
+
+    if (op->node != g->owner || operation_is_preemptible(g) || override_is_owner_pinned(g) ||
+        group_find_resource(g, op->node, GROUP_RESOURCE_STARTING) >= 0) {
+        return false;
+    }
+    if (failed != 0 && n->health.verdict == GROUP_NO) {
+        int probe = __builtin_ctz(failed);
+
+        effects_format_text(
+            why, GROUP_TEXT_MAX, "the probe %s still fails on %s: %s", g->rules.probe[probe].name,
+            n->name, n->health.probe[probe].detail);
+        return true;
+    }
+    if (op->step.kind == GROUP_STEP_REMEDIATION && !n->status.whole) {
+        effects_format_text(
+            why, GROUP_TEXT_MAX, "the service is still down on %s: %s", n->name, n->status.why);
+        return true;
+    }
+    return false;
+}
+
+bool operation_judge(struct group *g, struct group_effects *fx)
+{
+    const struct group_operation *op = &g->operation;
+    bool has_error = op->step.kind == GROUP_STEP_REMEDIATION && op->step.status != GROUP_STEP_DONE;
+    char result[GROUP_TEXT_MAX], failure[GROUP_TEXT_MAX];
+
+    if (!recheck_advance(g, fx)) {
+        return false;
+    }
+    format_step_result(g, result);
+    if (explain_failed_recheck(g, failure)) {
+        standing_suspect(g, op->node, failure);
+        fail_operation(g, fx, has_error ? result : failure);
+        return true;
+    }
+    if (op->step.kind == GROUP_STEP_START) {
+        standing_handle_start(g, fx, op->node);
+    }
+    bool has_cured_probe = (op->recheck.probes & ~group_failed_probes(g, op->node)) != 0;
+
+    if (has_cured_probe && g->node[op->node].health.verdict == GROUP_NO) {
+        node_set_verdict(g, op->node, GROUP_UNSURE, "just started");
+    }
+    end_operation(g, fx, !has_error, result);
+    return true;
+}
+
 void operation_handle_outcome(struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_operation *op = &g->operation;
@@ -619,6 +679,8 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
         } else if (outcome == GROUP_OK) {
             finish_fence(g, fx, why);
         }
+        break;
+    case GROUP_STEP_REMEDIATION: /* Even a command that fails may have cured the service. */
         break;
     default:
         if (outcome != GROUP_OK) {

@@ -192,6 +192,15 @@ struct group_start_failure {
     int64_t wall_ms;
 };
 
+/* A failure of the service on a node. It stands until the same check passes there (standing.c). */
+struct group_failure {
+    char why[GROUP_TEXT_MAX]; /* "": there is none */
+    uint32_t check;           /* hash of the failed probe's name; 0: the status of the resources */
+    bool unrepaired;          /* the node's last start or repair did not cure the service */
+    bool retried;             /* an all-clear has had its one try */
+    int64_t passed_epoch;     /* the last epoch whose owner, another node, has passed the check */
+};
+
 /* What an operator wants of a group. intent/wanted.c has the transitions. */
 enum group_wanted {
     GROUP_WANT_RUNNING = 0,
@@ -221,6 +230,7 @@ struct group_memory {
     uint32_t belief_scope[GROUP_NODES_MAX]; /* resources proven stopped, or else a boot hash */
     struct group_open_move open;
     struct group_start_failure start_failure[GROUP_NODES_MAX];
+    struct group_failure failure[GROUP_NODES_MAX]; /* of the unrepaired nodes */
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* times of unplanned failovers, oldest first */
     struct group_drills drills;

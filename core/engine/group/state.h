@@ -19,6 +19,7 @@ struct group_health {          /* state of one probe on one node */
     int run;                   /* number of consecutive probe results that equal `last` */
     int64_t since_ms;          /* when the probe's status last changed */
     int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
+    int64_t passed_ms;         /* when the probe last passed; 0: never */
     int64_t latency_us;        /* duration of the probe's most recent run */
     double value;              /* measured value, such as a clock offset, if the probe has one */
     char detail[GROUP_TEXT_MAX / 2];
@@ -154,6 +155,15 @@ struct group_failures {
     int64_t first_repair_ms[GROUP_ACTIONS_MAX];
 };
 
+struct group_standing {
+    struct group_failure kept;
+    bool suspected;     /* a start or repair has failed, perhaps only because the server died */
+    uint32_t boot;      /* hash of the boot ID that the next status is compared with; 0: unknown */
+    int64_t failed_ms;  /* only later results can end the failure */
+    int64_t attempt_ms; /* when the last start or repair in this boot began; 0: none did */
+    int64_t epoch;      /* in which the node became unrepaired */
+};
+
 /* Which machine a node is. */
 struct group_identity {
     uint32_t endpoint, token_directory; /* hashes of the endpoint and fencing token directory */
@@ -183,6 +193,7 @@ struct group_node {
     struct group_contact contact;         /* silence.c */
     struct group_node_status status;      /* belief.c */
     struct group_failures failures;       /* failures.c */
+    struct group_standing standing;       /* standing.c */
     struct group_identity identity;       /* fencing_token.c */
     struct group_maintenance maintenance; /* maintenance.c */
     struct group_reports would;           /* shadow.c */
@@ -244,6 +255,13 @@ struct group_step_state {
 
 #define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + GROUP_NODES_MAX + 4) /* of one operation */
 
+/* The checks that judge a start or repair after its last step (recheck.c). */
+struct group_recheck {
+    bool active, awaits_status;
+    uint32_t probes, awaited; /* bit sets: the probes that are run, and those without a result */
+    int64_t began_ms, repeat_ms, due_ms;
+};
+
 /* The steps that execute one row of the decision table. A group runs one operation at a time. */
 struct group_operation {
     const struct decision_row *row; /* NULL: no operation is in progress */
@@ -256,6 +274,7 @@ struct group_operation {
     struct {
         uint8_t kind, node, action;
     } list[GROUP_STEPS_MAX];
+    struct group_recheck recheck;
     struct group_step_state step; /* state of the current step, list[cursor] */
     char error[GROUP_TEXT_MAX];   /* error of the stop that ended the operation; "": none */
 };

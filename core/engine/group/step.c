@@ -20,14 +20,15 @@ static int64_t add_margin(int64_t reported_ms)
     return reported_ms > 0 ? reported_ms + OWN_TIMEOUT_MARGIN_MS : DEFAULT_TIMEOUT_MS;
 }
 
-/* Returns the start timeout of a resource, which doubles after each timeout. For a service,
- * timeouts on other nodes count too, because all nodes use the same data. */
+/* Returns the start timeout of a resource. During an outage it doubles after each timeout, so that
+ * a long recovery can end. For a service, timeouts on other nodes count too: all use the same data.
+ */
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
 {
     int64_t ms = g->rules.resource[resource].start_timeout_ms;
     int timeouts = 0;
 
-    for (int i = 0; i < g->n_nodes; i++) {
+    for (int i = 0; i < g->n_nodes && !intent_is_planned(g); i++) {
         timeouts += i == node || !g->rules.resource[resource].address
                         ? g->node[i].failures.start_timeouts
                         : 0;
@@ -148,6 +149,9 @@ int64_t step_next_wakeup_ms(const struct group *g)
 
     if (g->operation.row == NULL || step->status == GROUP_STEP_RECORDING) {
         return GROUP_NEVER_MS;
+    }
+    if (g->operation.recheck.active) {
+        return recheck_next_wakeup_ms(g);
     }
     if (step->status == GROUP_STEP_PENDING) {
         return step->kind == GROUP_STEP_FENCE ? earliest_fence_ms(g, step->node) : 0;
@@ -360,6 +364,9 @@ bool step_advance(struct group *g, struct group_effects *fx)
 {
     struct group_step_state *step = &g->operation.step;
 
+    if (g->operation.recheck.active) {
+        return operation_judge(g, fx);
+    }
     if (step->queued && g->queue.step_seq == step->record_seq) {
         step->due_ms = g->now_ms + step_timeout_ms(g, step);
         return false;

@@ -79,6 +79,17 @@ static json_t *failed_start_to_json(const struct group_start_failure *failure)
         text_to_json(failure->error), "time", (json_int_t)failure->wall_ms);
 }
 
+static json_t *unrepaired_to_json(const struct group_failure *failure)
+{
+    if (!failure->unrepaired) {
+        return NULL;
+    }
+    return json_pack(
+        "{s:o, s:I, s:b, s:I}", "why", text_to_json(failure->why), "check",
+        (json_int_t)failure->check, "retried", (int)failure->retried, "passed_epoch",
+        (json_int_t)failure->passed_epoch);
+}
+
 /* Encodes per server: if it may run the service, maintenance, fencing token, last failed start. */
 static json_t *servers_to_json(const struct group_memory *memory, const struct site *group)
 {
@@ -89,13 +100,15 @@ static json_t *servers_to_json(const struct group_memory *memory, const struct s
         json_object_set_new(
             all, group->node[i].name,
             json_pack(
-                "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
-                "maintenance", text_to_json(memory->maintenance[i]), "leaving",
-                (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "has_token",
-                (int)memory->has_token[i], "token_endpoint", (json_int_t)memory->token_endpoint[i],
-                "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
+                "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*, s:o*}", "belief",
+                (int)memory->belief[i], "maintenance", text_to_json(memory->maintenance[i]),
+                "leaving", (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i],
+                "has_token", (int)memory->has_token[i], "token_endpoint",
+                (json_int_t)memory->token_endpoint[i], "token_directory",
+                (json_int_t)memory->token_directory[i], "maintenance_times",
                 maintenance_to_json(&memory->maintenance_wall[i]), "start_failure",
-                failed_start_to_json(&memory->start_failure[i])));
+                failed_start_to_json(&memory->start_failure[i]), "unrepaired",
+                unrepaired_to_json(&memory->failure[i])));
     }
     return all;
 }
@@ -184,6 +197,15 @@ static enum group_belief belief_from_json(const json_t *server)
     return belief >= 0 && belief <= GROUP_CLEAR ? (enum group_belief)belief : GROUP_MAY_RUN;
 }
 
+static void unrepaired_from_json(const json_t *object, struct group_failure *failure)
+{
+    copy_string_field(failure->why, sizeof failure->why, object, "why");
+    failure->unrepaired = failure->why[0] != '\0';
+    failure->check = (uint32_t)get_integer_field(object, "check");
+    failure->retried = json_is_true(json_object_get(object, "retried"));
+    failure->passed_epoch = get_integer_field(object, "passed_epoch");
+}
+
 static void servers_from_json(json_t *object, const struct site *group, struct group_memory *memory)
 {
     const char *name;
@@ -205,6 +227,7 @@ static void servers_from_json(json_t *object, const struct site *group, struct g
             copy_string_field(memory->start_failure[node].step, GROUP_NAME_MAX, failure, "step");
             copy_string_field(memory->start_failure[node].error, GROUP_TEXT_MAX, failure, "error");
             memory->start_failure[node].wall_ms = get_integer_field(failure, "time");
+            unrepaired_from_json(json_object_get(value, "unrepaired"), &memory->failure[node]);
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->belief[node] = belief_from_json(value);
             memory->belief_scope[node] = (uint32_t)get_integer_field(value, "scope");

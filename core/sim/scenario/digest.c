@@ -43,6 +43,13 @@ static uint64_t hash_probes(uint64_t hash, const struct group *g, int node, int6
     return hash;
 }
 
+static uint64_t hash_failure(uint64_t hash, const struct group_failure *failure, int64_t epoch)
+{
+    return hash_mix(
+        hash, (uint64_t)failure->check << 3 | (uint64_t)failure->unrepaired << 2 |
+                  (uint64_t)failure->retried << 1 | (failure->passed_epoch == epoch));
+}
+
 static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_t now_ms)
 {
     const struct group_node *n = &g->node[node];
@@ -73,6 +80,7 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
         hash = hash_mix(hash, (uint64_t)n->status.resource[i].status.state);
     }
     hash = hash_mix(hash, (uint64_t)n->failures.starts);
+    hash = hash_failure(hash_mix(hash, n->standing.suspected), &n->standing.kept, g->epoch);
     hash = hash_time_left(hash, now_ms, n->failures.start_backoff_ms);
     hash = hash_elapsed_time(hash, now_ms, n->status.evidence_ms);
     hash = hash_elapsed_time(hash, now_ms, n->status.shutdown_evidence_ms);
@@ -96,6 +104,7 @@ static uint64_t hash_operation(uint64_t hash, const struct group_operation *op)
     }
     hash = hash_mix(
         hash, (uint64_t)op->row->id << 32 | (uint64_t)op->count << 16 | (uint64_t)op->cursor);
+    hash = hash_mix(hash, (uint64_t)op->recheck.awaited << 1 | op->recheck.awaits_status);
     return hash_mix(
         hash, (uint64_t)op->step.kind | (uint64_t)op->step.status << 4 | (uint64_t)op->node << 8 |
                   (uint64_t)op->step.action << 16 | (uint64_t)op->step.attempt << 32);

@@ -393,7 +393,8 @@ local parse_field = { node = parse_node, since_ms = parse_time,
     name = function(value, fn) return check_string(value, fn, "a remediation", host.name_size) end }
 
 for i, row in ipairs { { "state_for", "node", "since_ms" }, { "health_for", "node", "since_ms" },
-    { "attempt", "node", "name", "since_ms" }, { "failover", "since_ms" }, { "forced", "node" } } do
+    { "attempt", "node", "name", "since_ms" }, { "failover", "since_ms" }, { "forced", "node" },
+    { "unrepaired", "node" } } do
     local fn = "assume." .. row[1]
     assume[row[1]] = function(...)
         local given, fields = { check_args(fn, #row - 1, #row - 1, ...) }, { assumption = i - 1 }

@@ -17,7 +17,10 @@ bool run_find_waiting_guard(
 
     found->again_ms = GROUP_NEVER_MS;
     for (int i = 0; i < count && controller_group(controller)->wanted == GROUP_WANT_RUNNING; i++) {
-        if (verdict[i].to == to && verdict[i].answer != GROUP_YES &&
+        bool is_barred = to == FSM_FAILING_BACK &&
+                         group_is_unrepaired(controller_group(controller), verdict[i].node);
+
+        if (verdict[i].to == to && !is_barred && verdict[i].answer != GROUP_YES &&
             verdict[i].again_ms < found->again_ms) {
             *found = verdict[i];
         }

@@ -182,6 +182,22 @@ static void set_resource_cell(
         timed ? ansi_status_colour(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
 }
 
+/* Returns true if a standby could take over, and the health of all nodes is known. */
+static bool has_ready_standby(const json_t *nodes)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        if (strcmp(json_text_at(node, "state"), "Standby") == 0 &&
+            json_text_at(node, "unrepaired")[0] == '\0') {
+            return json_find_item(nodes, "healthy", "unsure") == NULL;
+        }
+    }
+    return false;
+}
+
 /* Prints details that don't fit a cell: resource errors, failed starts, unexpected listeners. */
 static void print_resource_errors(FILE *out, const json_t *node)
 {
@@ -456,11 +472,9 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
         }
     }
     /* Checks that passed some minutes ago don't make an unhealthy standby ready. */
-    if (asked == 0 ||
-        (first == NULL &&
-         json_find_item(json_object_get(group, "nodes"), "state", "Standby") == NULL) ||
-        (first == NULL &&
-         json_find_item(json_object_get(group, "nodes"), "healthy", "unsure") != NULL)) {
+    bool is_misleading = first == NULL && !has_ready_standby(json_object_get(group, "nodes"));
+
+    if (asked == 0 || is_misleading) {
         return;
     }
     fprintf(

@@ -1,16 +1,18 @@
 /* Checks whether a move or a remediation is allowed, and explains a refusal. Changes no state. */
 #include "engine/group/internal.h"
 
-/* Returns the most preferred healthy node other than `except`, or GROUP_NOBODY. A node that can't
- * store its fencing token is the last choice. */
+/* Returns the most preferred healthy node other than `except`, or GROUP_NOBODY. A node that is
+ * unrepaired or can't store its fencing token is the last choice. */
 int admission_find_target(const struct group *g, int except)
 {
     int i, last_choice = GROUP_NOBODY;
 
     for (i = 0; i < g->n_nodes; i++) {
         if (i != except && g->node[i].health.ok == GROUP_YES) {
-            if (i == g->owner || g->owner == GROUP_NOBODY ||
-                owner_check_target(g, i, NULL) == BATON_OK) {
+            bool has_token = g->owner == GROUP_NOBODY || owner_check_target(g, i, NULL) == BATON_OK;
+            bool is_first_choice = has_token && !group_is_unrepaired(g, i);
+
+            if (i == g->owner || is_first_choice) {
                 return i;
             }
             last_choice = last_choice == GROUP_NOBODY ? i : last_choice;
@@ -126,7 +128,7 @@ static enum baton_err check_start_backoff(
 {
     const struct group_node *n = &g->node[node];
 
-    if (n->failures.starts > 0 && g->now_ms < n->failures.start_backoff_ms) {
+    if (facts_in_start_backoff(g, node)) {
         return baton_fail(
             error, BATON_REFUSED, "%s failed to start %d %s in a row; next try in %lld s", n->name,
             n->failures.starts, n->failures.starts == 1 ? "time" : "times",
@@ -159,16 +161,24 @@ int64_t group_earliest_move_ms(const struct group *group)
 static enum baton_err check_move_rate(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_earliest_move_ms(g);
-    bool well = g->owner != GROUP_NOBODY && node_is_serving(g, g->owner) &&
-                !facts_has_unmet_requirement(g, g->owner);
 
-    if (!well && until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
-        until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
-    }
     if (g->owner == GROUP_NOBODY || !node_runs_all_resources(g, g->owner) ||
-        g->now_ms >= until_ms ||
-        (!well && (g->node[g->owner].failures.proven || !g->node[to].failures.given_up ||
-                   facts_service_health(g, to) == GROUP_YES))) {
+        facts_is_return(g, to)) {
+        return BATON_OK;
+    }
+    bool serves = node_is_serving(g, g->owner) && !facts_has_unmet_requirement(g, g->owner);
+    bool may_get_worse = group_is_unrepaired(g, to) && standing_accepts_connections(g);
+
+    if (!serves && !may_get_worse) {
+        if (g->node[g->owner].failures.proven || !g->node[to].failures.given_up ||
+            facts_service_health(g, to) == GROUP_YES) {
+            return BATON_OK;
+        }
+        if (until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
+            until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
+        }
+    }
+    if (g->now_ms >= until_ms) {
         return BATON_OK;
     }
     return baton_fail(
@@ -202,6 +212,14 @@ static enum baton_err check_failback(const struct group *g, int node, struct bat
     if (g->owner == GROUP_NOBODY) {
         return baton_fail(
             error, BATON_REFUSED, "the group has no active node, so a failback is not possible");
+    }
+    bool has_all_clear =
+        group_alert_requests_move(g, node, FSM_RECLAIM) && !g->node[node].standing.kept.retried;
+
+    if (group_is_unrepaired(g, node) && !has_all_clear) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s is unrepaired; repair it, and then run: baton failback %s",
+            g->node[node].name, g->name);
     }
     if (g->now_ms < g->failback_after_ms) {
         return baton_fail(
@@ -254,6 +272,13 @@ enum baton_err group_check_takeover(
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
             n->health.ok == GROUP_NO ? "not healthy" : "of unknown health", n->health.why);
+    }
+    if (standing_is_common(group, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the same check has failed on %s, so a move would not help; to try it: baton failover "
+            "%s --to %s",
+            group->node[node].name, group->name, group->node[node].name);
     }
     if ((event == FSM_PROMOTE ? check_failover : check_failback)(group, node, error) != BATON_OK ||
         check_move_rate(group, node, error) != BATON_OK ||
@@ -327,6 +352,14 @@ enum baton_err admission_check_repair(const struct group *g, struct baton_error 
     if (node == g->owner && !rules->requirement &&
         (facts.set & (DECISION_HIDDEN | DECISION_OTHER)) != 0) {
         return baton_fail(error, BATON_REFUSED, "another node might be running the service");
+    }
+    for (int i = 0; rules->restarts && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
+        if (standing_is_common(g, i)) {
+            return baton_fail(
+                error, BATON_REFUSED,
+                "the same check has failed on %s, and a start here did not cure it",
+                g->node[i].name);
+        }
     }
     if (rules->restarts &&
         (now.server[node].lacks || group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0)) {

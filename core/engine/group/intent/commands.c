@@ -116,6 +116,19 @@ static enum baton_err refuse_no_target(const struct group *g, struct baton_error
     return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
 }
 
+/* Returns the target of an operator's failback, which also tries an unrepaired node again. */
+static int find_failback_target(const struct group *g)
+{
+    int ready = admission_find_target(g, GROUP_NOBODY);
+
+    for (int i = 0; i < ready; i++) {
+        if (group_is_unrepaired(g, i) && g->node[i].health.ok == GROUP_YES) {
+            return i;
+        }
+    }
+    return ready;
+}
+
 /* Executes a failover or failback command, which may interrupt a long-running start or repair. */
 static enum baton_err execute_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
@@ -143,7 +156,7 @@ static enum baton_err execute_move(
             error, BATON_REFUSED, "nobody owns the group: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = admission_find_target(g, back ? GROUP_NOBODY : g->owner);
+        node = back ? find_failback_target(g) : admission_find_target(g, g->owner);
     }
     if (node == GROUP_NOBODY) {
         return refuse_no_target(g, error);

@@ -41,6 +41,7 @@ void intent_begin_move(
 {
     operation_abort(g, fx, why);
     g->intent = intent;
+    standing_begin_move(g, fx);
     promote_target(g, fx, why);
     move_begin(g, fx, intent.kind, intent.target, why);
 }
@@ -129,8 +130,10 @@ void intent_resolve_move(
         intent_end_move(g, fx, true, row->why);
     } else if (g->owner == target && facts_is_start_overdue(g, target)) {
         failures_count_start(g, target, true); /* A start from before a restart of batond. */
+        standing_suspect(g, target, g->node[target].status.why);
         intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (g->owner == target && g->node[target].status.failing_ms != 0) {
+        standing_suspect(g, target, g->node[target].status.why);
         intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (
         !decision_begins_operation(row) || facts->server[DECISION_NEXT] != target ||

@@ -81,10 +81,7 @@ void wanted_release_stopped(struct group *g, struct group_effects *fx)
 {
     if (g->wanted == GROUP_WANT_STOPPED && g->phase == GROUP_RUNNING && g->owner != GROUP_NOBODY &&
         !group_is_busy(g) && group_node_is_clear(&g->node[g->owner])) {
-        int node = g->owner;
-
         owner_release(g, fx, g->wanted_why);
-        node_clear_stale_failures(g, node, true, -1);
     }
 }
 

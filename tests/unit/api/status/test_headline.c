@@ -91,7 +91,7 @@ static const struct {
     {"one-resource", "at(50, delay_writes 'server01'), at(60, cut('server01', 'share'))", 200, 300,
      {"db is DOWN for", "Baton can't stop it on server01 (sync the share on server01: "}},
     {"generic-address", "at(30, refuse_start 'server02', failover()), at(80, kill_daemon()), at(81, start_daemon())", 95, 100,
-     {"files runs on server01. A failover may fail. On server02,", "\"start_failure\":{\"step\":\"start vsftpd"}},
+     {"files runs on server01. A failover may fail. server02 is unrepaired:", "\"start_failure\":{\"step\":\"start vsftpd"}},
     {"edited", "at(60, reload { set = { units = 'data other' } })", 65, 100,
      {"db runs on server01.", "\"other\",\"kind\":\"unit\",\"state\":\"pending\""}},
     {"edited", "at(50, pause()), at(60, reload { set = { units = 'data db cache' } })", 65, 100,

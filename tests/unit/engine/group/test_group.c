@@ -1269,7 +1269,7 @@ TEST(move_can_be_forced_to_a_node_of_unknown_health)
     fixture_end(&s);
 }
 
-TEST(probe_failures_during_a_start_are_discarded)
+TEST(a_probe_that_failed_during_a_start_is_run_again)
 {
     struct baton_error error;
     struct group_event ev;
@@ -1292,8 +1292,10 @@ TEST(probe_failures_during_a_start_are_discarded)
     ck_assert_int_eq(queue->status, GROUP_FAIL);
     fixture_set_health(&s, 1, GROUP_NO, "queue failed 1/1");
     fixture_advance(&s, 5000);
+    ck_assert_int_eq(s.group->node[1].fsm.state, FSM_FAILING_OVER);
+    fixture_report_probe(&s, 1, 1, GROUP_OK, 1);
     ck_assert_int_eq(s.group->node[1].fsm.state, FSM_ACTIVE);
-    ck_assert_int_eq(queue->status, GROUP_UNKNOWN);
+    ck_assert_int_eq(queue->status, GROUP_OK);
     ck_assert_int_eq(s.group->node[1].health.verdict, GROUP_UNSURE);
     fixture_set_health(&s, 1, GROUP_NO, "queue failed 1/1"); /* a failure after the start counts */
     ck_traced("server02 Active → Degraded: queue failed 1/1");
@@ -1302,7 +1304,7 @@ TEST(probe_failures_during_a_start_are_discarded)
 
 /* Models a cold standby whose smtp probe always runs: the node is healthy although the probe fails,
  * because a standby need not answer. */
-TEST(probe_failures_of_a_standby_are_reset_by_its_start)
+TEST(a_failed_probe_of_a_standby_is_run_again_after_its_start)
 {
     struct baton_error error;
     struct group_health *smtp;
@@ -1310,6 +1312,7 @@ TEST(probe_failures_of_a_standby_are_reset_by_its_start)
     fixture_set_up_active(&s, 2);
     s.step_ms = 400;
     smtp = &s.group->node[1].health.probe[0];
+    s.group->rules.probe[0].custom = true;
     smtp->status = smtp->last = GROUP_FAIL;
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(
@@ -1319,9 +1322,10 @@ TEST(probe_failures_of_a_standby_are_reset_by_its_start)
     }
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3"); /* the owner must pass this probe */
     fixture_advance(&s, 5000);
+    fixture_report_probe(&s, 1, 0, GROUP_OK, 1);
     ck_traced("server02 FailingOver → Active: failover done");
     ck_assert_msg(!trace_contains("server02 Active → Degraded"), "%s", s.trace);
-    ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
+    ck_assert_int_eq(smtp->status, GROUP_OK);
     ck_assert_int_eq(s.group->node[1].health.verdict, GROUP_UNSURE);
     ck_assert_str_eq(s.group->node[1].health.why, "just started");
     fixture_end(&s);
@@ -1886,7 +1890,7 @@ TEST(each_step_is_recorded_with_the_row_that_ordered_it)
 
 /* ---- probes ---- */
 
-TEST(restore_resets_earlier_probe_failures)
+TEST(restore_keeps_earlier_probe_failures)
 {
     const struct group_node *n;
 
@@ -1899,8 +1903,8 @@ TEST(restore_resets_earlier_probe_failures)
     fixture_set_health(&s, 1, GROUP_NO, "smtp failed 3/3");
     fixture_advance(&s, 35000);
     ck_assert(fixture_is_running(&s, 0));
-    ck_assert_int_eq(n->health.probe[0].status, GROUP_UNKNOWN);
-    ck_assert_int_eq(n->health.ok, GROUP_UNSURE);
+    ck_assert_int_eq(n->health.probe[0].status, GROUP_FAIL);
+    ck_assert_int_eq(n->health.ok, GROUP_NO);
     fixture_end(&s);
 }
 

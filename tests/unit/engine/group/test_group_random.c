@@ -222,6 +222,9 @@ static void pass_probes(void)
 {
     for (int i = 0; i < s.n_nodes; i++) {
         fixture_report_probe(&s, i, 0, GROUP_OK, 2);
+        if (group_awaits_cure(s.group, i)) {
+            fixture_report_probe(&s, i, 1, GROUP_OK, 2);
+        }
     }
 }
 

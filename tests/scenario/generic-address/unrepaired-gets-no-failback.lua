@@ -1,0 +1,15 @@
+return scenario "an unrepaired node waits for an operator, also after a restart and a reload" {
+    set { failback_after = 60 },
+    at(30, jam_service "server01"),
+    at(500, kill_daemon { restart = 5 }),
+    at(600, reload()),
+    at(700, crash "server01"),
+    at(730, recover "server01"),
+    at(900, recover_service "server01"),
+    at(1000, failback()),
+    expect.logged "server01 is unrepaired",
+    expect.serves("server02", { from = 450, to = 999 }),
+    expect.active("server01", { from = 1010, to = 1100 }),
+    expect.moves { exactly = 2 },
+    ends(1100),
+}
