@@ -204,6 +204,19 @@ static bool is_search_done(const struct search *search, const struct unit_result
            !search->result->complete;
 }
 
+static enum baton_err search_lasting_faults(
+    struct search *search, struct unit_result *found, struct baton_error *error)
+{
+    enum baton_err err;
+
+    search->work.prefix = NULL;
+    search->work.n_units = 2 * (int64_t)search->fault_list->n;
+    search->work.lasting = true;
+    err = run_level(search, found, error);
+    search->work.lasting = false;
+    return err;
+}
+
 static enum baton_err search_breadth_first(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
@@ -231,6 +244,9 @@ static enum baton_err search_breadth_first(
         search->work.keep_points = level < setup->faults;
         err = run_level(search, found, error);
         free_prefixes(prefixes);
+        if (level == 1 && setup->lasting && err == BATON_OK && !is_search_done(search, found)) {
+            err = search_lasting_faults(search, found, error);
+        }
     }
     search->work.prefix = NULL;
     return err;

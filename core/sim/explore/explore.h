@@ -19,6 +19,9 @@
  * another run has already explored. Prefixes and results are processed in order, and visited states
  * are shared only between batches, so the result does not depend on the number of workers.
  *
+ * After the single faults, each one is tried without a repair, on one node and on all, past several
+ * failbacks (lasting.c). The service must end on a good node if there is one, and must not flap.
+ *
  * Some faults are not tried, because no policy can handle them: a fence that falsely reports
  * success (that report is what makes a node clear), a false confirmation by the operator, a process
  * outside its unit if its resource has no port, and faults that only clients can see. A run is no
@@ -59,6 +62,7 @@ struct explore_setup {
     int jobs;         /* worker processes; 0: one per core */
     int64_t time_ms;  /* time limit; 0: none. Reporting a failure may take slightly longer */
     int64_t bound_ms; /* longest allowed recovery time; 0: computed from the policy */
+    bool lasting;     /* also try each single fault without a cure */
     bool unpruned;    /* don't skip visited states; to test the pruning */
     const volatile sig_atomic_t *stop; /* non-zero interrupts the search; may be NULL */
     void (*progress)(void *arg, const struct explore_progress *progress); /* may be NULL */

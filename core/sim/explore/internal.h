@@ -84,7 +84,14 @@ enum sequence_start {
 #define SEQUENCE_STARTS      3
 #define SEQUENCE_ACTIONS_MAX 40
 
+enum sequence_lasts {
+    SEQUENCE_REPAIRED = 0, /* the faults are repaired once the run has settled */
+    SEQUENCE_LASTS_ON_ONE,
+    SEQUENCE_LASTS_ON_ALL,
+};
+
 struct sequence {
+    enum sequence_lasts lasts;
     enum sequence_start start;
     int n;
     struct {
@@ -334,6 +341,7 @@ struct work {
     const struct visited_set *seen;
     const struct prefix *prefix; /* the fault sequence that each work unit extends, or NULL */
     int64_t n_units;
+    bool lasting;     /* each work unit is a fault that is never repaired */
     bool bare;        /* run the given fault sequences without adding a fault */
     bool keep_points; /* record the times at which a further fault can be injected */
     int jobs;
@@ -358,6 +366,15 @@ void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result 
 void work_unit_result_fini(struct unit_result *result);
 /* Returns `array`, which has `count` elements of `size` bytes, with room for one more. */
 void *work_unit_grow_array(void *array, int64_t count, size_t size);
+
+/* ---- lasting.c: faults without a cure ------------------------------------------------------- */
+
+/* Generates the sequence of a work unit. Each item of the fault list has two units: on the first
+ * node, and on all. Returns false if the unit has nothing to try. */
+bool lasting_generate(const struct work *work, int64_t unit, struct sequence *sequence);
+int lasting_allowed_moves(const struct player *player, const struct sequence *sequence);
+/* Simulates from the last fault of player->sequence to the end, and repairs nothing. */
+void lasting_run(struct player *player, struct verdict *verdict);
 
 /* ---- worker.c: worker processes ----------------------------------------------------------- */
 

@@ -154,7 +154,11 @@ static bool observe_state(struct player *player, struct verdict *verdict)
     }
     owner = run_get_owner(run, NULL);
     if (owner >= 0 && owner != history->owner) {
-        history->moves += history->owner != GROUP_NOBODY && history->served;
+        bool has_good_node =
+            player->sequence != NULL && player->sequence->lasts == SEQUENCE_LASTS_ON_ONE;
+        bool counts = history->served || has_good_node;
+
+        history->moves += history->owner != GROUP_NOBODY && counts;
         history->served = false;
         history->owner = owner;
     }
@@ -431,6 +435,10 @@ void player_run_sequence(struct player *player, struct sequence *sequence, struc
             sequence_remove(sequence, i--);
         }
         verdict->end = PLAY_OK;
+    }
+    if (sequence->lasts != SEQUENCE_REPAIRED) {
+        lasting_run(player, verdict);
+        return;
     }
     if (sequence->repaired_ms >= 0) {
         player_run_until(player, sequence->repaired_ms, verdict);

@@ -157,7 +157,10 @@ static void write_expectation(
             scenario_format_seconds(sequence->end_ms + TAIL_MS, time[2]));
         break;
     case EXPLORE_LIVELOCK:
-        fprintf(out, "  expect.moves { at_most = %d },\n", count_allowed_moves(sequence));
+        fprintf(
+            out, "  expect.moves { at_most = %d },\n",
+            sequence->lasts != SEQUENCE_REPAIRED ? lasting_allowed_moves(player, sequence)
+                                                 : count_allowed_moves(sequence));
         break;
     case EXPLORE_HARM:
     case EXPLORE_LOST_DATA:

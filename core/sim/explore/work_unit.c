@@ -277,6 +277,21 @@ static void run_random_sequences(
     }
 }
 
+static void run_lasting_fault(
+    struct worker_state *state, int64_t unit, struct sequence *sequence, struct unit_result *result)
+{
+    struct verdict verdict;
+
+    if (time_limit_is_reached(state->work->limit)) {
+        result->stopped = true;
+    } else if (lasting_generate(state->work, unit, sequence)) {
+        atomic_store(&state->trial->at_ms, (int)sequence->step[0].at_ms);
+        atomic_store(&state->trial->item, (int)(unit / 2));
+        player_run_sequence(&state->player, sequence, &verdict);
+        record_run_result(state, &verdict, sequence, result);
+    }
+}
+
 void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result *result)
 {
     const struct work *work = state->work;
@@ -287,7 +302,9 @@ void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result 
         visited_clear(player->own);
     }
     player->points = 0;
-    if (work->prefix == NULL) {
+    if (work->lasting) {
+        run_lasting_fault(state, unit, sequence, result);
+    } else if (work->prefix == NULL) {
         run_random_sequences(state, unit, sequence, result);
     } else if (work->bare) {
         run_baseline(state, &work->prefix[unit], sequence, result);

@@ -241,7 +241,7 @@ static void format_current_fault(
         &worker_pool->work->fault_list->item[atomic_load(&trial->item)].action;
     double at_s = (double)atomic_load(&trial->at_ms) / 1000;
 
-    if (worker_pool->work->prefix == NULL) {
+    if (worker_pool->work->prefix == NULL && !worker_pool->work->lasting) {
         snprintf(text, size, "--seeds 1 --seed %lld", (long long)atomic_load(&trial->seed));
     } else if (action->kind == SCENARIO_FAULT) {
         snprintf(text, size, "%s at %.3f s", sim_fault_definition(action->fault.kind)->name, at_s);

@@ -193,6 +193,7 @@ int command_explore(const struct args *args)
         .first_seed = (uint64_t)args->seed,
         .jobs = (int)args->jobs,
         .time_ms = args->time_s * 1000,
+        .lasting = true,
         .stop = &stop,
     };
     struct explore_result result;
