@@ -18,7 +18,7 @@ local function select_addresses(resources, get_state)
         if r.kind == "address" then
             local key = r.status.interface .. (r.status.address:find ":" and " 6" or " 4")
             local state = get_state and get_state(i)
-            local is_first_seen = state and state ~= "stopped" and not has_seen_one
+            local is_first_seen = state == "running" and not has_seen_one
             if is_first_seen or not is_covered[key] then
                 table.insert(firsts, r.status)
             end

@@ -68,9 +68,11 @@ local function apply_settings(spec, set)
     spec.settle = spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
     spec.status_deadline = spec.status_deadline or set.status_deadline
+    spec.status_fall = spec.status_fall or set.fall
+    spec.upgrade_wait = set.upgrade_wait
     spec.start_attempts = set.start_attempts
     -- Time out just before the engine's deadline for a status check.
-    resource.status_timeout = spec.status_deadline * 0.98
+    resource.configure { status_timeout = spec.status_deadline * 0.98 }
 end
 
 --- Completes a policy. Raises an error if it is invalid.
@@ -81,7 +83,7 @@ function assembly.complete(spec, host)
     local set = setting_values.values
     local list = resource_list.new(resource_merge.build(spec.resources, host.find_module), host)
     tables.merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, unproven = {},
-        resource_probes = {}, fall = set.fall, restart_deadline = set.restart_deadline, settings = set,
+        resource_probes = {}, restart_deadline = set.restart_deadline, settings = set,
         has_own_health = spec.health ~= health.default })
     for _, r in ipairs(list) do
         local seconds = set.deadline or r.address and ADDRESS_TIMEOUT or nil
@@ -89,6 +91,7 @@ function assembly.complete(spec, host)
     end
     add_fences(list, spec)
     probe_list.fill(list, spec)
+    list:collect_judged()
     reject_share_mount(list)
     assembled.default_health = default_health.make(list)
     spec.remediation = repairs.build(list, spec.remediation)
@@ -99,6 +102,7 @@ function assembly.complete(spec, host)
     end
     tables.merge(spec.probes, list.probes)
     spec.resources = { required = list.services, table.unpack(list) }
+    spec.judged = list.judged
     spec.own = list.own
     spec.needed, spec.custom = list.shared_requirements, probe_list.find_custom(list)
     spec.checks[#spec.checks + 1] = node_hooks.make_check(set)

@@ -257,23 +257,25 @@ end
 
 local record_host = {} -- the C primitives of start_record.c
 for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "hash",
-    "digest", "changed", "note" } do
+    "digest", "note" } do
     record_host[name] = core[name]
 end
 
 local function load_policy()
     local policy_loader = require "policy_loader"
     local resource = require "resource"
-    resource.set_wait_reason = core.note
-    resource.reject_result = script_values.reject_result
-    resource.count_invented = core.count_invented
+    resource.configure { set_wait_reason = core.note, reject_result = script_values.reject_result,
+        count_invented = core.count_invented }
     require "housekeeping"
+    require "node_report"
     require "removal"
     require "witness"
     require "json" -- A function of the policy may require it later.
     return policy_loader.load(core, function(spec)
         resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
-            changed = core.changed, record = record_host, find_module = policy_loader.find_module,
+            get_condition = core.get_condition, explain_condition = core.explain_condition,
+            get_report = core.get_report, get_boot = core.get_boot,
+            record = record_host, find_module = policy_loader.find_module,
             operation_on = core.operation_on, report_sighting = core.report_sighting,
             report_recovery = core.report_recovery, report_shutdown = core.report_shutdown,
             probe_stub = core.probe_stub, confirm_probe = run_lua_probe, keep_off = core.keep_off,
@@ -282,17 +284,30 @@ local function load_policy()
     end)
 end
 
--- Returns the node's status for the engine, after the housekeeping that depends on it. Waits.
+-- Returns the node's report for the engine. Waits.
 local function check_node(node, periodic)
-    require("requirements").find_outage(resources)
+    require("futility").find_outage(resources)
     require("housekeeping").share_power_state(resources, node)
-    local status, why = resources:fetch_node_status(node, periodic)
-    require("housekeeping").run(resources, node, status, periodic)
+    local status, why = require("node_report").fetch(resources, node, periodic)
+    require("housekeeping").submit(resources, node, status, periodic)
     core.report_sighting(node, 0)
     if not status then
         return nil, why
     end
-    return status.runs, status.detail, status.fraction, status.flat
+    return status.runs, status.detail, status.fraction, status
+end
+
+core.method("condition_of", core.keep_caller(function(node, name)
+    for i, r in ipairs(resources.judged) do
+        if r.name == name then
+            return resources:get_condition(node, i), resources:explain_condition(node, i)
+        end
+    end
+    core.raise_here(("the group has no resource or required service %q"):format(tostring(name)))
+end))
+
+local function make_step(verb)
+    return function(i, node, seconds) return require("resource_steps")[verb](resources, i, node, seconds) end
 end
 
 -- Set-up ----------------------------------------------------------------------------------------
@@ -370,10 +385,11 @@ return {
     request = build_probe_request,
     probe = run_lua_probe,
     resource_status = function(index, node) return check_node(node, index == 2) end,
-    resource_start = function(i, node, seconds) return resources:start_resource(i, node, seconds) end,
-    resource_stop = function(i, node, seconds) return resources:stop_resource(i, node, seconds) end,
-    resource_kill = function(i, node, seconds) return resources:kill_resource(i, node, seconds) end,
-    sync = function(_, node, seconds) return resources:finish_stop(node, seconds) end,
+    housekeeping = function(_, node) return require("housekeeping").run(resources, node) end,
+    resource_start = make_step "start",
+    resource_stop = make_step "stop",
+    resource_kill = make_step "kill",
+    sync = function(_, node, seconds) return require("resource_steps").sync(resources, node, seconds) end,
     arm = function(_, node) return resources.self_fence:arm_before_start(node) end,
     survey = function(_, node, seconds) return require("removal").survey(resources, node, seconds) end,
     remove = function(index, node, seconds) return require("removal").clean(resources, node, index == 2, seconds) end,

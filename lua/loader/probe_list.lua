@@ -94,8 +94,13 @@ local function resolve_probe(list, fields)
     return p
 end
 
-local function make_running_probe(r, set)
+-- Returns the probe of a required service without a port. It sends a request only if the last report is not "running".
+local function make_running_probe(list, r, set)
     return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
+        local _, i = tables.find(list.judged, function(copy) return copy.original == r end)
+        if node.running ~= nil and list:get_state(node, i) == "running" then
+            return true, r.name .. " is running"
+        end
         local state, detail = resource.status(r, node)
         if state == nil or state == "unknown" then
             return nil, detail
@@ -187,7 +192,7 @@ local function add_required_resource(list, name, r, set)
     elseif r.port then
         probes = { [name] = make_port_probe(r) }
     else
-        probes = { [name] = make_running_probe(r, set) }
+        probes = { [name] = make_running_probe(list, r, set) }
     end
     if r.check then
         probes[name .. "_check"] = make_command_probe(r, set)

@@ -33,7 +33,8 @@ function remediation.mount_shares()
 end
 
 --- Restarts the required services (the resources in `requires`) that have failed on a standby.
----@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: 1) in `within` seconds (60)
+---@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: one for each service) in
+---   `within` seconds (60)
 ---@return Remediation
 function remediation.restart_standbys(spec)
     return describe("restart_standbys", spec, "attempts, within")

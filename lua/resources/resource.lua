@@ -3,10 +3,11 @@
 --- A kind of resource is a module that calls `resource.new`. The engine handles the order of the resources, the
 --- deadlines and the escalation of a stop. Callers add the step and the resource's name to an error.
 
-local remote         = require "remote"
-local status_cache   = require "status_cache"
-local status_request = require "status_request"
-local tables         = require "tables"
+local remote           = require "remote"
+local resource_command = require "resource_command"
+local status_checker   = require "status_checker"
+local status_request   = require "status_request"
+local tables           = require "tables"
 
 local resource = {}
 
@@ -15,8 +16,25 @@ local Resource = {}
 --- Default start and stop timeout in seconds, if none is configured and the resource reports none.
 resource.DEFAULT_TIMEOUT = 300
 
---- Timeout in seconds of one status request.
-resource.status_timeout = 5
+---@class ResourceHost
+---@field status_timeout? number  seconds for one status request
+---@field set_wait_reason? fun(text: string)  records what the current task waits for, for "timed out after …"
+---@field reject_result? fun(f: function, text: string)  raises an error at a function that has returned a wrong value
+---@field count_invented? fun(): integer  returns how many results of the current task the simulator has made up
+
+--- Sets fields of this module. Only the runtime calls this.
+---@param fields ResourceHost
+function resource.configure(fields)
+    tables.merge(resource, fields)
+    tables.merge(resource_command, fields)
+end
+
+resource.configure {
+    status_timeout = 5,
+    set_wait_reason = function() end,
+    reject_result = function(_, text) error(text, 0) end,
+    count_invented = function() return 0 end,
+}
 
 --- A command that runs on a node, in one of four forms. The first three are plain data, so that they can be recorded in
 --- the journal and stored in a node's stop script.
@@ -90,12 +108,19 @@ local function join_keys(set)
     return table.concat(tables.list_keys(set), ", ")
 end
 
+local function is_command(value)
+    if type(value) == "table" then
+        return value[1] or value.command or value.op
+    end
+    return type(value) == "function"
+end
+
 local function check_field(spec, key, value)
     local wanted = KEYS[key]
     if not wanted then
         error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, join_keys(KEYS)), 0)
     elseif wanted == "command" then
-        if type(value) ~= "function" and not (type(value) == "table" and (value[1] or value.command or value.op)) then
+        if not is_command(value) then
             error(('resource %s: %s must be a command, such as { "program", "argument" }'):format(spec.name, key), 0)
         end
     elseif not wanted:find(type(value), 1, true) then
@@ -107,9 +132,10 @@ local function normalize_command(command, effect)
     if type(command) ~= "table" then
         return command
     end
-    command = command[1] and { command = command } or tables.merge({}, command)
-    command.effect = command.effect or effect
-    return command
+    if command[1] then
+        return { command = command, effect = effect }
+    end
+    return tables.merge({ effect = effect }, command)
 end
 
 --- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
@@ -132,11 +158,15 @@ function resource.new(spec, options)
     for key, value in pairs(r) do
         check_field(r, key, value)
     end
-    r.sim_name, r.exclusive = r.sim_name or "service:" .. r.name, r.exclusive ~= false
+    r.sim_name = r.sim_name or "service:" .. r.name
+    r.exclusive = r.exclusive ~= false
+    if r.exclusive then
+        r.recycle = nil
+    end
     r.start = normalize_command(r.start, r.sim_name .. ".start")
     r.stop = normalize_command(r.stop, r.sim_name .. ".stop")
     r.kill = normalize_command(r.kill, r.sim_name .. ".kill") or r.stop
-    r.recycle = normalize_command(not r.exclusive and r.recycle or nil, r.sim_name .. ".restart")
+    r.recycle = normalize_command(r.recycle, r.sim_name .. ".restart")
     r.status, r.explain = normalize_command(r.status), normalize_command(r.explain)
     return setmetatable(r, Resource)
 end
@@ -169,8 +199,13 @@ local COMMON_ATTRIBUTES = { port = "integer", expect = "string", shared_port = "
 
 local CONVERT = {
     string = tostring,
-    number = function(text) return tonumber(text) and tonumber(text) >= 0 and tonumber(text) or nil end,
-    integer = function(text) return text:find "^%d+$" and math.tointeger(tonumber(text)) or nil end,
+    number = function(text)
+        local number = tonumber(text)
+        if number and number >= 0 then
+            return number
+        end
+    end,
+    integer = function(text) return math.tointeger(tonumber(text:match "^%d+$" or "")) end,
     boolean = function(text) return ({ ["true"] = true, ["false"] = false })[text] end,
 }
 
@@ -208,158 +243,7 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send_command(r, verb, node, timeout, per_server)
-    local fields = tables.merge({}, r[verb])
-    fields.timeout = timeout
-    if fields.op then
-        fields.node, fields.per_server = node, per_server
-        return address(fields)
-    end
-    return node:exec(fields)
-end
-
---- Returns how many results of the current task the simulator has made up. The policy host sets this.
----@type fun(): integer
-resource.count_invented = function() return 0 end
-
--- Calls a resource's own function. If the simulator does not know its commands, the model of the resource answers.
-local function call_function(r, verb, node, timeout)
-    local invented = resource.count_invented()
-    local result, detail = r[verb](node)
-    if resource.count_invented() == invented then
-        return result, detail
-    elseif verb ~= "status" then
-        return node:exec { command = { verb }, effect = r.sim_name .. "." .. verb, housekeeping = true,
-            timeout = timeout }
-    end
-    return node:exec { command = { verb }, query = "status:" .. r.sim_name, timeout = timeout }.out:match "^1 (%a+)"
-end
-
-local function parse_status(r, node, text)
-    local status = r.parse and r.parse(text) or status_request.parse_line(text)
-    if status and status.timed_out and (r.port or r.probes or r.check) then
-        status.state = "running"
-    elseif status and status.crashed and not status.restarts and node.owns_group and not node.clear then
-        status.state, status.is_certain = "failed", status.state ~= "unknown"
-    end
-    return status or { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
-end
-
--- Fetches the status of a resource that can't be part of the node's combined status request. On failure, returns what a
--- status checker does.
-local function request_status_separately(r, node, per_server)
-    if type(r.status) == "function" then
-        local state, detail = call_function(r, "status", node, resource.status_timeout)
-        if state == nil and not require("guard_text").lacks_return(r.status) then
-            return nil, detail or "no answer"
-        end
-        return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
-            or resource.reject_result(r.status,
-                ('the status of %s must return a state such as "running" or "stopped", not %s'):format(r.name, state))
-    end
-    local result = send_command(r, "status", node, resource.status_timeout, per_server)
-    if result.unknown then
-        return nil, remote.format_error(result), result.terminated
-    end
-    if result.failed and (result.out or ""):find "^no interface" then
-        return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
-    elseif result.failed and (result.out or ""):find "^no link" then
-        return { state = "stopped", unready = true, detail = ("the link of %s is down"):format(r.status.interface) }
-    end
-    return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
-end
-
--- Calls `on_found` if the status shows that the resource is not stopped.
-local function report_found(on_found, status)
-    if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" and not status.unstarted then
-        on_found()
-    end
-end
-
--- Treats a failed status check of a never started resource as "stopped" if an earlier resource, which may provide its
--- files, is stopped.
-local function infer_stopped(statuses, i)
-    local status = statuses[i]
-    status.unstarted = nil
-    for earlier = 1, i - 1 do
-        if statuses[earlier].state == "stopped" then
-            status.state = "stopped"
-            return
-        end
-    end
-    status.unready = status.state == "stopped" or nil
-end
-
----@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean?, grant: integer? }
-
---- Returns a function that checks these resources, and the listeners on these ports, with one request. The function
---- waits. If it gets no status, it returns nil, why, and whether the node reported that it terminated a slow check. It
---- calls `on_found` as soon as a response shows an exclusive resource or a listener. For `reuse_since`, see
---- status_cache.make_requester.
----@param list Resource[]
----@param ports? integer[]  if given, even if empty, the request also gets the node's boot ID
----@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?, boolean?
-function resource.make_status_checker(list, ports)
-    local items, item_of, addresses, is_watched = {}, {}, {}, {}
-    for i, r in ipairs(list) do
-        if type(r.status) == "table" and r.status.command then
-            items[#items + 1] = status_request.make_item(r)
-            item_of[i] = #items
-        elseif type(r.status) == "table" and r.status.address and r.status.interface then
-            addresses[#addresses + 1], is_watched[i] = r.status, true
-        end
-    end
-    local n_commands = #items
-    for _, port in ipairs(ports or {}) do
-        items[#items + 1] = { port = port }
-    end
-    items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.make_requester(items, addresses)
-    return function(node, reuse_since, on_found)
-        local statuses, answer = { ports = {} }, nil
-        if #items > 0 then
-            local result
-            answer, result = request_batch(node, resource.status_timeout, reuse_since)
-            if not answer then
-                return nil, remote.format_error(result), result.terminated
-            end
-            statuses.requested_at = answer.requested_at
-        end
-        for i = n_commands + 1, #items do
-            local status = status_request.parse_line(answer[i] or "")
-            if items[i].port then
-                statuses.ports[items[i].port] = status
-                    or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
-                report_found(on_found, statuses.ports[items[i].port])
-            elseif status and status.state ~= "unknown" then
-                statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
-                statuses.grant, statuses.report = status.grant, status
-            end
-        end
-        for i, r in ipairs(list) do
-            statuses[i] = item_of[i] and parse_status(r, node, answer[item_of[i]] or "no output")
-            report_found(r.exclusive and on_found, statuses[i])
-        end
-        for i, r in ipairs(list) do
-            local why, terminated
-            if is_watched[i] and answer and not remote.is_windows(node) then
-                if not answer[r] then -- Cache the IP address's status with the node's combined status response.
-                    answer[r], why, terminated = request_status_separately(r, node)
-                end
-                statuses[i] = answer[r] and tables.merge({}, answer[r])
-            elseif not item_of[i] then
-                statuses[i], why, terminated = request_status_separately(r, node, reuse_since ~= nil)
-            end
-            if not statuses[i] then
-                return nil, why, terminated
-            elseif statuses[i].unstarted then
-                infer_stopped(statuses, i)
-            end
-            report_found(r.exclusive and on_found, statuses[i])
-        end
-        return statuses
-    end
-end
+resource.make_status_checker = status_checker.new
 
 local LOGIN_TIME = 45 -- seconds until a new PowerShell has loaded its modules, at most
 
@@ -379,7 +263,10 @@ end
 ---@return string detail
 function resource.status(r, node)
     local status, why = request_status(r, node)
-    return status and status.state, status and status.detail or why
+    if not status then
+        return nil, why
+    end
+    return status.state, status.detail
 end
 
 --- Returns true if a status check that has just failed took its whole timeout. A check that the node terminates
@@ -423,14 +310,6 @@ end
 
 -- Start, stop and kill ----------------------------------------------------------------------------------------
 
---- Records what the current task is waiting for, for the message "timed out after …". The policy host sets this.
----@type fun(text: string)
-resource.set_wait_reason = function(_) end
-
---- Raises an error, as a bug of the policy, at the function that has returned a wrong value. The policy host sets this.
----@type fun(f: function, text: string)
-resource.reject_result = function(_, text) error(text, 0) end
-
 --- Sleeps until the caller's deadline if the node has terminated the command, which it does shortly before the timeout.
 --- The step then ends as timed out, not as unanswered.
 ---@param result Result  the result of a command whose timeout was that of its whole step
@@ -449,15 +328,20 @@ end
 local function run_command(r, verb, node, timeout)
     local command = r[verb]
     if type(command) == "function" then
-        local done, why = call_function(r, verb, node, timeout)
+        local done, why = resource_command.call(r, verb, node, timeout)
         if type(done) == "table" then
             return remote.to_outcome(resource.await_timeout(done, timeout))
+        elseif done == nil and why == nil then
+            return true
         end
-        return done or done == nil and why == nil or done, why
+        return done, why
     end
-    local result = resource.await_timeout(send_command(r, verb, node, timeout), timeout)
+    local result = resource.await_timeout(resource_command.send(r, verb, node, timeout), timeout)
     local done, why = remote.to_outcome(result)
-    return done, why, done and not command.op and status_request.parse_line(result.out) or nil
+    if done and not command.op then
+        return done, why, status_request.parse_line(result.out)
+    end
+    return done, why
 end
 
 -- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.
@@ -480,15 +364,21 @@ local function poll_status(r, node, status, reuse_for, evaluate)
             return nil, why
         end
         -- A service opens its port soon after its start, and a probe is much cheaper than a status check.
-        status = status and status.state == "running" and now() - began < reuse_for and status or nil
-        sleep(math.min((status and 0.005 or 0.05) + (now() - began) / 10, 1))
+        local is_reusable = status and status.state == "running" and now() - began < reuse_for
+        local pause = is_reusable and 0.005 or 0.05
+        if not is_reusable then
+            status = nil
+        end
+        sleep(math.min(pause + (now() - began) / 10, 1))
     end
 end
 
 local function explain_start_failure(r, node, otherwise)
-    local result = r.explain and send_command(r, "explain", node, 3)
-    local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
-    return text and text ~= "" and text or otherwise
+    local result = r.explain and resource_command.send(r, "explain", node, 3)
+    if not (result and result.ok and result.out:find "%S") then
+        return otherwise
+    end
+    return (result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | "))
 end
 
 local function call_with_timeout(timeout, operation, ...)
@@ -527,7 +417,10 @@ function resource.start(r, node, timeout, is_ready)
                 return is_ready()
             end
             return true, r.name .. " is running"
-        elseif not sent or (status.state == "failed" or status.state == "stopped") and now() >= grace_until then
+        end
+        local is_down = status.state == "failed" or status.state == "stopped"
+        local has_died = is_down and now() >= grace_until
+        if has_died or not sent then
             return false, explain_start_failure(r, node,
                 why or ("%s is %s after Baton started it: %s"):format(r.name, status.state, status.detail))
         end
@@ -543,7 +436,8 @@ local function terminate(verb, r, node, timeout)
     local last_state
     local done, detail = poll_status(r, node, first, 0, function(status)
         local state = status.state
-        if state == "stopped" and (sent or r.status_is_proof) then
+        local is_proof = sent or r.status_is_proof
+        if state == "stopped" and is_proof then
             return true, r.name .. " is stopped"
         elseif last_state == "starting" and state == "running" then -- Windows can't stop a starting service.
             sent, why = run_command(r, verb, node, timeout)

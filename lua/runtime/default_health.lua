@@ -1,91 +1,133 @@
---- Implements health.default: a node is healthy if its requirements and probes pass, and on the active node also its
---- resources work.
+--- Implements health.default: a node is healthy if its requirements and probes pass, and its resources work. The
+--- engine's condition table judges the resources.
 
-local floating_ip  = require "floating_ip"
-local health       = require "health"
-local requirements = require "requirements"
-local tables       = require "tables"
+local floating_ip = require "floating_ip"
+local futility    = require "futility"
+local health      = require "health"
+local tables      = require "tables"
 
 local default_health = {}
 
--- Returns the tolerated probes: those that count against a node only if they have failed, and not on all nodes.
-local function list_tolerated_probes(list)
-    local other, tolerated = { [list.login or ""] = true }, {}
-    for _, name in ipairs(tables.join(list.own, list.required)) do
-        other[name] = true
-    end
+local IS_UNDECIDED = tables.to_set { "waiting", "starting", "suspect" }
+
+-- Returns the probes of the node itself. They count against it only if they have failed, and not on all nodes.
+local function list_node_probes(list)
+    local has_other_use, names = tables.to_set(tables.join(list.own, list.required, { list.login })), {}
     for name, p in pairs(list.probes) do
-        tolerated[#tolerated + 1] = not other[name] and not p.warn_only and p.role ~= "uplink" and name or nil
+        if not has_other_use[name] and not p.warn_only and p.role ~= "uplink" then
+            table.insert(names, name)
+        end
     end
-    return tolerated
+    return names
 end
 
--- Returns true if a failure of this noncritical probe may make the active node unhealthy.
+-- Returns true if a failure of this probe of the node may make it unhealthy.
 local function affects_health(list, node, name)
     local p = list.probes[name]
-    if p.role == "clock" or floating_ip.is_address_probe(p) and list:lacks_address(node) then
+    if not node.owns_group then
+        return true
+    elseif p.role == "clock" then
+        return false
+    elseif floating_ip.is_address_probe(p) and list:lacks_address(node) then
         return false
     end
     return not list.unproven[name] or list:has_ever_passed(name)
+end
+
+-- Adds a resource's probes to the argument of health.needs. Those of a working resource can only lack a result.
+local function add_resource_probes(list, node, r, is_working, spec)
+    for _, name in ipairs(r.probe_names) do
+        local kind = list.probes[name].kind
+        local needs_login = kind == "exec" or kind == "custom" -- Such a probe may have no result.
+        local may_fail = list:is_probe_trusted(name) and not is_working
+        if may_fail or not node[name].failed then
+            local is_optional = needs_login and not r.is_required
+            table.insert(is_optional and spec.tolerated or spec, name)
+        end
+    end
+end
+
+-- Adds the probes of the resources to `spec`. Returns the index of a failed resource, and of an undecided one.
+local function add_resources(list, node, spec)
+    local is_settled = node.state == "Active" or node.state == "Degraded"
+    local failed, undecided
+    for i, r in ipairs(list.judged) do
+        local condition, row = list:get_condition(node, i)
+        if IS_UNDECIDED[condition] and row ~= "outage" then
+            undecided = undecided or i
+        elseif r.is_required or node.owns_group then
+            add_resource_probes(list, node, r, condition == "working" or condition == "pending", spec)
+        end
+        local is_due = is_settled or r.is_required
+        if condition == "failed" and row ~= "no-report" and is_due then
+            failed = failed or i
+        end
+    end
+    return failed, undecided
+end
+
+local function judge_node(list, node_probes, node)
+    local spec = { shared = list.shared_requirements, tolerated = {} }
+    futility.find_outage(list)
+    if not node.owns_group then
+        local obstacle = list:explain_unstartable_resource(node)
+        if obstacle then
+            return false, obstacle
+        end
+        spec[1] = list.login
+    end
+    for _, name in ipairs(list.shared_requirements) do
+        table.insert(spec, name)
+    end
+    local failed, undecided = add_resources(list, node, spec)
+    for _, name in ipairs(node_probes) do
+        if affects_health(list, node, name) then
+            table.insert(spec.tolerated, name)
+        end
+    end
+    local healthy, why = health.needs(spec)(node)
+    if failed and healthy ~= false then
+        return false, list:explain_condition(node, failed)
+    elseif failed and list:is_broken(node, failed) then
+        return false, why .. "; " .. list:explain_condition(node, failed)
+    elseif undecided and healthy then
+        return nil, list:explain_condition(node, undecided)
+    end
+    return healthy, why
 end
 
 --- Returns the health function.
 ---@param list ResourceList
 ---@return Health
 function default_health.make(list)
-    local tolerated, login = list_tolerated_probes(list), { list.login }
-    local shared = list.shared_requirements
-    return function(node)
-        local required = {}
-        requirements.find_outage(list)
-        for _, name in ipairs(list.required) do
-            required[#required + 1] = not requirements.is_probe_misconfigured(list, name) and name or nil
-        end
-        if not node.owns_group then
-            local unready = list:explain_unstartable_resource(node)
-            if unready then
-                return false, unready
-            end
-            return health.needs(tables.merge(tables.join(login, required),
-                { shared = shared, tolerated = tolerated }))(node)
-        end
-        local spec, starting = tables.merge(tables.join(required), { shared = shared, tolerated = {} }), nil
-        for i, r in ipairs(list) do
-            starting = starting or list:is_resource_starting(node, i) and r.name .. " is starting" or nil
-            for _, name in ipairs(list:is_resource_starting(node, i) and {} or list.probes_of[i]) do
-                local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
-                -- Exec and custom probes need ssh, so they may have no result.
-                local into = remote_probe and spec or spec.tolerated
-                local counts = list:has_ever_passed(name) or not node[name].failed
-                into[#into + 1] = counts and name or nil
-            end
-        end
-        for _, name in ipairs(tolerated) do
-            spec.tolerated[#spec.tolerated + 1] = affects_health(list, node, name) and name or nil
-        end
-        local healthy, why = health.needs(spec)(node)
-        local _, broken = list:find_broken_resource(node)
-        if broken and (node.state == "Active" or node.state == "Degraded") then
-            return false, healthy == false and why .. "; " .. broken or broken
-        elseif healthy and starting then
-            return nil, starting
-        end
-        return healthy, why
-    end
+    local node_probes = list_node_probes(list)
+    return function(node) return judge_node(list, node_probes, node) end
 end
 
---- Returns a function that names the failed probes of the node itself that make the active node unhealthy.
+--- Returns a function that tells why the policy's own probes or `health` find the active node unhealthy, or returns
+--- nil. A restart may cure that, unlike a fault of the disk, the clock or the network.
 ---@param list ResourceList
----@return fun(node: Node): string[]
+---@return fun(node: Node): string?
 function default_health.make_fault_finder(list)
-    local is_tolerated = tables.to_set(list_tolerated_probes(list))
+    local node_probes = list_node_probes(list)
     return function(node)
-        local names = {}
-        for _, name in ipairs(node.failed_probes) do
-            local counts = is_tolerated[name] and affects_health(list, node, name)
-            names[#names + 1] = counts and not health.failed_everywhere(name) and name or nil
+        if node.healthy ~= false then
+            return nil
         end
-        return names
+        local has_machine_fault = false
+        for _, name in ipairs(node.failed_probes) do
+            local role = list.probes[name].role
+            local counts = tables.contains(node_probes, name) and affects_health(list, node, name)
+            if role and role ~= "alert" then
+                has_machine_fault = true
+            elseif counts and node[name].last ~= "ok" and not futility.is_failing_everywhere(name) then
+                return ("%s failed: %s"):format(name, node[name].detail)
+            end
+        end
+        if list.has_own_health and node.running and not has_machine_fault and judge_node(list, node_probes, node) then
+            return node.health_why
+        end
+        return nil
     end
 end
 

@@ -1,5 +1,5 @@
---- Does the work that follows from a node's status: the self-fencing lease, Baton's files, the permit, on_gain
---- and on_loss.
+--- Does the work that follows from a node's status: Baton's files, the permit, on_gain and on_loss. The controller runs
+--- it as a task of its own, after the engine has got that status.
 
 local autostart  = require "autostart"
 local node_hooks = require "node_hooks"
@@ -11,16 +11,21 @@ local watcher    = require "watcher"
 local housekeeping = {}
 
 local NOTE_EVERY = 5 -- seconds between two searches for the note of a shutdown
-local read_at = {}   -- by node: the time of the next search
 
-local function is_target(node)
-    return node.state == "FailingOver" or node.state == "FailingBack"
+local read_at = {} -- by node: the time of the next search
+local inbox = {}   -- by node: the `status` for the next run, and whether it was `periodic`
+
+local function is_idle(list, node)
+    local is_target = node.state == "FailingOver" or node.state == "FailingBack"
+    return not is_target and not list.host.operation_on(node)
 end
 
 local function read_shutdown_notes(list, node)
     for _, other in ipairs(group.nodes) do
-        if other ~= node and other.running == nil and not other.clear and now() >= (read_at[other] or 0) then
-            local began, boot = now(), shutdown.read_note(node, other)
+        local is_missing = other ~= node and other.running == nil and not other.clear
+        if is_missing and now() >= (read_at[other] or 0) then
+            local began = now()
+            local boot = shutdown.read_note(node, other)
             read_at[other] = began + NOTE_EVERY
             if boot then
                 list.host.report_shutdown(other, boot)
@@ -29,14 +34,28 @@ local function read_shutdown_notes(list, node)
     end
 end
 
--- Does what must neither delay a decision nor cost the status check its result.
-local function run_spare_work(list, node)
-    if group.paused or not list.host.has_busy_server() then
-        if not list.power_on and select(2, list.host.other_groups_on(node)) then
-            autostart.track(list, node) -- Another group may switch the server on after a fence.
-        end
+local function track_autostart(list, node)
+    local _, may_be_switched_on = list.host.other_groups_on(node) -- by another group, after a fence
+    if may_be_switched_on and not list.power_on then
+        autostart.track(list, node)
     end
-    read_shutdown_notes(list, node)
+end
+
+local function disarm_unused_watcher(list, node, seconds)
+    local record = list:get_start_record()
+    local is_released = group.paused and is_idle(list, node)
+    local is_unused = is_released or not list.self_fence
+    if is_unused and record.leases[node.name] then
+        deadline(seconds, watcher.disarm, record, node, seconds)
+    end
+end
+
+local function run_node_hook(list, node, status, seconds)
+    if status.runs == false then
+        node_hooks.dispatch(list, node, "loss", seconds)
+    elseif node.owns_group and status.whole then
+        node_hooks.dispatch(list, node, "gain", seconds)
+    end
 end
 
 --- Tells the other groups on the node's server whether it may be switched on after a fence.
@@ -46,36 +65,43 @@ function housekeeping.share_power_state(list, node)
     list.host.keep_off(node, list.stays_off or autostart.explain_risk(list, node), list.power_on ~= nil)
 end
 
---- Runs what is due after a status check. Waits.
+--- Accepts a status for the next run. Only the record of the self-fencing lease is updated at once, because a fence
+--- must never rely on a watcher that this status shows to be gone. Sends nothing.
 ---@param list ResourceList
 ---@param node Node
 ---@param status? NodeStatus  nil: the node has not answered
 ---@param periodic? boolean  no decision waits for the status
-function housekeeping.run(list, node, status, periodic)
+function housekeeping.submit(list, node, status, periodic)
+    inbox[node] = { status = status, periodic = periodic }
     if not status then
-        return node_hooks.forget(node)
+        node_hooks.forget(node)
+    elseif list.self_fence and status.shows_watcher then
+        list.self_fence:update_lease(node, status.began, status.report.grant, status.runs ~= false)
+    end
+end
+
+--- Runs what is due after the last submitted status. Waits.
+---@param list ResourceList
+---@param node Node
+function housekeeping.run(list, node)
+    local status, periodic = inbox[node].status, inbox[node].periodic
+    if not status then
+        return
     end
     local seconds = resource.status_timeout / 2
-    if list.self_fence and status.shows_watcher then
-        list.self_fence:update_lease(node, status.began, status.grant, status.runs ~= false)
-    end
-    local is_idle = not list.host.operation_on(node)
-    local is_released = group.paused and is_idle and not is_target(node)
-    if (not list.self_fence or is_released) and list:get_start_record().leases[node.name] then
-        deadline(seconds, watcher.disarm, list:get_start_record(), node, seconds)
-    end
+    disarm_unused_watcher(list, node, seconds)
     if list:is_status_current(node, status.began) then
-        node_hooks.dispatch(list, node, status.runs == false and "loss" or node.owns_group and status.whole and "gain",
-            seconds)
+        run_node_hook(list, node, status, seconds)
     end
-    local ends = status.began + 0.9 * resource.status_timeout
-    if is_idle and not is_target(node) and now() < ends and list:is_status_current(node, status.began) then
-        deadline(ends - now(), permit.update, list, node, status, resource.status_timeout, periodic)
+    if is_idle(list, node) and list:is_status_current(node, status.began) then
+        permit.update(list, node, status, resource.status_timeout, periodic)
     end
-    local left = ends - now()
-    local is_quiet = group.paused or periodic and (status.whole or not node.owns_group)
-    if is_idle and is_quiet and left > 0 and list:is_status_current(node, status.began) then
-        deadline(left, run_spare_work, list, node)
+    local is_settled = status.whole or not node.owns_group
+    local is_routine = periodic and is_settled
+    local is_quiet = is_routine or group.paused
+    if is_quiet and not list.host.operation_on(node) then
+        track_autostart(list, node)
+        read_shutdown_notes(list, node)
     end
 end
 

@@ -1,80 +1,40 @@
 --- Delays a move that a guard allows, while the evidence for it is stale or the move would not help. These checks
 --- never cause a move. They don't apply when the active node is known to be unable to serve, as after a failed start.
 
-local floating_ip  = require "floating_ip"
-local guards       = require "guards"
-local health       = require "health"
-local isolation    = require "isolation"
-local requirements = require "requirements"
-local tables       = require "tables"
+local floating_ip = require "floating_ip"
+local futility    = require "futility"
+local guards      = require "guards"
+local isolation   = require "isolation"
+local tables      = require "tables"
 
 local move_checks = {}
 
--- Returns false and why if the probe has failed on the active node, and has not passed on the target `node` since.
-local function check_target_probe(node, active_node, name)
-    local on_active = active_node[name]
-    if not on_active.failed then
-        return true
+local function make_failover_guard(list)
+    local probes = { shared = tables.join(list.shared_requirements), client_path = {} }
+    for name, p in pairs(list.probes) do
+        if p.role == "gateway" or p.role == "disk" then
+            table.insert(probes.shared, name)
+        elseif floating_ip.is_address_probe(p) then
+            probes.client_path[name] = true
+        end
     end
-    local on_target = node[name]
-    if on_target.failed then
-        return false, ("%s failed on %s too: a move would not help"):format(name, node.name)
+    return function(node, view)
+        local active = view.active_node
+        if not active or active.silent then
+            return true
+        end
+        local why = futility.explain_failover(list, active, node, probes)
+        return why == nil, why
     end
-    if on_target.unknown then
-        return false, ("%s failed on %s, and that probe has no result on %s"):format(name, active_node.name, node.name)
-    end
-    if on_target.seen_for > on_active.since_for or on_target.last ~= "ok" then
-        return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, active_node.name, node.name)
-    end
-    return true
 end
 
---- Returns a guard that is false if a move would not fix the active node's failure.
----
---- A failed `shared` probe checks something that all nodes use, such as the share or the time. It justifies a move only
---- after it has passed again on the target, because one node may notice a common failure a moment before the other. A
---- failed `own` probe always justifies a move, unless it has just failed on the target too.
----
---- Failures of only `client_path` probes, which connect as clients do, justify no move: another machine may have the
---- floating address. `conflict` names further probes of that address, which are ignored during such a conflict.
----@param spec { shared: string[], own: string[], client_path?: string[], conflict?: AddressConflict }  probe names
----@return Guard
-function move_checks.would_help(spec)
-    local shared, own, is_client_path = spec.shared, spec.own, tables.to_set(spec.client_path or {})
-    return function(node, group)
-        local active_node = group.active_node
-        if active_node == nil then
-            return true, "nobody owns the group"
-        elseif active_node.silent then
-            return true, active_node.name .. " is silent"
+local function make_outage_guard(list)
+    return function(node, view)
+        if not view.active_node then
+            return true
         end
-        local failed, ignored = health.filter_conflict_failures(active_node, active_node.failed_probes, spec.conflict)
-        if ignored and #failed == 0 then
-            return false, ignored
-        end
-        if #failed > 0 then
-            local fault = tables.find(own, function(name) return tables.contains(failed, name) end)
-            -- The probe has just begun to fail on the move's target too: refuse. If it keeps failing, `health` takes
-            -- over.
-            if fault and node[fault].ok and node[fault].last == "failed" then
-                return false, ("%s failed on %s too: a move would not help"):format(fault, node.name)
-            end
-            if fault then
-                return true, ("%s failed on %s itself"):format(fault, active_node.name)
-            end
-            for _, name in ipairs(shared) do
-                local better, why = check_target_probe(node, active_node, name)
-                -- A shared probe that fails on both nodes does not prevent the move if the target is still healthy, and
-                -- another probe has failed on the active node.
-                if not better and not (#failed > 1 and node.healthy and node[name].failed) then
-                    return false, why
-                end
-            end
-        end
-        if #failed > 0 and not tables.find(failed, function(name) return not is_client_path[name] end) then
-            return false, ("only the clients' path to %s fails, and a move would not help"):format(active_node.name)
-        end
-        return true, node.name .. " is at least as healthy as " .. active_node.name
+        local why, seconds = futility.explain_move(list, view.active_node, node)
+        return why == nil, why, seconds
     end
 end
 
@@ -104,29 +64,10 @@ end
 ---@param list ResourceList
 ---@return table<string, Guard>
 function move_checks.make(list)
-    local shared, client_path = tables.join(list.shared_requirements), {}
-    for name, p in pairs(list.probes) do
-        if p.role == "gateway" or p.role == "disk" then
-            table.insert(shared, name)
-        elseif floating_ip.is_address_probe(p) then
-            table.insert(client_path, name)
-        end
-    end
-    local would_help = move_checks.would_help { shared = shared, own = list.own, client_path = client_path,
-        conflict = list.address_conflict }
-    local function would_move_help(node, view)
-        local active_node = view.active_node
-        local _, broken = list:find_broken_resource(active_node or node)
-        local helps, why = would_help(node, view)
-        for _, name in ipairs(active_node and broken and not helps and shared or {}) do
-            broken = not active_node[name].failed and broken or nil
-        end
-        return helps or broken ~= nil, not helps and broken or why
-    end
     local not_isolated = make_isolation_guard(list)
-    local no_outage = requirements.make_outage_guard(list)
+    local no_outage = make_outage_guard(list)
     return {
-        FailingOver = guards.all(would_move_help, no_outage, not_isolated, is_silence_decided),
+        FailingOver = guards.all(make_failover_guard(list), no_outage, not_isolated, is_silence_decided),
         FailingBack = guards.all(no_outage, not_isolated),
     }
 end

@@ -23,6 +23,8 @@ local find_first = tables.find
 -- If several old resources map to one configured resource, the state with the highest severity is reported.
 local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed = 5, unknown = 6 }
 
+local MERGED_FIELDS = { "started", "job", "package_lock", "stopped_by_job", "crashed", "lost_processes" }
+
 -- Resource fields ignored when comparing configurations: two are only for the simulator; a new port applies at once.
 local NOT_COMPARED = { sim_name = true, effect = true, own_port = true, origin = true }
 
@@ -363,6 +365,9 @@ function Old:merge_status(i, configured)
             end
             result.restarts = result.restarts + (status.restarts or 0)
             result.start_timeout = status.start_timeout
+            for _, field in ipairs(MERGED_FIELDS) do
+                result[field] = result[field] or status[field]
+            end
         end
         if has_processes(status) then
             leftover = "failed"
@@ -385,9 +390,7 @@ function Old:merge_status(i, configured)
     result.detail = table.concat(notes, "; ")
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
-    for _, flag in ipairs { "unready", "started", "job", "package_lock", "stopped_by_job" } do
-        result[flag] = configured[i][flag]
-    end
+    result.unready = configured[i].unready
     result.awaits_move = not has_processes(configured[i])
         and not find_first(self.entries, function(e) return e.index == i end)
     return self.runs_current[i] and configured[i] or result

@@ -172,7 +172,6 @@ local function install(list, node, change, stamp, timeout)
         "required=" .. remote.quote(table.concat(list_required_units(list), " ")),
         INSTALL,
     }, "\n")
-    state.install_at = now() + RETRY_UNANSWERED -- The request may be cancelled.
     local result = shutdown.run_script(node, script, "files.install", timeout)
     state.install_at = schedule_retry(result, "install Baton's files", node)
     state.is_current = result.ok and units == format_units(list, node)

@@ -265,7 +265,6 @@ function Record:set_old_resources(node, old)
     for _, other in ipairs(group.nodes) do
         permit.invalidate(other)
     end
-    self.host.changed()
     self:save()
 end
 

@@ -65,6 +65,11 @@ local Node = {}
 ---@return Result
 function Node:exec(request) end
 
+--- Returns the condition of a resource or required service, such as "working" or "failed", and the reason.
+---@param name string
+---@return string condition, string reason
+function Node:condition_of(name) end
+
 --- A floating address.
 ---@class Address
 ---@field cidr string        such as "10.9.0.100/24"
@@ -160,7 +165,7 @@ param = {}
 ---@field status_every? number          seconds between two status checks (default: the setting `every`)
 ---@field settle? number                seconds to wait for silent nodes after batond starts (default: 10)
 ---@field status_deadline? number       timeout in seconds of one status check (default: 5)
----@field status_fall? integer          consecutive failed status checks until the active node is not serving (default:
+---@field status_fall? integer          reports until a resource that is not running has failed (default: `fall`)
 ---   3)
 ---@field alerts? Alerts                the moves that an external alarm may trigger (default: alarms are only logged)
 ---@field checks? Check[]               checks that must pass for the group to be ready

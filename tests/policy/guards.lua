@@ -181,10 +181,19 @@ test("not_isolated: probe results from the time of isolation do not count", func
     equal((guard(target, host.group)), true)
 end)
 
+local function make_failover_guard(host, shared)
+    local list = { own = { "smtp" }, judged = {}, find_broken_resource = function() end }
+    return function(target, group)
+        local probes = { shared = shared, client_path = {} }
+        local why = host.require "futility".explain_failover(list, group.active_node, target, probes)
+        return why == nil, why
+    end
+end
+
 test("move_would_help: a failed shared probe waits for a new result from the target", function()
     local host, active_node, target = make_pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
-    local guard = host.require "move_checks".would_help { shared = { "share" }, own = { "smtp" } }
+    local guard = make_failover_guard(host, { "share" })
     equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a new probe from server02" })
     target.share = observed("ok", { seen_for = 1, last = "failed" })
     equal((guard(target, host.group)), false)
@@ -193,12 +202,12 @@ test("move_would_help: a failed shared probe waits for a new result from the tar
     target.share = observed "failed"
     equal({ guard(target, host.group) }, { false, "share failed on server02 too: a move would not help" })
     active_node.smtp = observed "failed"
-    equal({ guard(target, host.group) }, { true, "smtp failed on server01 itself" })
+    equal({ guard(target, host.group) }, { true })
 end)
 
 test("move_would_help: false if the probe has just failed on the target too, unless the target is healthy", function()
     local host, _, target = make_pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
-    local guard = host.require "move_checks".would_help { shared = {}, own = { "smtp" } }
+    local guard = make_failover_guard(host, {})
     equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: a move would not help" })
     target.smtp = observed "failed" -- as on a cold standby
     equal((guard(target, host.group)), true)

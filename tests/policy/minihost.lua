@@ -195,7 +195,7 @@ function minihost.new(options)
         }
         return loader.load(core, function(spec)
             list = env.require "assembly".complete(spec,
-                { changed = function() end, run_probe = function() end, find_module = loader.find_module,
+                { run_probe = function() end, find_module = loader.find_module,
                     record = {}, report_recovery = function() end, probe_stub = function() end,
                     operation_on = function() end })
             return list

@@ -17,6 +17,16 @@ local function load_policy(file, options)
     local record = { old = {}, recovery_ends = {}, inherited = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
     list.get_start_record, list.has_ever_passed = function() return record end, function() return true end
+    -- In place of the engine: every resource runs, and only its probes judge it.
+    function list.host.get_report() return "running" end
+    function list.host.get_condition(node, i)
+        for _, name in ipairs(list.judged[i].probe_names) do
+            if node[name].failed and list:is_probe_trusted(name) then
+                return "failed", "probe"
+            end
+        end
+        return "working", "ok"
+    end
     return host, spec, list
 end
 
@@ -153,7 +163,7 @@ test("postfix: a failed probe restarts the service in place if SSH works", funct
     equal({ active_node.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
     node.silent = nil
-    contains(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached")
+    contains(select(2, active_node.when(node)), "connection refused, but server01 can't be reached")
     node.silent, node.owns_group = false, false
     equal({ (active_node.when(node)), (other.when(node)) }, { false, true })
     node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- the node has just booted
@@ -301,8 +311,15 @@ test("each shipped policy begins with its purpose and what to change", function(
 end)
 
 test("a late check of the shutdown state gets only the time that is left", function()
-    local host, _, list = postfix { standby = "hot" }
-    list:fetch_shutdown_state(host.group.nodes[1], {}, true, host.time + 0.5)
+    local host, _, list
+    local element = { tag = "address", attributes = { ip = mail.floating, interface = "wan" }, where = "baton.xml:3" }
+    local group = { floating = mail.floating, interface = "wan", resources = { element } }
+    host, _, list = load_policy("default.lua", { group = group, answer = function()
+        host.time = host.time + 4.5
+        return {}
+    end })
+    host.require "resource".configure { status_timeout = 5 }
+    host.require "node_report".fetch(list, host.group.nodes[1], true)
     equal(host.requests[#host.requests].timeout, 0.5)
 end)
 

@@ -144,8 +144,8 @@ const struct command commands[] = {
      "  baton policy check mail.lua\n"
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
-    {"fsm", "[--decisions | --format text|dot|svg]", 0, 0, command_fsm,
-     "print the state machine of a node; needs no batond", NULL,
+    {"fsm", "[--conditions | --decisions | --format text|dot|svg]", 0, 0, command_fsm,
+     "print the states of nodes and resources; needs no batond", NULL,
      "  baton fsm\n"
      "  baton fsm --decisions\n"
      "  baton fsm --format svg > machine.svg\n"},

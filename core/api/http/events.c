@@ -193,11 +193,15 @@ static void append_unsent(struct stream *stream, struct evbuffer *to)
     }
 }
 
-static char *format_state(const struct controller *controller)
+static char *format_state(const struct controller *controller, struct world *world)
 {
     json_t *state = state_to_json(controller);
-    char *text = json_dumps(state, JSON_COMPACT);
+    json_t *status = control_json_status(controller, world);
+    char *text;
 
+    json_object_set(state, "headline", json_object_get(status, "headline"));
+    text = json_dumps(state, JSON_COMPACT);
+    json_decref(status);
     json_decref(state);
     return text;
 }
@@ -215,7 +219,7 @@ static void publish_states(struct api_streams *streams)
             continue;
         }
         published->changed = false;
-        text = format_state(published->controller);
+        text = format_state(published->controller, streams->api->control->setup.world);
         if (published->text != NULL && strcmp(text, published->text) == 0) {
             free(text);
             continue;
@@ -382,7 +386,7 @@ static void send_initial_events(struct stream *stream, int64_t after)
     for (i = 0; i < setup->n_controllers; i++) {
         if (stream->only == NULL || stream->only == setup->controller[i]) {
             struct sse_event sse = {0};
-            char *text = format_state(setup->controller[i]);
+            char *text = format_state(setup->controller[i], setup->world);
 
             format_event(&sse, stream->seen, setup->controller[i], "state", text);
             append_event(stream, &sse, buffer);

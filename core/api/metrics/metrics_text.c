@@ -329,7 +329,7 @@ static void write_resource_state(struct cursor *cursor)
         for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_WAITING; each++) {
             write_labelled_sample(
                 cursor, "state", group_resource_state_name((enum group_resource_state)each),
-                (int)cursor->shown->status.resource[i].shown == each);
+                (int)group_summarize_resource(cursor->group, cursor->node, i) == each);
         }
         cursor->labels.len = len;
     }
@@ -342,7 +342,8 @@ static void write_resource_seconds(struct cursor *cursor)
     for (int i = 0; i < cursor->group->rules.n_resources; i++) {
         if (cursor->shown->status.resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
             add_resource_labels(cursor, i);
-            write_seconds(cursor, cursor->now_ms - cursor->shown->status.resource[i].since_ms);
+            write_seconds(
+                cursor, cursor->now_ms - cursor->shown->status.resource[i].condition.since_ms);
             cursor->labels.len = len;
         }
     }

@@ -118,13 +118,11 @@ static bool is_planned_move(const struct group_move *move)
 /* Returns true during a pause, a planned move, a start, or somebody's restart or upgrade. */
 static bool is_deliberate(const struct group *g)
 {
-    for (int i = 0; g->owner >= 0 && i < g->rules.n_resources; i++) {
-        const struct group_resource *resource = &g->node[g->owner].status.resource[i];
+    bool is_unfailed = g->owner >= 0 && g->node[g->owner].health.ok != GROUP_NO;
 
-        if (resource->shown == GROUP_RESOURCE_WAITING ||
-            (resource->shown == GROUP_RESOURCE_STARTING && resource->was_waiting)) {
-            return true;
-        }
+    if (is_unfailed && g->move.kind == GROUP_MOVE_NONE &&
+        condition_find_awaited(g, g->owner) >= 0) {
+        return true;
     }
     return g->wanted != GROUP_WANT_RUNNING || is_planned_move(&g->move) ||
            g->move.kind == GROUP_MOVE_START;

@@ -8,7 +8,7 @@ import { open_event_stream } from "./events.js";
 import { render_group_page } from "./group.js";
 import { export_history, render_history_page, load_history, invalidate_history } from "./history.js";
 import { render_overview, render_pool_members, render_pool_problems, set_filter } from "./overview.js";
-import { to_group_state, kinds, summarize_group } from "./words.js";
+import { to_group_state, kinds, get_headline } from "./words.js";
 
 const known = {
     me: null, groups: new Map(), group: null, machine: null, rows: null,
@@ -233,7 +233,7 @@ let drawing;
 function schedule_render() {
     drawing ??= requestAnimationFrame(() => {
         drawing = null;
-        const { lost, heard } = known, needs = [...known.groups.values()].filter(group => summarize_group(group).level === "act").length;
+        const { lost, heard } = known, needs = [...known.groups.values()].filter(group => get_headline(group).level === "act").length;
         const pool = known.me && get_route().view !== "history" && known.pool;
         document.title = (needs ? `(${needs}) ` : "") + "Baton";
         patch_children(document.getElementById("top"), render_top_bar());

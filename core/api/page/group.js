@@ -144,7 +144,7 @@ function render_resource_cell(node, one) {
     const settled = one.state === "running" || one.state === "stopped", sign = (!old && resource_sign[one.state]) || "unknown";
     return el("td." + sign, null, create_icon(sign),
         old && node.clear ? "confirmed stopped" : old ? `was ${one.state}` : settled || one.began == null ? one.state : `${one.state} for ${format_duration(Date.now() - one.began).replaceAll(" ", "\u00a0")}`,
-        !settled && one.detail && el("span.detail", null, one.detail));
+        (!settled || one.condition === "failed") && el("span.detail", null, one.reason));
 }
 
 // Renders a row for each resource and a column for each node. Every node lists the same resources, in start order.

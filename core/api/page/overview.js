@@ -1,7 +1,7 @@
 // The overview page: lists all groups, the most urgent first.
 
 import { create_owner_icon, el, create_icon, format_time } from "./dom.js";
-import { format_node_state, rank, sign, summarize_group } from "./words.js";
+import { format_node_state, rank, sign, get_headline } from "./words.js";
 
 const by_name = new Intl.Collator(undefined, { numeric: true }).compare; // sorts mail-2 before mail-10
 
@@ -25,7 +25,7 @@ function render_group_row({ group, summary }) {
         el("a", { href: "#/group/" + encodeURIComponent(group.name) },
             create_icon(summary.level),
             el("span.name", null, group.name),
-            el("span.line", null, summary.line, owner?.state === "Active" && summary.serves && summary.level !== "move"
+            el("span.line", null, summary.line, owner?.state === "Active" && group.serves === "yes" && summary.level !== "move"
                 && el("span.soft", null, ` since ${format_time(owner.began)}`)),
             el("span.need", null, summary.need)),
         el("ul.nodes", null, group.nodes.map(node => render_node_chip(node, group.active_node))));
@@ -48,13 +48,13 @@ export const render_pool_members = pool =>
     pool && el("p.soft", { "data-key": "controllers" }, `Controllers: ${pool.members.map(describe_member).join("; ")}.`);
 
 export function render_overview(groups) {
-    const all = [...groups.values()].map(group => ({ group, summary: summarize_group(group) }));
+    const all = [...groups.values()].map(group => ({ group, summary: get_headline(group) }));
     const counts = { act: 0, move: 0, warn: 0, ok: 0 };
     for (const { summary } of all) counts[summary.level]++;
     all.sort((a, b) => rank[a.summary.level] - rank[b.summary.level] || by_name(a.group.name, b.group.name));
     const shown = all.filter(({ group, summary }) =>
         [group.name, summary.line, summary.need, ...group.nodes.map(node => node.name)].join(" ").toLowerCase().includes(filter));
-    const [title, level] = format_overview_title(counts, all.length, all.every(({ summary }) => summary.serves));
+    const [title, level] = format_overview_title(counts, all.length, all.every(({ group }) => group.serves === "yes"));
     const parts = [[level === "act" && counts.move, "is being moved or repaired", "are being moved or repaired"],
         [counts.warn, "has a warning", "have warnings"], [counts.ok, "is healthy", "are healthy"]]
         .filter(([count]) => count).map(([count, one, many]) => `${count} ${count === 1 ? one : many}`);

@@ -6,15 +6,9 @@ import { capitalize } from "./dom.js";
 export function to_group_state(group) {
     return {
         ...group,
-        unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
         moving: group.move,
     };
 }
-
-const under_way = {
-    failover: "Failing over to", failback: "Moving back to", move: "Moving to", start: "Starting on",
-    restore: "Being restored on", remediation: "Being repaired on", evict: "Being stopped on",
-};
 
 // Returns the parts of the headline that `baton status` prints. `outage`: the service may be down, or the state is critical.
 export function get_headline({ headline: { level, busy, state, text, advice }, serves }) {
@@ -25,38 +19,6 @@ export function get_headline({ headline: { level, busy, state, text, advice }, s
         outage: level === "critical" || (level !== "ok" && !busy && serves !== "yes"),
         advice: advice.replace(/: baton status \S+ --why$/, ", open “Why does it not move?” below."),
     };
-}
-
-// Derives a short headline { level: act|move|warn|ok, line, need } from a `state` event. "act" needs an operator now.
-export function summarize_group(group) {
-    const owner = group.nodes.find(node => node.name === group.active_node);
-    const serves = owner?.status === "running" && group.serves === "yes";
-    const runs = group.nodes.filter(node => node.status === "running").length > 1 ? "Runs TWICE"
-        : group.serves === "no" ? "DOWN" : group.serves === "yes" && owner ? `Runs on ${owner.name}` : group.partial ? "Works only in part" : "May be DOWN";
-    const make_summary = (level, line, need) => ({ level, line, need, serves });
-
-    if (group.unknown_why) return make_summary("warn", "In an UNKNOWN state", group.headline.text);
-    if (group.stopped && !owner) return make_summary("warn", "Stopped", "An operator has stopped it.");
-    if (group.moving) {
-        const { kind, target } = group.moving;
-        if (kind === "evict" && runs === "Runs TWICE") return make_summary("move", runs, `Baton is stopping it on ${target}. Wait.`);
-        return make_summary("move", `${under_way[kind] ?? kind} ${target}`, "Baton is working on it. Wait.");
-    }
-    if (group.blocked) return make_summary("act", runs, "Baton waits for your decision.");
-    if (group.phase === "settling") return make_summary("move", "Checking which server is active", "Baton has just started. Wait.");
-    if (!owner) return make_summary("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
-    if (owner.status === "stopped") return make_summary("act", "DOWN", group.paused ? "Paused: Baton won't start it."
-        : group.nodes.some(node => node.healthy === "yes") ? `${owner.name} is the active node, but the service is stopped.`
-        : "No server is healthy. Repair one of them.");
-    if (group.serves === "no") return make_summary("act", "DOWN", `Clients get no answer from ${owner.name}.`);
-    if (!serves) return make_summary("warn", runs, group.partial ? "See the probes that fail." : "Baton can't see whether it serves.");
-    if (group.paused) return make_summary("warn", runs, "Paused: it would not fail over.");
-    if (owner.state !== "Active") return make_summary("warn", runs, "The service is impaired. See the probes that fail.");
-    if (!group.nodes.some(node => node !== owner && node.healthy === "yes"))
-        return make_summary("warn", runs, "No other server could take over.");
-    if (owner.is_controller && !group.shadow) return make_summary("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
-    if (group.unready) return make_summary("warn", runs, "Not ready for a move. See the checks that fail.");
-    return make_summary("ok", runs, group.shadow ? "Shadow mode: batond takes no action." : "Nothing to do.");
 }
 
 // Removes the verb from "pause by anna: new disks", for use beside the label Pause.

@@ -131,25 +131,31 @@ static void add_maintenance_keys(json_t *object, const struct group_node *node, 
     }
 }
 
+/* Returns the node's resources or required services from index `first` up to `end`. */
 static json_t *resources_to_json(
-    const struct moment *moment, const struct controller *controller, const struct group_node *node)
+    const struct moment *moment, const struct group *group, int node, int first, int end)
 {
-    const struct group_rules *rules = &controller_group(controller)->rules;
+    const struct group_rules *rules = &group->rules;
     json_t *array = json_array();
+    char reason[GROUP_TEXT_MAX];
 
-    for (int i = 0; i < rules->n_resources; i++) {
-        const struct group_resource *resource = &node->status.resource[i];
+    for (int i = first; i < end; i++) {
+        const struct group_resource *resource = &group->node[node].status.resource[i];
         bool known = resource->status.state != GROUP_RESOURCE_UNKNOWN;
         json_t *object = json_object();
 
         set_string(object, "name", rules->resource[i].name);
         set_string(object, "kind", rules->resource[i].kind);
-        set_string(object, "state", group_resource_state_name(resource->shown));
+        set_string(
+            object, "state", group_resource_state_name(group_summarize_resource(group, node, i)));
+        set_string(object, "condition", condition_name(resource->condition.value));
+        set_string(
+            object, "reason", condition_format_reason(group, node, i, reason, sizeof reason));
         if (known) {
-            set_integer(object, "for_ms", compute_age_ms(moment, resource->since_ms));
+            set_integer(object, "for_ms", compute_age_ms(moment, resource->condition.since_ms));
         }
         set_string(object, "detail", resource->status.detail);
-        if (resource->status.outside) {
+        if (resource->status.outside && resource->status.state != GROUP_RESOURCE_STOPPED) {
             set_member(object, "outside", json_true());
         }
         json_array_append_new(array, object);
@@ -226,7 +232,12 @@ static json_t *node_to_json(
         set_integer(object, "status_age_ms", compute_age_ms(moment, node->status.seen_ms));
         set_integer(object, "status_for_ms", compute_age_ms(moment, node->status.since_ms));
     }
-    set_member(object, "resources", resources_to_json(moment, controller, node));
+    set_member(
+        object, "resources", resources_to_json(moment, group, index, 0, group->rules.n_resources));
+    set_member(
+        object, "required",
+        resources_to_json(
+            moment, group, index, group->rules.n_resources, group_count_judged(&group->rules)));
     set_member(
         object, "start_failure",
         start_failure_to_json(moment, controller_last_failed_start(controller, index)));

@@ -1,6 +1,7 @@
 #include "api/status/fsm_json.h"
 
 #include "engine/fsm/fsm.h"
+#include "engine/group/condition.h"
 #include "engine/group/decision/decision.h"
 
 static json_t *states_to_json(unsigned set)
@@ -88,4 +89,20 @@ json_t *fsm_json_decisions(void)
         json_array_append_new(array, row_to_json(&rows[i]));
     }
     return json_pack("{s:o,s:o}", "facts", facts, "rows", array);
+}
+
+json_t *fsm_json_conditions(void)
+{
+    json_t *array = json_array();
+    size_t count;
+    const struct condition_row *rows = condition_rows(&count);
+
+    for (size_t i = 0; i < count; i++) {
+        json_array_append_new(
+            array, json_pack(
+                       "{s:i,s:s,s:s,s:s,s:s?}", "id", (int)rows[i].id, "name", rows[i].name, "if",
+                       rows[i].when, "condition", condition_name(rows[i].condition), "until",
+                       rows[i].until));
+    }
+    return json_pack("{s:o}", "rows", array);
 }

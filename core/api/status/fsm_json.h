@@ -14,4 +14,7 @@ json_t *fsm_json_transitions(void);
  * "server" is missing if the operation applies to no node. */
 json_t *fsm_json_decisions(void);
 
+/* Returns the condition table: {"rows": [{"id", "name", "if", "condition", "until"}]}. */
+json_t *fsm_json_conditions(void);
+
 #endif

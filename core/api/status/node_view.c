@@ -73,12 +73,13 @@ enum group_answer node_view_is_serving(const struct controller *controller)
 /* Returns the index of the first resource on `node` that is starting or stopping, or -1. */
 static int find_busy_resource(const struct controller *controller, int node)
 {
-    const struct group_node *shown = &controller_group(controller)->node[node];
+    const struct group *group = controller_group(controller);
 
-    for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
-        if (shown->status.resource[i].shown == GROUP_RESOURCE_STARTING ||
-            shown->status.resource[i].shown == GROUP_RESOURCE_STOPPING ||
-            shown->status.resource[i].shown == GROUP_RESOURCE_WAITING) {
+    for (int i = 0; i < group_count_judged(&group->rules); i++) {
+        enum group_resource_state state = group_summarize_resource(group, node, i);
+
+        if (state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING ||
+            state == GROUP_RESOURCE_WAITING) {
             return i;
         }
     }
@@ -120,11 +121,12 @@ bool node_view_find_wait(const struct controller *controller, struct node_view_w
             wait->node = node;
             snprintf(
                 wait->what, sizeof wait->what, "%s %s",
-                resource->shown == GROUP_RESOURCE_STARTING ? "start" : "stop",
+                group_summarize_resource(group, node, i) == GROUP_RESOURCE_STARTING ? "start"
+                                                                                    : "stop",
                 group->rules.resource[i].name);
             wait->detail = resource->status.detail;
-            wait->since_ms = resource->since_ms;
-            wait->due_ms = GROUP_NEVER_MS;
+            wait->since_ms = resource->condition.since_ms;
+            wait->due_ms = resource->condition.due_ms;
             return true;
         }
     }

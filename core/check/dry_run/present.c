@@ -170,11 +170,12 @@ static void write_faults(const struct scene *scene, int node)
         }
     }
     for (int i = 0; i < g->rules.n_resources && node == g->owner && !group_is_busy(g); i++) {
-        const struct group_resource_status *status = &n->status.resource[i].status;
+        enum group_resource_state state = group_summarize_resource(g, node, i);
+        bool is_hung = n->status.resource[i].condition.reported == CONDITION_ROW_PROBE;
 
-        if (status->state == GROUP_RESOURCE_STOPPED || status->state == GROUP_RESOURCE_FAILED) {
+        if (state == GROUP_RESOURCE_STOPPED || state == GROUP_RESOURCE_FAILED) {
             write_call(
-                scene, status->by_probe ? "hang_service" : "bring_down", node, "$",
+                scene, is_hung ? "hang_service" : "bring_down", node, "$",
                 policy_definition(controller_policy(scene->dry_run->live))->resource[i].sim_name,
                 0);
         }

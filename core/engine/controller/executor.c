@@ -12,6 +12,7 @@ static void report_result(struct running_step *step, const struct policy_result 
     struct group_event event = controller_make_event(c, GROUP_EV_STEP_ENDED);
     struct server_turn turn = step->turn;
     enum group_step_kind kind = step->kind;
+    int node = c->group->operation.step.node;
 
     server_release(&step->turn);
     step->busy = false;
@@ -24,6 +25,9 @@ static void report_result(struct running_step *step, const struct policy_result 
     event.u.step_ended.detail = result->detail;
     controller_handle_event(c, &event, NULL);
     membership_share_result(&turn, kind, result);
+    if (result->status != NULL) {
+        housekeeping_start(c, node);
+    }
 }
 
 static void on_task_done(void *arg, const struct policy_result *result)

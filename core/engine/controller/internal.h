@@ -66,6 +66,14 @@ struct schedule_slot {
     enum group_outcome journaled_outcome;
 };
 
+/* The housekeeping of one node. */
+struct housekeeping {
+    struct controller *controller;
+    int node;
+    struct policy_task *task; /* NULL: none runs */
+    struct server_turn turn;
+};
+
 /* The step of a move or another operation that is currently running. */
 struct running_step {
     struct controller *controller;
@@ -230,6 +238,7 @@ struct controller {
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
+    struct housekeeping housekeeping[GROUP_NODES_MAX];
     struct running_step step;
     struct record_queue journal_queue;
     struct policy_start_record start_record;
@@ -398,5 +407,9 @@ uint64_t hook_queue_run_veto(
     struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
     void *arg);
 void hook_queue_stop(struct controller *c);
+
+/* housekeeping.c. A node has at most one such task; a start does nothing while that runs. */
+void housekeeping_start(struct controller *c, int node);
+void housekeeping_cancel(struct controller *c, int node);
 
 #endif

@@ -106,6 +106,9 @@ static void report_status(
     controller_dispatch(c, &event, NULL);
     log_status_change(c, node, before);
     controller_evaluate(c);
+    if (result->status != NULL) {
+        housekeeping_start(c, node);
+    }
 }
 
 /* Journals the result of a status check, but only if its outcome has changed. */

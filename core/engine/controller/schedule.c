@@ -16,7 +16,7 @@ static int64_t slot_interval_ms(const struct schedule_slot *slot)
 {
     const struct policy_table *table = policy_definition(slot->controller->policy);
 
-    return slot->probe == CONTROLLER_STATUS_CHECK ? table->status_every_ms
+    return slot->probe == CONTROLLER_STATUS_CHECK ? table->rules.status_every_ms
                                                   : table->probe[slot->probe].every_ms;
 }
 
@@ -598,6 +598,7 @@ void schedule_stop_probes(struct controller *c)
         controller_cancel_request(c, &slot->timer);
         controller_cancel_request(c, &slot->wire);
         cancel_run(slot);
+        housekeeping_cancel(c, slot->node);
     }
     memory_free(c->slot);
     c->slot = NULL;

@@ -164,29 +164,31 @@ static void explain_resource(const struct controller *c, int i, struct controlle
     const char *name = g->rules.resource[i].name;
     const char *detail = n->status.resource[i].status.detail;
     const char *colon = detail[0] != '\0' ? ": " : "";
-    enum group_resource_state state = n->status.resource[i].shown;
+    enum group_resource_state state = group_summarize_resource(g, service->node, i);
     enum controller_service_level level =
         n->status.running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT
                                                                         : SERVICE_DOWN;
-    char span[64];
+    char span[64], reason[GROUP_TEXT_MAX];
 
+    condition_format_reason(g, service->node, i, reason, sizeof reason);
     if (state == GROUP_RESOURCE_UNKNOWN) {
         add_finding(
             service, SERVICE_IN_DOUBT, "On %s, the state of %s is unknown%s%s", n->name, name,
             colon, detail);
     } else if (state == GROUP_RESOURCE_WAITING) {
-        add_finding(service, level, "On %s, %s is not running%s%s", n->name, name, colon, detail);
+        add_finding(service, level, "On %s, %s", n->name, reason);
     } else if (state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING) {
         add_finding(
             service, level, "On %s, %s has been %s for %s", n->name, name,
             group_resource_state_name(state),
             date_format_duration(
-                (g->now_ms - n->status.resource[i].since_ms) / 1000 * 1000, span, sizeof span));
+                (g->now_ms - n->status.resource[i].condition.since_ms) / 1000 * 1000, span,
+                sizeof span));
     } else if (failure != NULL) {
         add_finding(
             service, level, "On %s, \"%s\" failed: %s", n->name, failure->step, failure->error);
     } else if (state == GROUP_RESOURCE_FAILED) {
-        add_finding(service, level, "On %s, %s has failed%s%s", n->name, name, colon, detail);
+        add_finding(service, level, "On %s, %s", n->name, reason);
     } else {
         add_finding(service, level, "On %s, %s is stopped", n->name, name);
     }
@@ -269,9 +271,10 @@ static void assess_node(const struct controller *c, int node, struct controller_
     }
     assess_probes(c, true, service);
     has_requirements = service->level == SERVICE_UP;
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (n->status.resource[i].shown != GROUP_RESOURCE_RUNNING &&
-            n->status.resource[i].shown != GROUP_RESOURCE_PENDING) {
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        enum group_resource_state state = group_summarize_resource(g, node, i);
+
+        if (state != GROUP_RESOURCE_RUNNING && state != GROUP_RESOURCE_PENDING) {
             explain_resource(c, i, service);
         }
     }

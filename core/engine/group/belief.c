@@ -56,7 +56,7 @@ void belief_restore(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].status.resource =
-            memory_calloc((size_t)g->rules.n_resources, sizeof(struct group_resource));
+            memory_calloc((size_t)group_count_judged(&g->rules), sizeof(struct group_resource));
         g->node[i].status.belief = memory->belief[i];
         g->node[i].status.belief_scope = memory->belief_scope[i];
         withdraw_stop_proof(&g->node[i], &g->rules);
@@ -98,7 +98,7 @@ void belief_apply(struct group *g, struct group_effects *fx, int node, enum evid
 int group_find_resource(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->node[node].status.resource[i].status.state == state) {
+        if (group_summarize_resource(g, node, i) == state) {
             return i;
         }
     }
@@ -112,68 +112,95 @@ bool belief_is_crash_loop(const struct group *g, int node, int resource)
     return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS;
 }
 
-static void set_resource_state(
-    const struct group *g, struct group_resource *r, enum group_resource_state state)
+static void store_report(
+    struct group *g, int node, int resource, const struct group_resource_status *report)
 {
-    const struct group_step_state *step = &g->operation.step;
+    struct group_node_status *status = &g->node[node].status;
+    struct group_resource *r = &status->resource[resource];
 
-    r->status.state = state == GROUP_RESOURCE_PENDING   ? GROUP_RESOURCE_RUNNING
-                      : state == GROUP_RESOURCE_WAITING ? GROUP_RESOURCE_STARTING
-                                                        : state;
-    if (state == GROUP_RESOURCE_RUNNING && g->operation.row != NULL &&
-        step->kind == GROUP_STEP_START && step->status == GROUP_STEP_RUNNING &&
-        r == &g->node[step->node].status.resource[step->action]) {
-        state = GROUP_RESOURCE_STARTING; /* The start step still waits for the resource's probe. */
+    if (r->status.state != report->state) {
+        r->condition.since_ms = g->now_ms;
     }
-    if (r->shown != state) {
-        r->was_waiting = r->shown == GROUP_RESOURCE_WAITING;
-        r->shown = state;
-        r->since_ms = g->now_ms;
+    if (r->status.state != report->state || r->status.unready != report->unready ||
+        strcmp(r->status.detail, report->detail) != 0) {
+        status->version++;
     }
+    r->status = *report;
 }
 
-static void apply_resource_status(
-    struct group *g, int node, int i, struct group_resource_status status)
+static void count_restarts(struct group *g, int node, int i, int restarts)
 {
     struct group_resource *r = &g->node[node].status.resource[i];
     bool looped = belief_is_crash_loop(g, node, i);
     bool counts = r->status.state != GROUP_RESOURCE_UNKNOWN;
 
-    for (int k = 0; counts && k < status.restarts - r->status.restarts && k < GROUP_CRASH_LOOP;
-         k++) {
+    for (int k = 0; counts && k < restarts - r->status.restarts && k < GROUP_CRASH_LOOP; k++) {
         memmove(r->restart_ms, r->restart_ms + 1, sizeof r->restart_ms - sizeof r->restart_ms[0]);
         r->restart_ms[GROUP_CRASH_LOOP - 1] = g->now_ms;
     }
-    if (belief_is_crash_loop(g, node, i)) {
-        if (status.state != GROUP_RESOURCE_STOPPED) {
-            status.state = GROUP_RESOURCE_FAILED;
-            status.by_probe = false;
-        }
-        FORMAT_TEXT(
-            status.detail, "crash loop: %d automatic restarts within two minutes",
-            GROUP_CRASH_LOOP);
-        if (!looped) {
-            failures_exhaust_restarts(g, node);
-            standing_suspect(g, node, status.detail);
-        }
+    if (i < g->rules.n_resources && !looped && belief_is_crash_loop(g, node, i)) {
+        failures_exhaust_restarts(g, node);
+        standing_suspect(g, node, GROUP_CRASH_LOOP_TEXT);
     }
-    r->status = status;
-    set_resource_state(g, r, status.state);
 }
 
-/* Returns true if no resource is known to be down. A resource whose probe fails counts as up: the
- * policy handles that case, because a probe can be wrong. */
-static bool are_all_resources_up(const struct group_rules *list, const struct group_node *n)
+static bool are_all_in_place(const struct group *g, const struct group_node *n, int count)
 {
-    for (int i = 0; i < list->n_resources; i++) {
-        const struct group_resource_status *status = &n->status.resource[i].status;
-
-        if (status->state != GROUP_RESOURCE_RUNNING && status->state != GROUP_RESOURCE_UNKNOWN &&
-            !status->by_probe) {
+    for (int i = 0; i < count; i++) {
+        if (!condition_is_in_place(g, &n->status.resource[i])) {
             return false;
         }
     }
     return true;
+}
+
+/* Gives the policy its time to react when a wait ends in a failure. What an upgrade has left
+ * stopped is no failure, and is started without a remediation. */
+static void handle_wait_end(
+    struct group *g, int node, const struct group_resource *r, enum condition_row_id awaited)
+{
+    struct group_node_status *status = &g->node[node].status;
+    bool is_left_stopped = awaited == CONDITION_ROW_UPGRADE && r->status.stopped_by_job;
+
+    if (is_left_stopped || status->shutting_down) {
+        status->failing_ms = 0;
+    } else if (status->failing_ms != 0 && r->condition.reported != awaited) {
+        status->failing_ms = g->now_ms;
+    }
+}
+
+bool belief_update_conditions(struct group *g, int node)
+{
+    struct group_node_status *status = &g->node[node].status;
+    bool has_changed = false;
+
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        const struct group_resource *r = &status->resource[i];
+        enum condition_row_id row = r->condition.reported;
+        bool was_returning = i < g->rules.n_resources && condition_is_returning(r);
+
+        condition_update_history(g, node, i);
+        has_changed |= condition_judge(g, node, i);
+        if (was_returning && !condition_is_returning(r)) {
+            handle_wait_end(g, node, r, row);
+        }
+    }
+    if (status->seen_ms != 0 &&
+        status->whole != are_all_in_place(g, &g->node[node], g->rules.n_resources)) {
+        status->whole = !status->whole;
+        status->run = 0;
+        status->since_ms = g->now_ms;
+        status->failing_ms = 0;
+    }
+    status->version += has_changed;
+    return has_changed;
+}
+
+void belief_mark_proven(struct group *g, int probe)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        g->node[i].status.unproven_probes &= ~(UINT32_C(1) << probe);
+    }
 }
 
 static enum group_answer is_any_resource_running(const struct group *g, const struct group_node *n)
@@ -196,16 +223,15 @@ static enum group_answer is_any_resource_running(const struct group *g, const st
 static void set_running(struct group *g, int node, enum group_answer running, const char *why)
 {
     struct group_node *n = &g->node[node];
-    bool whole = are_all_resources_up(&g->rules, n);
 
-    if (n->status.seen_ms == 0 || n->status.running != running || n->status.whole != whole) {
+    if (n->status.seen_ms == 0 || n->status.running != running) {
         n->status.run = 0;
         n->status.since_ms = g->now_ms;
     }
     n->status.running = running;
-    n->status.whole = whole;
-    n->status.run++;
     n->status.seen_ms = g->now_ms;
+    belief_update_conditions(g, node);
+    n->status.run++;
     SET_TEXT(n->status.why, why);
 }
 
@@ -214,24 +240,34 @@ void belief_set_resource_state(
 {
     struct group_node *n = &g->node[node];
     struct group_resource *r = &n->status.resource[resource];
+    struct group_resource_status report = {
+        .state = state,
+        /* Only the next status shows whether a stop has also ended an instance outside the unit. */
+        .outside = r->status.outside && state == GROUP_RESOURCE_STOPPED,
+        .restarts = r->status.restarts,
+        .start_timeout_ms = r->status.start_timeout_ms,
+        .stop_timeout_ms = r->status.stop_timeout_ms,
+    };
 
-    set_resource_state(g, r, state);
-    r->status.by_probe = r->status.outside = r->was_waiting = false;
-    SET_TEXT(r->status.detail, detail);
+    SET_TEXT(report.detail, detail);
+    store_report(g, node, resource, &report);
+    condition_track_step(g, node, resource, state);
     if (state == GROUP_RESOURCE_STOPPED) {
         memset(r->restart_ms, 0, sizeof r->restart_ms);
     }
     n->status.evidence_ms = g->now_ms;
+    n->status.is_current = true;
     set_running(g, node, is_any_resource_running(g, n), detail);
 }
 
 void belief_remap_resources(struct group *g, int node, const struct group_rules *new_rules)
 {
     struct group_node *n = &g->node[node];
-    struct group_resource *list = memory_calloc((size_t)new_rules->n_resources, sizeof *list);
+    struct group_resource *list =
+        memory_calloc((size_t)group_count_judged(new_rules), sizeof *list);
 
-    for (int to = 0; to < new_rules->n_resources; to++) {
-        for (int from = 0; from < g->rules.n_resources; from++) {
+    for (int to = 0; to < group_count_judged(new_rules); to++) {
+        for (int from = 0; from < group_count_judged(&g->rules); from++) {
             if (strcmp(new_rules->resource[to].name, g->rules.resource[from].name) == 0 &&
                 strcmp(new_rules->resource[to].kind, g->rules.resource[from].kind) == 0) {
                 list[to] = n->status.resource[from];
@@ -248,7 +284,8 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
     }
     memory_free(n->status.resource);
     n->status.resource = list;
-    n->status.whole = are_all_resources_up(new_rules, n);
+    n->status.whole = are_all_in_place(g, n, new_rules->n_resources);
+    n->status.unproven_probes = UINT32_MAX; /* The next status has the new probe numbers. */
 }
 
 void belief_set_failing(struct group *g, int node, bool failing)
@@ -264,6 +301,7 @@ void belief_invalidate_shutdown(struct group *g, int node)
 void belief_invalidate_status(struct group *g, int node, const char *why)
 {
     g->node[node].status.evidence_ms = g->node[node].status.shutdown_evidence_ms = g->now_ms;
+    g->node[node].status.is_current = false;
     set_running(g, node, GROUP_UNSURE, why);
 }
 
@@ -326,16 +364,6 @@ void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, 
     }
 }
 
-bool belief_is_waiting(const struct group *g, int node)
-{
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->node[node].status.resource[i].shown == GROUP_RESOURCE_WAITING) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The flag outlasts the listener, which may be gone only for a moment. */
 static void update_only_listened(struct group *g, int node)
 {
@@ -360,36 +388,62 @@ static void apply_status_reply(
 {
     struct group_node *n = &g->node[node];
     uint32_t boot = hash_boot(status->boot);
-    bool was_waiting = belief_is_waiting(g, node);
-    bool was_starting = group_find_resource(g, node, GROUP_RESOURCE_STARTING) >= 0;
+    bool has_booted = n->status.boot != 0 && boot != 0 && boot != n->status.boot;
+    bool is_first = !n->status.met;
     bool was_up = n->status.met && n->status.whole &&
                   group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
-    if (n->status.boot != 0 && boot != 0 && boot != n->status.boot) {
+    if (has_booted) {
         fencing_token_invalidate(g, node);
+    }
+    if (boot != 0) {
+        SET_TEXT(n->status.boot_id, status->boot);
     }
     n->status.boot = boot;
     n->status.known_boot = boot != 0 ? boot : n->status.known_boot;
     n->status.shutting_down = status->stopped_at_shutdown;
     n->status.has_share = status->has_share;
-    n->status.met = true;
+    n->status.met = n->status.is_current = true;
+    n->status.unproven_probes = status->unproven_probes;
     n->status.cached_ms = status->age_ms > 0 ? g->now_ms - status->age_ms : 0;
     SET_TEXT(n->status.listener, status->listener);
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        apply_resource_status(g, node, i, status->resource[i]);
-        detail = belief_is_crash_loop(g, node, i) ? n->status.resource[i].status.detail : detail;
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        count_restarts(g, node, i, status->resource[i].restarts);
+        condition_track_report(g, node, i, &status->resource[i], has_booted);
+        store_report(g, node, i, &status->resource[i]);
     }
     set_running(g, node, is_any_resource_running(g, n), detail);
     update_only_listened(g, node);
     if (n->status.whole || was_up) {
         n->status.failing_ms = n->status.whole ? 0 : g->now_ms;
+    } else if (is_first && node == g->owner && condition_find(g, node, CONDITION_FAILED) >= 0) {
+        n->status.failing_ms =
+            g->now_ms; /* A crash from before the start-up gets its repair too. */
     }
-    /* A deliberate stop is no failure: what it leaves stopped is started without a remediation. */
-    if (node == g->owner && !operation_is_on_node(g, node) &&
-        ((was_waiting && !belief_is_waiting(g, node)) ||
-         (was_starting && n->status.whole && facts_service_health(g, node) != GROUP_NO))) {
-        n->status.failing_ms = 0;
-        node_clear_stale_failures(g, node);
+}
+
+/* Counts the report against suspect resources, and makes a failure the summary of the status. */
+static void count_report(struct group *g, struct group_effects *fx, int node)
+{
+    struct group_node_status *status = &g->node[node].status;
+    bool wants_report = false;
+    uint32_t probes = 0;
+    int failed;
+
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        wants_report |= condition_count_report(g, node, i);
+        probes |= condition_list_due_probes(g, node, i);
+    }
+    if (probes != 0) {
+        effects_add_probes(fx, node, probes);
+    }
+    if (wants_report) {
+        effects_add_status_check(fx, node);
+    }
+    belief_update_conditions(g, node);
+    failed = condition_find(g, node, CONDITION_FAILED);
+    if (failed >= 0 && status->running == GROUP_YES) {
+        condition_format_reason(g, node, failed, status->why, sizeof status->why);
     }
 }
 
@@ -436,6 +490,7 @@ void belief_apply_status(
         return;
     }
     if (status == NULL) {
+        n->status.is_current = false;
         set_running(g, node, GROUP_UNSURE, detail);
         silence_miss_status(g, node, requested_ms);
         silence_update(g, fx, node);
@@ -449,6 +504,7 @@ void belief_apply_status(
         n->status.evidence_ms = requested_ms;
     }
     apply_status_reply(g, node, status, detail);
+    count_report(g, fx, node);
     if (n->status.running == GROUP_YES || n->status.listener[0] != '\0') {
         belief_apply(g, fx, node, is_starting ? EVIDENCE_START : EVIDENCE_SEEN);
     } else if (n->identity.stranger) {

@@ -125,7 +125,7 @@ static bool is_crash_loop(struct review *r)
     if (step->kind != GROUP_STEP_START || step->status != GROUP_STEP_RUNNING) {
         return false;
     }
-    SET_TEXT(r->why, r->n->status.resource[step->action].status.detail);
+    condition_format_reason(r->g, r->op->node, step->action, r->why, sizeof r->why);
     return r->n->status.resource[step->action].restart_ms[0] > r->op->began_ms &&
            belief_is_crash_loop(r->g, r->op->node, step->action);
 }

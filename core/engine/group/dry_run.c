@@ -20,7 +20,7 @@ static struct group *copy_group(const struct group *group)
     DUPLICATE(g->node, g->n_nodes);
     for (int i = 0; i < g->n_nodes; i++) {
         DUPLICATE(g->node[i].health.probe, g->rules.n_probes);
-        DUPLICATE(g->node[i].status.resource, g->rules.n_resources);
+        DUPLICATE(g->node[i].status.resource, group_count_judged(&g->rules));
     }
     DUPLICATE(g->move.steps, g->steps_max);
     DUPLICATE(g->would, 1);

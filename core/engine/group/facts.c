@@ -28,11 +28,14 @@ int facts_find_lost_requirement(const struct group *g, int node)
     return -1;
 }
 
-/* Returns whether the service's own probes pass on the node; GROUP_UNSURE if none has a result. */
+/* Returns whether the service works on the node; GROUP_UNSURE if no probe of it has a result. */
 enum group_answer facts_service_health(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
 
+    if (condition_find(g, node, CONDITION_FAILED) >= 0) {
+        return GROUP_NO;
+    }
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health.probe[i];
 
@@ -182,34 +185,32 @@ static bool is_in_grace_period(const struct group *g, int node)
             return false;
         }
     }
-    return n->status.failing_ms != 0 && g->now_ms - n->status.failing_ms < GROUP_LEAVE_MS &&
-           (n->status.run <= g->rules.status_fall || n->health.verdict != GROUP_YES ||
-            node_has_failing_probe(g, node));
+    return n->status.failing_ms != 0 && g->now_ms - n->status.failing_ms < GROUP_LEAVE_MS;
 }
 
-/* Returns the deadline of a resource that is starting outside an operation, or 0 if none is. */
-static int64_t start_deadline_ms(const struct group *g, int node)
+/* Returns true if the decision table waits for a resource of the owner. A start is not awaited
+ * beside a failure, nor a required service while a resource is missing. */
+static bool is_resource_awaited(const struct group *g, int node)
 {
-    const struct group_node *n = &g->node[node];
-    int i = n->status.whole || node != g->owner
-                ? -1
-                : group_find_resource(g, node, GROUP_RESOURCE_STARTING);
+    int awaited = node == g->owner ? condition_find_awaited(g, node) : -1;
+    bool has_failure = condition_find(g, node, CONDITION_FAILED) >= 0;
 
-    if (i >= 0 && belief_is_waiting(g, node)) {
-        return GROUP_NEVER_MS;
+    if (awaited >= g->rules.n_resources) {
+        return !has_failure && g->node[node].status.whole && g->intent.kind == GROUP_MOVE_NONE;
     }
-    if (i < 0 || n->failures.starts > 0 ||
-        group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0) {
-        return 0;
+    if (awaited >= 0 && group_find_resource(g, node, GROUP_RESOURCE_WAITING) >= 0) {
+        return true;
     }
-    return n->status.resource[i].since_ms + step_start_timeout_ms(g, node, i);
+    return awaited >= 0 &&
+           (!has_failure || group_find_resource(g, node, GROUP_RESOURCE_FAILED) < 0);
 }
 
 bool facts_is_start_overdue(const struct group *g, int node)
 {
-    int64_t deadline_ms = start_deadline_ms(g, node);
+    int i = group_find_resource(g, node, GROUP_RESOURCE_STARTING);
 
-    return deadline_ms != 0 && g->now_ms >= deadline_ms;
+    return i >= 0 && g->node[node].failures.starts == 0 &&
+           g->node[node].status.resource[i].condition.value == CONDITION_FAILED;
 }
 
 /* Returns true if the stop of a planned move has failed on an owner that can still serve. The move
@@ -303,6 +304,8 @@ static void gather_server(
     const struct group_node *n = &g->node[node];
     bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = is_seen(g, intent, node);
+    bool has_failed =
+        n->health.verdict == GROUP_NO || condition_find(g, node, CONDITION_FAILED) >= 0;
     bool is_target = intent->kind != GROUP_MOVE_NONE && intent->target == node;
     bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node);
 
@@ -312,8 +315,7 @@ static void gather_server(
     s->stopped = n->status.running == GROUP_NO;
     s->serves = node_runs_all_resources(g, node) || appears_to_serve(g, intent, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
-    s->unhealthy = owns ? n->health.verdict == GROUP_NO && n->status.running != GROUP_NO
-                        : n->health.ok != GROUP_YES;
+    s->unhealthy = owns ? has_failed && n->status.running != GROUP_NO : n->health.ok != GROUP_YES;
     s->unhealthy |= owns && intent->forced && !commanded;
     s->backs_off = !commanded && facts_in_start_backoff(g, node);
     s->stop_backs_off = facts_in_stop_backoff(g, node);
@@ -321,8 +323,7 @@ static void gather_server(
     s->maintenance = n->maintenance.why[0] != '\0' && !owns;
     s->lacks = n->status.shutting_down || (owns && facts_find_lost_requirement(g, node) >= 0) ||
                (!commanded && (facts_has_unmet_requirement(g, node) || is_stop_suspended(g, node)));
-    s->starting =
-        g->now_ms < start_deadline_ms(g, node) && !s->lacks && (!intent->by_operator || commanded);
+    s->starting = is_resource_awaited(g, node) && !s->lacks && (!intent->by_operator || commanded);
     s->fails = n->failures.starts + has_restart_failed(g, node) + (n->identity.forgetful && !owns);
     if (s->fails == 0 && group_is_unrepaired(g, node)) {
         s->fails = 1;
@@ -441,7 +442,6 @@ int64_t facts_next_wakeup_ms(const struct group *g)
         const struct group_node *n = &g->node[i];
 
         at = earliest_future_ms(g, at, next_stop_retry_ms(g, i));
-        at = earliest_future_ms(g, at, start_deadline_ms(g, i));
         at = earliest_future_ms(g, at, n->failures.start_backoff_ms);
         at = earliest_future_ms(
             g, at, n->status.failing_ms != 0 ? n->status.failing_ms + GROUP_LEAVE_MS : 0);

@@ -218,12 +218,22 @@ static bool awaits_queued_status(const struct group *g)
     return false;
 }
 
+static void update_conditions(struct group *g)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (belief_update_conditions(g, i)) {
+            node_update_health(g, i);
+        }
+    }
+}
+
 /* Updates all derived state after an event, and runs the decision table. Idempotent. */
 static void advance_group(struct group *g, struct group_effects *fx)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         silence_update(g, fx, i);
     }
+    update_conditions(g);
     shadow_rearm_reports(g);
     override_update(g, fx);
     standing_update(g, fx);
@@ -240,6 +250,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
     }
     decide_run(g, fx);
     wanted_release_stopped(g, fx);
+    update_conditions(g);
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_resolve_request(g, fx, i);
         node_update_state(g, fx, i);
@@ -296,6 +307,7 @@ int64_t group_next_wakeup_ms(const struct group *group)
         return group->now_ms;
     }
     at = earliest_future_ms(group, at, group_earliest_move_ms(group));
+    at = min_time_ms(at, condition_next_wakeup_ms(group));
     at = min_time_ms(at, maintenance_next_wakeup_ms(group));
     return min_time_ms(at, min_time_ms(facts_next_wakeup_ms(group), alert_next_wakeup_ms(group)));
 }

@@ -180,7 +180,10 @@ bool group_awaits_journal(const struct group *group);
 
 /* Returns the index of the node with this name, or GROUP_NOBODY. */
 int group_find_node(const struct group *group, const char *name);
-/* Returns the index of the node's first resource in `state`, or -1. */
+/* Returns a resource's state and condition in one word: a running resource whose probe fails is
+ * FAILED, for example. */
+enum group_resource_state group_summarize_resource(const struct group *g, int node, int resource);
+/* Returns the index of the node's first resource with that summary, or -1. */
 int group_find_resource(const struct group *g, int node, enum group_resource_state state);
 
 /* Parses the hex fencing token from the name of an ownership record. Returns 0 if there is none. */

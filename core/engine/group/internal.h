@@ -4,6 +4,7 @@
  *   group.c       creates a group, and dispatches its events
  *   rules.c       validates and replaces the rules from the policy
  *   belief.c      tracks the states of resources, and which nodes are clear
+ *   condition*.c  the table that judges whether a resource works
  *   node.c        tracks a node's probes, health and state transitions
  *   silence.c     decides whether a node's server is silent
  *   failures.c    counts a node's failed starts, failed stops and repairs
@@ -39,10 +40,13 @@
 #define GROUP_FINISH_MS          60000  /* time that a running move gets before the group pauses */
 #define GROUP_LEAVE_MS           30000  /* time for the policy to react when the owner fails */
 #define GROUP_SILENT_MS          3000   /* time without a response before a node is fenced */
+#define GROUP_REPORT_MS          3000 /* longest wait for the report that may explain a failed probe */
 #define GROUP_LATE_MS            500    /* grace period for a step's result after its deadline */
 #define GROUP_STOP_AGAIN_MS      60000  /* first retry delay after a failed fence or stop */
 #define GROUP_AGAIN_MAX_MS       120000 /* upper limit of retry delays while the service is down */
 #define GROUP_NO_BETTER_MS       600000 /* longest move delay when both nodes are failing */
+
+#define GROUP_CRASH_LOOP_TEXT    "crash loop: 3 automatic restarts within two minutes"
 
 /* Returns `at_ms` if it is in the future and earlier than `first_ms`, otherwise `first_ms`. */
 static inline int64_t earliest_future_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
@@ -115,14 +119,50 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
 /* Begins or ends the time in which the policy may react to a resource that is down. */
 void belief_set_failing(struct group *g, int node, bool failing);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
-/* Returns true if a resource waits for somebody's restart or upgrade. */
-bool belief_is_waiting(const struct group *g, int node);
+/* Judges the node's resources again. Returns true if a condition has changed. */
+bool belief_update_conditions(struct group *g, int node);
+void belief_mark_proven(struct group *g, int probe); /* the probe has passed */
 /* Marks all resources of an unreachable node as stopped. */
 void belief_apply_stop(
     struct group *g, struct group_effects *fx, int node, enum evidence evidence, const char *why);
 /* Accepts the note of a clean shutdown if `boot` is the last boot in which a resource may have run.
  */
 void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, const char *boot);
+
+/* condition.c */
+/* Looks up the resource's row, and applies its deadline. Returns true if the result has changed. */
+bool condition_judge(struct group *g, int node, int resource);
+/* Returns true unless the resource is known to be down. One whose probe fails is in place: the
+ * policy handles that case, because a probe can be wrong. */
+bool condition_is_in_place(const struct group *g, const struct group_resource *r);
+/* Returns true if the resource is down for a job, an upgrade or a start, within the deadline. */
+bool condition_is_returning(const struct group_resource *r);
+int64_t condition_next_wakeup_ms(const struct group *g);
+
+/* condition_facts.c */
+unsigned condition_gather_facts(const struct group *g, int node, int resource);
+bool condition_is_expected(const struct group *g, int node, int resource); /* to run there */
+/* Returns true if a probe has failed since the last report. A restart looks the same. */
+bool condition_awaits_report(const struct group *g, int node, int resource);
+/* Return a probe of the resource that has failed, or has not passed since the start; or -1. */
+int condition_find_failed_probe(const struct group *g, int node, int resource);
+int condition_find_awaited_probe(const struct group *g, int node, int resource);
+/* Returns true if the latest run of one of the resource's probes has failed. */
+bool condition_has_failing_probe(const struct group *g, int node, int resource);
+/* Handles the first failure of a probe: requests a report. */
+void condition_track_probe(struct group *g, struct group_effects *fx, int node, int probe);
+/* Compares a report with the previous one, which must still be stored. */
+void condition_track_report(
+    struct group *g, int node, int resource, const struct group_resource_status *report,
+    bool has_booted);
+/* Handles the state in which Baton's start or stop has left the resource. */
+void condition_track_step(struct group *g, int node, int resource, enum group_resource_state state);
+/* Counts a judged report towards `fall`. Returns true if the next one is wanted at once. */
+bool condition_count_report(struct group *g, int node, int resource);
+/* Returns the bit set of the probes that should run now, because a report has just shown a start.
+ */
+uint32_t condition_list_due_probes(const struct group *g, int node, int resource);
+void condition_update_history(struct group *g, int node, int resource);
 
 /* failures.c */
 /* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
@@ -199,7 +239,8 @@ void node_adopt(struct group *g, struct group_effects *fx, int node, const char 
 void node_reset_failed_probes(struct group *g, int node);
 void node_reset_probes(struct group *g, int node);
 void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_clear_stale_failures(struct group *g, int node);
+/* Returns true for an owner on a silent server. Without a fence, another node's word excuses it. */
+bool node_is_silent_owner(const struct group *g, int node);
 /* Lets these probes count their consecutive results anew. A failed probe stays failed. */
 void node_restart_counts(struct group *g, int node, uint32_t probes);
 void node_apply_probe(struct group *g, struct group_effects *fx, const struct group_event *ev);
@@ -210,7 +251,6 @@ const char *node_unconfirmed_reason(const struct group *g, int node);
 bool node_runs_all_resources(const struct group *g, int node);
 bool node_is_serving(const struct group *g, int node);
 void node_update_health(struct group *g, int node);
-bool node_has_failing_probe(const struct group *g, int node);
 void node_update_state(struct group *g, struct group_effects *fx, int node);
 
 /* silence.c: the other functions collect evidence, and silence_update judges it. */
@@ -348,6 +388,9 @@ bool step_has_timed_out(const struct group *g);
 /* Returns true if the node has no status, perhaps only because its check has waited in a queue. */
 bool step_awaits_status(const struct group *g, int node);
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
+/* Returns the time that somebody else's stop of the resource may take. */
+int64_t step_job_timeout_ms(const struct group *g, int node, int resource);
+bool step_is_starting(const struct group *g, int node, int resource);
 int64_t step_next_wakeup_ms(const struct group *g);
 
 /* move.c */

@@ -240,22 +240,6 @@ void node_restart_counts(struct group *g, int node, uint32_t probes)
     }
 }
 
-/* After somebody's restart or upgrade, discards the probe results from its duration. */
-void node_clear_stale_failures(struct group *g, int node)
-{
-    struct group_node *n = &g->node[node];
-    bool any = false;
-
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].on == GROUP_ON_OWNER) {
-            any |= reset_failed_probe(g, node, i);
-        }
-    }
-    if (any && n->health.verdict == GROUP_NO) {
-        node_set_verdict(g, node, GROUP_UNSURE, "just started");
-    }
-}
-
 /* What has failed during a silence says nothing about the node once it responds again. */
 void node_handle_return(struct group *g, struct group_effects *fx, int node)
 {
@@ -284,6 +268,11 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     if (outcome == GROUP_FAIL && rules->response_timeout_ms > 0 && h->run < rules->fall &&
         ev->u.observed.latency_us >= rules->response_timeout_ms * 1000) {
         h->run = rules->fall;
+    }
+    if (outcome == GROUP_OK) {
+        belief_mark_proven(g, ev->u.observed.probe);
+    } else if (outcome == GROUP_FAIL && h->last != GROUP_FAIL) {
+        condition_track_probe(g, fx, ev->u.observed.node, ev->u.observed.probe);
     }
     h->last = outcome;
     h->warning = ev->u.observed.warning;
@@ -358,30 +347,13 @@ void node_handle_response(struct group *g, int node)
     }
 }
 
-/* Returns true if a probe is failing but has not reached its threshold, or has only just reached
- * it. The policy will soon restart or move the service. The wait is limited to GROUP_LEAVE_MS,
- * because a threshold can be very high. */
-bool node_has_failing_probe(const struct group *g, int node)
-{
-    if (g->now_ms - g->node[node].status.since_ms >= GROUP_LEAVE_MS) {
-        return false;
-    }
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = &g->node[node].health.probe[i];
-
-        if (!health->resting && !g->rules.probe[i].seldom && health->last == GROUP_FAIL &&
-            (health->status != GROUP_FAIL || health->since_ms == g->now_ms)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns true if a resource of the active node has been down for long enough to count. A stop, a
- * shutdown and a failed start count at once. */
+/* Returns true if the active node is down without a failure that the condition table has seen
+ * happen: after a stop, a shutdown or a failed start. */
 static bool is_service_down(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
+    bool is_known = n->status.running != GROUP_UNSURE || n->failures.starts > 0;
+    bool is_certain = n->status.failing_ms == 0 || g->now_ms < n->failures.start_backoff_ms;
 
     if (g->phase != GROUP_RUNNING || intent_involves_node(g, node) || operation_is_ordered(g)) {
         return false;
@@ -389,13 +361,68 @@ static bool is_service_down(const struct group *g, int node)
     if (group_node_is_clear(n) || n->status.shutting_down) {
         return true;
     }
-    return !n->status.whole && (n->status.running != GROUP_UNSURE || n->failures.starts > 0) &&
-           (n->status.failing_ms == 0 || g->now_ms < n->failures.start_backoff_ms ||
-            (n->status.run >= g->rules.status_fall && !node_has_failing_probe(g, node)));
+    return !n->status.whole && is_known && is_certain && condition_find_awaited(g, node) < 0;
 }
 
-/* Returns true for an owner on a silent server. Without a fence, another node's word excuses it. */
-static bool is_silent_owner(const struct group *g, int node)
+/* Ends a wait. If the service is back without ever having counted as failed, what its probes and
+ * the policy have found meanwhile only means "not started yet". */
+static void end_excuse(struct group *g, int node)
+{
+    struct group_node_health *health = &g->node[node].health;
+    bool is_back = health->ok != GROUP_NO && condition_find(g, node, CONDITION_FAILED) < 0 &&
+                   condition_find(g, node, CONDITION_UNKNOWN) < 0;
+
+    for (int i = 0; is_back && i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &g->rules.probe[i];
+        bool tests_service = rules->role == GROUP_ROLE_NONE || rules->role == GROUP_ROLE_CLIENTS;
+
+        if (tests_service && !rules->needed && health->probe[i].since_ms >= health->excused_ms) {
+            reset_failed_probe(g, node, i);
+        }
+    }
+    if (is_back && health->verdict == GROUP_NO) {
+        health->verdict = GROUP_UNSURE;
+    }
+    health->excused_ms = 0;
+}
+
+/* Returns the policy's verdict, corrected by the conditions of the resources, and updates `why`. No
+ * verdict hides a failed resource. While one is awaited or suspect, no failure begins or ends. */
+static enum group_answer apply_conditions(struct group *g, int node, char why[GROUP_TEXT_MAX])
+{
+    struct group_node_health *health = &g->node[node].health;
+    int failed = condition_find(g, node, CONDITION_FAILED);
+    int undecided = condition_find_awaited(g, node);
+    bool is_moving = intent_involves_node(g, node) || operation_is_ordered(g);
+
+    if (undecided < 0) {
+        undecided = condition_find(g, node, CONDITION_SUSPECT);
+    }
+    if (health->excused_ms != 0 && undecided < 0) {
+        end_excuse(g, node);
+    }
+    if (is_moving && health->ok != GROUP_NO) {
+        return health->verdict;
+    }
+    if (failed >= 0) {
+        if (health->verdict != GROUP_NO) {
+            condition_format_reason(g, node, failed, why, GROUP_TEXT_MAX);
+        }
+        return GROUP_NO;
+    }
+    if (undecided < 0 || facts_find_lost_requirement(g, node) >= 0) {
+        return health->verdict;
+    }
+    if (health->ok != GROUP_NO || health->verdict != GROUP_NO) {
+        condition_format_reason(g, node, undecided, why, GROUP_TEXT_MAX);
+    }
+    if (health->ok != GROUP_NO && health->excused_ms == 0) {
+        health->excused_ms = g->now_ms;
+    }
+    return health->ok == GROUP_NO ? GROUP_NO : GROUP_UNSURE;
+}
+
+bool node_is_silent_owner(const struct group *g, int node)
 {
     bool is_excused = g->rules.n_fences == 0 && group_is_witnessed(g, node);
 
@@ -408,7 +435,7 @@ static bool is_silent_owner(const struct group *g, int node)
 void node_update_health(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
-    enum group_answer healthy = n->health.verdict;
+    enum group_answer healthy;
     const char *barred = n->maintenance.why[0] != '\0' ? n->maintenance.why
                          : n->identity.stranger        ? fencing_token_missing_text
                          : n->status.shutting_down     ? "it is shutting down"
@@ -416,7 +443,9 @@ void node_update_health(struct group *g, int node)
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, n->health.verdict_why);
-    if (healthy != GROUP_NO && is_silent_owner(g, node)) {
+    belief_update_conditions(g, node);
+    healthy = apply_conditions(g, node, why);
+    if (n->health.verdict != GROUP_NO && node_is_silent_owner(g, node)) {
         healthy = GROUP_NO;
         silence_explain(g, node, why);
     } else if (healthy == GROUP_NO && facts_is_only_unknown(g, node)) {

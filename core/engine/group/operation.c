@@ -64,7 +64,21 @@ static void add_stop_steps(struct group *g, int first)
 
 static enum group_resource_state get_resource_state(const struct group *g, int resource)
 {
-    return g->node[g->operation.node].status.resource[resource].status.state;
+    enum group_resource_state state = group_summarize_resource(g, g->operation.node, resource);
+
+    if (state == GROUP_RESOURCE_WAITING) {
+        return GROUP_RESOURCE_STARTING;
+    }
+    return state == GROUP_RESOURCE_PENDING ? GROUP_RESOURCE_RUNNING : state;
+}
+
+/* Returns true if somebody else has stopped the resource, and that has not counted as a failure. */
+static bool is_left_stopped(const struct group *g, int resource)
+{
+    const struct group_node_status *status = &g->node[g->operation.node].status;
+    const struct group_resource *r = &status->resource[resource];
+
+    return r->status.stopped_by_job && !r->history.taken_down && status->failing_ms == 0;
 }
 
 /* Returns true if the resource can be started while later resources in the list are running. */
@@ -81,8 +95,7 @@ static int find_broken_resource(const struct group *g)
     for (int i = 0; i < none; i++) {
         enum group_resource_state state = get_resource_state(g, i);
 
-        if (g->node[g->operation.node].status.resource[i].was_waiting &&
-            (state == GROUP_RESOURCE_STOPPED || state == GROUP_RESOURCE_FAILED)) {
+        if (is_left_stopped(g, i)) {
             continue; /* Without Baton, an upgrade would not restart the later resources either. */
         }
         if (state == GROUP_RESOURCE_STOPPED) {

@@ -42,8 +42,8 @@ enum baton_err group_set_rules(
         return BATON_REFUSED;
     }
     for (int i = 0; i < group->n_nodes; i++) {
-        node_remap_probes(group, i, rules);
         belief_remap_resources(group, i, rules);
+        node_remap_probes(group, i, rules);
         failures_reset_repairs(group, i);
     }
     override_remap_probes(group, rules);

@@ -108,6 +108,8 @@ struct group_resource_rules {
     char kind[GROUP_NAME_MAX / 2]; /* for display, such as "address" or "unit" */
     /* Configured timeouts. 0: use the timeout that the resource's status reports, or 5 minutes. */
     int64_t start_timeout_ms, stop_timeout_ms;
+    int64_t restart_deadline_ms; /* start timeout in a remediation; 0: the usual one */
+    uint32_t probes;             /* bit set of the probes that judge the resource */
     bool address;     /* a floating address, which is restored without a service restart */
     bool exclusive;   /* must never run on two nodes; only such resources block a takeover */
     bool stops_first; /* stopped before all other resources, regardless of list order */
@@ -115,6 +117,7 @@ struct group_resource_rules {
 
 struct group_rules {
     int n_resources;
+    int n_required; /* services that run on all nodes; in `resource`, they follow the resources */
     struct group_resource_rules resource[GROUP_RESOURCES_MAX];
     int n_probes;
     struct group_probe_rules probe[GROUP_PROBES_MAX];
@@ -131,10 +134,18 @@ struct group_rules {
     bool ask;          /* failover="ask": a failover needs an operator's approval */
     int64_t settle_ms; /* time after start-up to collect results before starting anything */
     int64_t status_deadline_ms; /* timeout of one status check */
+    int64_t status_every_ms;    /* interval between status checks */
+    int64_t upgrade_wait_ms;    /* how long a package upgrade may keep a resource stopped */
     int status_fall;            /* consecutive bad status checks before the owner is down */
     bool alert_failover;        /* an external alarm requests a failover; false: only recorded */
     bool alert_failback;        /* an all-clear requests a failback; false: only recorded */
 };
+
+/* Returns the number of resources and required services. */
+static inline int group_count_judged(const struct group_rules *rules)
+{
+    return rules->n_resources + rules->n_required;
+}
 
 /* Journalled phases of a drill, which is a test move to a standby and back (controller/drill.c). */
 enum group_drill {

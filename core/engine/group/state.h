@@ -2,6 +2,7 @@
 #ifndef BATON_ENGINE_GROUP_STATE_H
 #define BATON_ENGINE_GROUP_STATE_H
 
+#include "engine/group/condition.h"
 #include "engine/group/decision/decision.h"
 #include "engine/group/rules.h"
 
@@ -28,21 +29,27 @@ struct group_health {          /* state of one probe on one node */
 enum group_resource_state {
     GROUP_RESOURCE_UNKNOWN = 0, /* no status check has reported the resource yet */
     GROUP_RESOURCE_STOPPED,     /* no job and no process of the resource exists */
-    GROUP_RESOURCE_STARTING,    /* queued, activating, or the resource's probe has not passed yet */
+    GROUP_RESOURCE_STARTING,    /* queued or activating */
     GROUP_RESOURCE_RUNNING,
     GROUP_RESOURCE_STOPPING,
     GROUP_RESOURCE_FAILED,  /* the resource is at least partly present, but does not work */
-    GROUP_RESOURCE_PENDING, /* for display: the resource is new or renamed, and not started yet */
-    /* like STARTING, without a deadline: the runtime waits for somebody's restart or upgrade */
-    GROUP_RESOURCE_WAITING,
+    GROUP_RESOURCE_PENDING, /* never reported: see group_summarize_resource */
+    GROUP_RESOURCE_WAITING, /* likewise */
 };
 
 /* The status of one resource, as reported by a status check. */
 struct group_resource_status {
     enum group_resource_state state;
-    bool by_probe; /* FAILED only because the probe fails; the resource itself is running */
-    bool outside;  /* the resource is stopped; the state is that of the service on its port */
-    int restarts;  /* running count of automatic restarts by systemd or Windows */
+    bool added;          /* newly configured, and not started yet */
+    bool job;            /* its service manager is starting or stopping it */
+    bool stopped_by_job; /* it is not running, and its last job was a stop */
+    bool package_lock;   /* a package manager is at work on the node */
+    bool crashed;        /* it ended uncleanly, and not by a stop job */
+    bool lost_processes; /* an active unit has no processes any more */
+    bool unready;        /* it could not be started on this node */
+    bool outside;        /* the resource is stopped; the state is that of the service on its port */
+    int restarts;        /* running count of automatic restarts by systemd or Windows */
+    int64_t start_id;    /* changes with each start; 0: unknown */
     int64_t start_timeout_ms, stop_timeout_ms; /* the resource's own timeouts; 0: none */
     char detail[GROUP_TEXT_MAX / 2];
 };
@@ -55,7 +62,8 @@ struct group_status {
     bool has_share; /* the resources write to a share, which must be synced after a stop */
     int64_t age_ms; /* age of the oldest result that the node has cached; 0: none is cached */
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
-    struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* rules.n_resources entries */
+    uint32_t unproven_probes; /* bit set of probes that only warn, as they have never passed */
+    struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* group_count_judged entries */
 };
 
 #define GROUP_CRASH_LOOP 3 /* this many automatic restarts within two minutes are a crash loop */
@@ -63,10 +71,9 @@ struct group_status {
 /* One resource on one node. The last state is kept while the node is unreachable. */
 struct group_resource {
     struct group_resource_status status;
-    int64_t since_ms;                     /* when the displayed state last changed */
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
-    enum group_resource_state shown; /* for display; unlike `status`, also PENDING or WAITING */
-    bool was_waiting;                /* it was WAITING before `shown`, so its stop was deliberate */
+    struct condition_result condition;
+    struct condition_history history;
 };
 
 struct group_fsm {
@@ -78,6 +85,7 @@ struct group_fsm {
 struct group_node_health {
     enum group_answer verdict; /* health according to the policy; UNSURE if a probe is unknown */
     char verdict_why[GROUP_TEXT_MAX];
+    int64_t excused_ms;   /* since when a wait has set the verdict aside; 0: none does */
     enum group_answer ok; /* like `verdict`, but an owner that does not serve is unhealthy */
     int64_t since_ms;
     char why[GROUP_TEXT_MAX];
@@ -121,7 +129,11 @@ struct group_node_status {
     uint32_t belief_scope;
     uint32_t boot;                   /* hash of the boot ID in the last status; 0: unknown */
     uint32_t known_boot;             /* last non-zero boot ID hash; used only by drills */
-    struct group_resource *resource; /* array of rules.n_resources entries */
+    struct group_resource *resource; /* array of group_count_judged entries */
+    char boot_id[GROUP_NAME_MAX];    /* the last known boot ID; "": none */
+    uint32_t unproven_probes;  /* as in the last status, without those that have passed since */
+    uint32_t version;          /* rises when a resource's state or condition changes */
+    bool is_current;           /* the last status check was answered, and still counts */
     enum group_answer running; /* YES: an exclusive resource is not stopped; UNSURE: no status */
     bool whole;                /* all resources are running, as far as is known */
     bool has_share;            /* the node writes to a share that a stop must sync */

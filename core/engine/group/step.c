@@ -37,6 +37,24 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
     return group_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
 
+int64_t step_job_timeout_ms(const struct group *g, int node, int resource)
+{
+    int64_t reported_ms = g->node[node].status.resource[resource].status.stop_timeout_ms;
+
+    if (g->rules.resource[resource].stop_timeout_ms > 0) {
+        return g->rules.resource[resource].stop_timeout_ms;
+    }
+    return reported_ms > 0 ? add_margin(reported_ms) : FAILOVER_STOP_MS;
+}
+
+bool step_is_starting(const struct group *g, int node, int resource)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    return operation_is_on_node(g, node) && step->kind == GROUP_STEP_START &&
+           step->status == GROUP_STEP_RUNNING && step->action == resource;
+}
+
 static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
 {
     int64_t ms = add_margin(g->node[node].status.resource[resource].status.stop_timeout_ms);

@@ -161,10 +161,75 @@ static int has_busy_server(lua_State *L)
     return 1;
 }
 
+/* Returns the resource of the arguments (node, index), and records the read. [-0, +0] MAY_THROW */
+static const struct group_resource *check_resource(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    int node = check_node(L, 1);
+    lua_Integer index = luaL_checkinteger(L, 2);
+
+    luaL_argcheck(L, policy->group != NULL, 1, "not available while the policy loads");
+    luaL_argcheck(
+        L, index >= 1 && index <= group_count_judged(&policy->group->rules), 2, "no such resource");
+    memo_record_read(policy, READ_CONDITIONS, node, 0);
+    return &policy->group->node[node].status.resource[index - 1];
+}
+
+/* Implements get_condition(node, index): pushes the condition, and the name of its row or nil.
+ * [-0, +2] MAY_THROW */
+static int get_condition(lua_State *L)
+{
+    const struct condition_result *result = &check_resource(L)->condition;
+
+    lua_pushstring(L, condition_name(result->value));
+    lua_pushstring(L, result->row != NULL ? result->row->name : NULL);
+    return 2;
+}
+
+/* Implements explain_condition(node, index): pushes the reason. [-0, +1] MAY_THROW */
+static int explain_condition(lua_State *L)
+{
+    char reason[GROUP_TEXT_MAX];
+
+    check_resource(L);
+    condition_format_reason(
+        host_get_policy(L)->group, check_node(L, 1), (int)lua_tointeger(L, 2) - 1, reason,
+        sizeof reason);
+    lua_pushstring(L, reason);
+    return 1;
+}
+
+/* Implements get_report(node, index): pushes the last known state, why the resource can't be
+ * started or nil, and whether the service was outside its unit. [-0, +3] MAY_THROW */
+static int get_report(lua_State *L)
+{
+    const struct group_resource_status *report = &check_resource(L)->status;
+
+    lua_pushstring(L, group_resource_state_name(report->state));
+    lua_pushstring(L, report->unready ? report->detail : NULL);
+    lua_pushboolean(L, report->outside);
+    return 3;
+}
+
+/* Implements get_boot(node): pushes the last known boot ID, or nil. [-0, +1] MAY_THROW */
+static int get_boot(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    const char *boot = policy->group->node[check_node(L, 1)].status.boot_id;
+
+    memo_mark_uncacheable(policy);
+    lua_pushstring(L, boot[0] != '\0' ? boot : NULL);
+    return 1;
+}
+
 void evidence_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"operation_on", operation_on},
+        {"get_condition", get_condition},
+        {"explain_condition", explain_condition},
+        {"get_report", get_report},
+        {"get_boot", get_boot},
         {"report_sighting", report_sighting},
         {"report_recovery", report_recovery},
         {"report_shutdown", report_shutdown},

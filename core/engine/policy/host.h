@@ -172,6 +172,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_CLEAR,
     READ_SILENT,
     READ_WITNESSED_AGE,
+    READ_CONDITIONS, /* the states and conditions of the node's resources */
     READ_REQUESTED_MOVE,
     READ_FAILED, /* the set of the node's failed probes */
     READ_STATUS, /* the probe's status, and whether the probe is inactive */

@@ -97,6 +97,8 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
                        group_alert_requests_move(group, read->node, FSM_RECLAIM)
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
+    case READ_CONDITIONS:
+        return node->status.version;
     case READ_FAILED:
         return group_failed_probes(group, read->node);
     default:

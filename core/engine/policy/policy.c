@@ -109,13 +109,6 @@ static int core_digest(lua_State *L)
     return 1;
 }
 
-/* Implements core.changed(), by which a script invalidates the cached health and guard results. */
-static int core_changed(lua_State *L)
-{
-    host_get_policy(L)->memo_generation++;
-    return 0;
-}
-
 /* Implements core.where(value): "file:line" of a function, or during loading also of a table. */
 static int core_where(lua_State *L)
 {
@@ -140,7 +133,6 @@ static void register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"now", core_now},
-        {"changed", core_changed},
         {"wall", core_wall},
         {"digest", core_digest},
         {"random", core_random},
@@ -181,6 +173,7 @@ static void run_prelude(lua_State *L)
         [POLICY_RESOURCE_KILL] = "resource_kill",
         [POLICY_SYNC] = "sync",
         [POLICY_ARM] = "arm",
+        [POLICY_HOUSEKEEPING] = "housekeeping",
         [POLICY_SURVEY] = "survey",
         [POLICY_REMOVE] = "remove",
         [POLICY_CHECK] = "check",

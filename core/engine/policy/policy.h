@@ -120,7 +120,6 @@ struct policy_table {
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */
     struct group_rules rules; /* rules.probe[i] describes probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
-    int64_t status_every_ms;                                    /* interval between status checks */
     struct policy_transition transition[GROUP_TRANSITIONS_MAX]; /* same order as in `rules` */
 };
 
@@ -262,6 +261,7 @@ enum policy_entry {
     POLICY_RESOURCE_KILL,  /* kills resource `index`; results as for POLICY_RESOURCE_STOP */
     POLICY_SYNC,           /* flushes a node's writes to shared storage; index is 0 */
     POLICY_ARM,            /* starts the watcher with which a node fences itself, if needed */
+    POLICY_HOUSEKEEPING,   /* does the work that follows from the last status of a node */
     POLICY_SURVEY,         /* only reads. OK: a resource runs on the node; UNKNOWN: no answer */
     POLICY_REMOVE,         /* takes the group's files off a node; `index` is 1 for the owner */
     POLICY_CHECK,          /* runs readiness check `index`. OK: the check passed */
@@ -317,6 +317,8 @@ void policy_add_evidence(const struct policy *policy, struct group_event *event)
 
 /* Cancels a task and its requests, without calling its `done` callback. */
 void policy_cancel_task(struct policy_task *task);
+/* Returns true if the task has ended, and only its callback is outstanding. */
+bool policy_has_task_ended(const struct policy_task *task);
 
 /* Records the result of a command on `node`. The commands of scripts are recorded already. */
 void policy_record_answer(struct policy *policy, int node, const struct world_result *result);

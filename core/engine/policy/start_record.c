@@ -34,6 +34,7 @@ static int write_start_record(lua_State *L)
     if (record != NULL && (record->data == NULL || strcmp(record->data, text) != 0)) {
         memory_replace_string(&record->data, text);
         record->changed = true;
+        host_get_policy(L)->memo_generation++; /* Verdicts read the record. */
     }
     return 0;
 }

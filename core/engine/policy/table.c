@@ -282,9 +282,9 @@ static void read_settings(lua_State *L, int index)
     rules->self_fence = table_get_int(L, index, "self_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->drill_fence = table_get_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->settle_ms = table_get_duration_ms(L, index, "settle", 10, 0);
-    host_get_policy(L)->table.status_every_ms =
-        table_get_duration_ms(L, index, "status_every", 2, 0.02);
+    rules->status_every_ms = table_get_duration_ms(L, index, "status_every", 2, 0.02);
     rules->status_deadline_ms = table_get_duration_ms(L, index, "status_deadline", 5, 0.01);
+    rules->upgrade_wait_ms = table_get_duration_ms(L, index, "upgrade_wait", 0, 0);
     rules->start_attempts = table_get_int(L, index, "start_attempts", 1, 1, 1000);
     rules->status_fall = table_get_int(L, index, "status_fall", 3, 1, 100);
 }
@@ -365,8 +365,9 @@ static const char *read_place(lua_State *L, int index, const char *key)
 
 static void flag_infrequent_probes(struct policy_table *table)
 {
-    int64_t status_ms =
-        table->status_every_ms > STATUS_EVERY_MS ? table->status_every_ms : STATUS_EVERY_MS;
+    int64_t status_ms = table->rules.status_every_ms > STATUS_EVERY_MS
+                            ? table->rules.status_every_ms
+                            : STATUS_EVERY_MS;
 
     for (int i = 0; i < table->rules.n_probes; i++) {
         table->rules.probe[i].seldom = table->probe[i].every_ms > 2 * status_ms;

@@ -522,6 +522,7 @@ static int entry_ref(const struct policy *policy, enum policy_entry entry, int i
     case POLICY_STATUS:
     case POLICY_SYNC:
     case POLICY_ARM:
+    case POLICY_HOUSEKEEPING:
     case POLICY_SURVEY:
     case POLICY_REMOVE:
         return LUA_NOREF;
@@ -548,6 +549,7 @@ static int entry_account(enum policy_entry entry, int index)
     case POLICY_FENCE_STATUS:
         return HOST_FENCES + index;
     case POLICY_STATUS:
+    case POLICY_HOUSEKEEPING:
         return HOST_STATUS;
     case POLICY_RESOURCE_START:
     case POLICY_ARM:
@@ -584,8 +586,8 @@ struct policy_task *policy_start_check(
     task->entry = entry;
     task->account = entry_account(entry, index);
     task->isolated = true;
-    task->pure =
-        entry == POLICY_STATUS || (entry == POLICY_PROBE && (policy->pure_probes >> index & 1));
+    task->pure = task->account == HOST_STATUS ||
+                 (entry == POLICY_PROBE && (policy->pure_probes >> index & 1));
     task->node = node;
     task->turn = turn;
     task->done = done;
@@ -606,6 +608,11 @@ struct policy_task *policy_start_task(
     policy_done_fn *done, void *arg, struct baton_error *error)
 {
     return policy_start_check(policy, entry, index, node, deadline_ms, NULL, done, arg, error);
+}
+
+bool policy_has_task_ended(const struct policy_task *task)
+{
+    return task->ended;
 }
 
 void policy_cancel_task(struct policy_task *task)

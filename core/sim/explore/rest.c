@@ -22,7 +22,7 @@ static bool has_unsettled_probes(const struct player *player, int node)
             return true;
         }
     }
-    if (table->status_every_ms > EXPLORE_PATIENCE_MS) {
+    if (table->rules.status_every_ms > EXPLORE_PATIENCE_MS) {
         return false;
     }
     return n->status.seen_ms <= player->history.last_point_ms ||

@@ -76,8 +76,14 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
     hash = n->status.failing_ms != 0 ? hash_elapsed_time(hash, now_ms, n->status.failing_ms) : hash;
     hash =
         n->failures.stops > 0 ? hash_elapsed_time(hash, now_ms, n->failures.stop_failed_ms) : hash;
-    for (i = 0; i < g->rules.n_resources; i++) {
-        hash = hash_mix(hash, (uint64_t)n->status.resource[i].status.state);
+    for (i = 0; i < group_count_judged(&g->rules); i++) {
+        const struct group_resource *r = &n->status.resource[i];
+
+        hash = hash_mix(hash, (uint64_t)r->status.state << 8 | (uint64_t)r->condition.value);
+        hash = hash_mix(hash, (uint64_t)r->history.down_reports << 1 | r->history.taken_down);
+        if (r->condition.due_ms != GROUP_NEVER_MS) {
+            hash = hash_time_left(hash, now_ms, r->condition.due_ms);
+        }
     }
     hash = hash_mix(hash, (uint64_t)n->failures.starts);
     hash = hash_failure(hash_mix(hash, n->standing.suspected), &n->standing.kept, g->epoch);

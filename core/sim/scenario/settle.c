@@ -49,7 +49,8 @@ static bool has_work(
 
         if (g->node[i].failures.start_backoff_ms > g->now_ms ||
             (until_ms != 0 && until_ms - g->wall_ms < run->scenario->end_ms - run->sim->now_ms) ||
-            group_find_resource(g, i, GROUP_RESOURCE_STARTING) >= 0) {
+            group_find_resource(g, i, GROUP_RESOURCE_STARTING) >= 0 ||
+            condition_find_awaited(g, i) >= 0) {
             return true;
         }
     }

@@ -1,9 +1,15 @@
 #!/bin/bash
-# month.sh BUILD postgresql|postfix|docker [EVENTS]: plays random ordinary events (67) at default settings, with a power
-# fence. Baton must add no outage: it never stops the service, and clients write again as soon as an event has ended.
+# month.sh BUILD postgresql|postfix|hot-mail|docker [EVENTS]: plays random ordinary events (67) at default settings, with
+# a power fence. hot-mail is the mail tutorial's hot standby.
+# Baton must add no outage: it never stops the service, and clients write again as soon as an event has ended.
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/common"
-case $2 in postgresql) download_postgresql ;; postfix) download postfix postfix ;; *) download "$2" ;; esac || exit 2
+case $2 in
+postgresql) download_postgresql ;;
+postfix) download postfix postfix ;;
+hot-mail) download hot-mail postfix dovecot-core ;;
+*) download "$2" ;;
+esac || exit 2
 lab_enter systemd "$@"
 service=$2 seed=${BATON_SEED:-$RANDOM}
 echo "to repeat: BATON_SEED=$seed $0 $*"
@@ -21,13 +27,22 @@ postfix)
         SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet disable postfix'
     lab_start_client && guard_resources "<unit name='postfix.service' port='25'/>"
     ;;
+hot-mail)
+    lab_up mail
+    lab_configure fence=hook
+    require "batond starts" lab_start_batond
+    require "server01 serves" settles_on server01 90
+    ;;
 docker) compose_up docker && guard_resources "<compose directory='/opt/app' port='6379'/>" ;;
 esac
 
 # control SERVER UNIT_VERB COMPOSE_ARGUMENTS: a standby has nothing to reload, which is an error.
 control() {
-    if [ "$service" = docker ]; then on "$1" "cd /opt/app; docker-compose $3"; else on "$1" "systemctl $2 ${SERVICE_UNITS[0]}"; fi ||
-        [ "$1" = server02 ]
+    case $service in
+    docker) on "$1" "cd /opt/app; docker-compose $3" ;;
+    hot-mail) on "$1" "systemctl $2 ${SERVICE_UNITS[*]}" ;;
+    *) on "$1" "systemctl $2 ${SERVICE_UNITS[0]}" ;;
+    esac || [ "$1" = server02 ]
 }
 interrupt() { if [ "$2" = server01 ]; then lab_ask "$@"; else "$@"; fi; }
 
@@ -47,8 +62,8 @@ events=(upgrade restart recreate reload rotate_logs reload_systemd reboot_standb
 
 # Events are hours apart, so Baton has seen each node since the last one.
 is_calm() {
-    lab_all_well server01 && lab_status 'all(.nodes[]; .healthy == "yes" and all(.probes[]; .last != "fail"))' &&
-        { [ "$service" = docker ] || is_barred server02; }
+    lab_all_well server01 && lab_status 'all(.nodes[]; .healthy == "yes" and all(.probes[]; .last != "fail"))' || return
+    case $service in postgresql | postfix) is_barred server02 ;; esac
 }
 
 RANDOM=$seed plan=()

@@ -1,5 +1,4 @@
--- The standby's two services fail shortly after one another, as after a boot that started neither. One restart must
--- start both, because a second restart would follow only a minute later.
+-- The standby's two services fail shortly after one another. The second must not wait a minute for its restart.
 return scenario "the standby's services die one after the other" {
     at(60,   crash_service("server02", "dovecot")),
     at(60.7, crash_service("server02", "postfix")),

@@ -67,6 +67,7 @@ const struct option_row option_rows[] = {
      "prtg: for its advanced sensors\n"
      "json: level, text and advice\n"
      "prometheus: all metrics; exits with 0"},
+    {"fsm", "conditions", FLAG(conditions), "print only the table that judges a resource"},
     {"fsm", "decisions", FLAG(decisions), "print the decision table: what a group does next"},
     {"fsm", "format", TEXT(format, "text|dot|svg"), "output format; dot and svg are for Graphviz"},
 

@@ -198,21 +198,30 @@ static bool has_ready_standby(const json_t *nodes)
     return false;
 }
 
+static void print_conditions(FILE *out, const char *node, const json_t *resources)
+{
+    const json_t *resource;
+    size_t i;
+
+    json_array_foreach(resources, i, resource)
+    {
+        bool has_failed = strcmp(json_text_at(resource, "condition"), "failed") == 0;
+        bool has_detail = !is_settled(resource) && json_text_at(resource, "detail")[0] != '\0';
+
+        if (has_failed || has_detail) {
+            fprintf(out, "  on %s, %s\n", node, json_text_at(resource, "reason"));
+        }
+    }
+}
+
 /* Prints details that don't fit a cell: resource errors, failed starts, unexpected listeners. */
 static void print_resource_errors(FILE *out, const json_t *node)
 {
-    const json_t *failure = json_object_get(node, "start_failure"), *resource;
+    const json_t *failure = json_object_get(node, "start_failure");
     const char *name = json_text_at(node, "name");
-    size_t i;
 
-    json_array_foreach(json_object_get(node, "resources"), i, resource)
-    {
-        if (!is_settled(resource) && json_text_at(resource, "detail")[0] != '\0') {
-            fprintf(
-                out, "  %s on %s: %s\n", json_text_at(resource, "name"), name,
-                json_text_at(resource, "detail"));
-        }
-    }
+    print_conditions(out, name, json_object_get(node, "resources"));
+    print_conditions(out, name, json_object_get(node, "required"));
     if (json_is_object(failure)) {
         fprintf(
             out, "  \"%s\" failed on %s %s ago: %s\n", json_text_at(failure, "step"), name,

@@ -3,6 +3,7 @@
 
 #include "api/status/fsm_json.h"
 #include "engine/fsm/fsm.h"
+#include "engine/group/condition.h"
 #include "engine/group/decision/decision.h"
 #include "system/spawn.h"
 
@@ -56,34 +57,51 @@ static int render_svg(const struct args *args, const char *graph)
     return BATON_DONE;
 }
 
+static void print_table(size_t (*print)(char *buffer, size_t size))
+{
+    char *text = format_to_string(print);
+
+    fputs(text, stdout);
+    free(text);
+}
+
+static json_t *table_to_json(const struct args *args)
+{
+    if (args->conditions) {
+        return fsm_json_conditions();
+    }
+    return args->decisions ? fsm_json_decisions() : fsm_json_transitions();
+}
+
 int command_fsm(const struct args *args)
 {
     const char *format = args->format == NULL ? "text" : args->format;
+    bool is_graph = strcmp(format, "dot") == 0 || strcmp(format, "svg") == 0;
+    bool names_table = args->conditions || args->decisions;
     int code = BATON_DONE;
-    char *text;
 
     if (args->json) {
-        print_owned_json(args->decisions ? fsm_json_decisions() : fsm_json_transitions());
-        return BATON_DONE;
-    }
-    if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
-        return print_error(
+        print_owned_json(table_to_json(args));
+    } else if (!is_graph && strcmp(format, "text") != 0) {
+        code = print_error(
             args, BATON_USAGE, "usage", "--format %s: must be text, dot or svg", format);
-    }
-    if (args->decisions && strcmp(format, "text") != 0) {
-        return print_error(
-            args, BATON_USAGE, "usage",
-            "--decisions prints a table, not a graph: use text or --json");
-    }
-    text = format_to_string(
-        args->decisions               ? decision_print_text
-        : strcmp(format, "text") == 0 ? fsm_print_text
-                                      : fsm_print_dot);
-    if (strcmp(format, "svg") == 0) {
-        code = render_svg(args, text);
+    } else if (names_table && is_graph) {
+        code = print_error(
+            args, BATON_USAGE, "usage", "--%s prints a table, not a graph: use text or --json",
+            args->conditions ? "conditions" : "decisions");
+    } else if (names_table) {
+        print_table(args->conditions ? condition_print_text : decision_print_text);
+    } else if (strcmp(format, "svg") == 0) {
+        char *dot = format_to_string(fsm_print_dot);
+
+        code = render_svg(args, dot);
+        free(dot);
+    } else if (is_graph) {
+        print_table(fsm_print_dot);
     } else {
-        fputs(text, stdout);
+        print_table(fsm_print_text);
+        putchar('\n');
+        print_table(condition_print_text);
     }
-    free(text);
     return code;
 }

@@ -339,8 +339,8 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.group.rules.n_resources = 1;
     mail.group.rules.resource[0] = (struct group_resource_rules){.name = "postfix", .kind = "unit"};
     mail.resource[0][0] = (struct group_resource){.status.state = GROUP_RESOURCE_STARTING,
-                                                  .shown = GROUP_RESOURCE_STARTING,
-                                                  .since_ms = now_ms - 45000};
+
+                                                  .condition.since_ms = now_ms - 45000};
     mail.node[0].status.running = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;

@@ -517,15 +517,15 @@ TEST(resource_that_is_unknown_or_starting_puts_the_service_in_doubt)
     start_with_server01_active();
     node = &controller->group->node[0];
     controller->group->rules.probe[0].own = true;
-    node->status.resource[0].shown = GROUP_RESOURCE_UNKNOWN;
+    node->status.resource[0].status.state = GROUP_RESOURCE_UNKNOWN;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
     ck_assert_ptr_nonnull(strstr(service.why, "On server01, the state of service is unknown"));
     node->status.running = GROUP_UNSURE;
-    node->status.resource[0].shown = GROUP_RESOURCE_STARTING;
+    node->status.resource[0].status.state = GROUP_RESOURCE_STARTING;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
-    node->status.resource[0].shown = GROUP_RESOURCE_RUNNING;
+    node->status.resource[0].status.state = GROUP_RESOURCE_RUNNING;
     controller_assess_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_UP);
     tear_down();

@@ -277,7 +277,6 @@ TEST(a_shutdown_report_that_the_stop_of_a_restart_overtakes_still_ends_the_start
 {
     int64_t began_ms;
 
-    s.node[0].resource[0] = (struct fixture_resource){GROUP_RESOURCE_FAILED, .by_probe = true};
     s.node[0].start_hangs = true;
     ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, NULL), BATON_OK);
     fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_STOP));

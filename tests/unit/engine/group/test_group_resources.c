@@ -100,9 +100,11 @@ TEST(a_resource_that_is_not_exclusive_is_not_killed_and_blocks_nothing)
 
 TEST(a_resource_that_an_upgrade_has_left_stopped_starts_without_a_restart_of_later_ones)
 {
-    fixture_set_resource(&s, 0, DB, GROUP_RESOURCE_WAITING);
-    fixture_check_status(&s, 0);
     fixture_set_resource(&s, 0, DB, GROUP_RESOURCE_STOPPED);
+    s.node[0].resource[DB].facts.stopped_by_job = true;
+    s.node[0].resource[DB].facts.package_lock = true;
+    fixture_check_status(&s, 0);
+    s.node[0].resource[DB].facts.package_lock = false;
     fixture_check_status(&s, 0);
     fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
     fixture_advance(&s, 10000);
@@ -358,8 +360,7 @@ TEST(crash_loop_uses_up_the_restarts_and_is_not_treated_as_a_probe_failure)
 {
     fixture_advance(&s, 60000);
     set_requirement(GROUP_OK, GROUP_FAIL);
-    s.node[0].resource[WEB] =
-        (struct fixture_resource){GROUP_RESOURCE_FAILED, .restarts = 3, .by_probe = true};
+    s.node[0].resource[WEB] = (struct fixture_resource){GROUP_RESOURCE_RUNNING, .restarts = 3};
     fixture_check_status(&s, 0);
     ck_assert(!s.group->node[0].status.whole);
     ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
@@ -429,7 +430,8 @@ TEST(a_repair_has_the_timeout_of_its_remediation)
 
 TEST(a_failing_probe_is_left_to_the_policy)
 {
-    s.node[0].resource[WEB] = (struct fixture_resource){FAILED, .by_probe = true};
+    s.group->rules.resource[WEB].probes = 1;
+    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 3);
     fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "");
     fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);

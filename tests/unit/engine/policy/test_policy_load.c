@@ -53,7 +53,7 @@ TEST(policy_table_is_parsed)
     ck_assert_str_eq(request.u.mail.host, "fd00::12");
     request = policy_probe_request(fake_policy, 3, 1);
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
-    ck_assert_int_eq(table->status_every_ms, 4000);
+    ck_assert_int_eq(table->rules.status_every_ms, 4000);
     ck_assert_int_eq(table->rules.status_deadline_ms, 2000);
     ck_assert_str_eq(table->rules.fence[0].name, "halt");
     ck_assert_int_eq(table->rules.fence[0].deadline_ms, 3000);

@@ -519,6 +519,18 @@ TEST(state_machine_is_printed_without_a_daemon)
     json_decref(json);
 }
 
+TEST(the_conditions_are_printed_without_a_daemon)
+{
+    json_t *json;
+
+    cli_run("fsm");
+    cli_expect(" 60  failed     it has crashed");
+    cli_run("fsm --conditions --json");
+    json = parse_json_output();
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "rows")), 11);
+    json_decref(json);
+}
+
 TEST(the_decisions_are_printed_without_a_daemon)
 {
     json_t *json;

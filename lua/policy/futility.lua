@@ -1,0 +1,331 @@
+--- Decides when a restart or a move would not help, because the cause is not the service on this node. Private.
+---
+--- Such a cause is common to all nodes, as a dead file server is, or lies in the network, as an address conflict does.
+--- Each explain function returns the reason, or nil if the action may help.
+
+local remote = require "remote"
+local tables = require "tables"
+
+local futility = {}
+
+local RECOVERY = 120 -- seconds that a service gets to recover after an outage
+local REFUSAL  = 400 -- a probe value from here up is the error code of a service that runs but refuses requests
+
+-- Upper bound in seconds for a probe to connect. Without it, repeated brief address conflicts could invalidate every
+-- slow probe result.
+local CONNECT_TIME_MAX = 4
+
+--- Seconds; a probe that takes this long to fail was waiting for a hung service.
+futility.HANG = 5
+
+local function is_failing(observed)
+    return observed.failed or observed.last == "failed"
+end
+
+-- Failures on all nodes ---------------------------------------------------------------------------------------
+
+-- Returns true if the probe runs on more than one node, and `test(observed, node)` is true for each of them.
+local function is_true_everywhere(name, test)
+    local probed = 0
+    for _, node in ipairs(group.nodes) do
+        if not node[name].resting then
+            if not test(node[name], node) then
+                return false
+            end
+            probed = probed + 1
+        end
+    end
+    return probed > 1
+end
+
+--- Returns true if the probe with this name has failed on all of several nodes.
+function futility.has_failed_everywhere(name)
+    return is_true_everywhere(name, function(observed) return observed.failed end)
+end
+
+--- Like has_failed_everywhere, but one failed run is enough: a node may notice a failure a moment before the others.
+function futility.is_failing_everywhere(name)
+    return is_true_everywhere(name, is_failing)
+end
+
+--- Explains a failure of the shared probe with this name on all nodes.
+function futility.explain_common_failure(name)
+    if futility.has_failed_everywhere(name) then
+        return name .. " failed on all nodes: a move would not help"
+    end
+    return nil
+end
+
+local function is_trusted(list, name)
+    return not list.services[name] or list:is_probe_trusted(name)
+end
+
+-- Returns true if the requirement fails on all nodes that answer. A silent node fails every probe.
+local function is_lost_everywhere(name)
+    local failing, is_confirmed = 0, false
+    for _, node in ipairs(group.nodes) do
+        if node.silent == false then
+            if node[name].last ~= "failed" then
+                return false
+            end
+            failing = failing + 1
+            is_confirmed = is_confirmed or node[name].failed
+        end
+    end
+    return failing > 1 and is_confirmed
+end
+
+-- Returns when the recovery from a requirement's outage ends: math.huge during the outage, nil if there is none.
+local function find_recovery_end(list, name)
+    if is_trusted(list, name) and is_lost_everywhere(name) then
+        return math.huge
+    end
+    local ends = list:get_start_record().recovery_ends[name]
+    if not ends or ends <= now() then
+        return nil
+    end
+    local may_be_storage = list.has_share and not list.services[name]
+    if may_be_storage or list:has_data_writer() then
+        return math.min(ends, now() + RECOVERY)
+    end
+    return nil -- No data is at risk: use the first node whose service is back.
+end
+
+--- Finds a requirement that fails on all nodes, or did so within the last two minutes. Also records when such an outage
+--- ends, and reports that to the engine, so every health evaluation and status check calls this function.
+---@param list ResourceList
+---@param names? string[]  the requirements to consider (default: all)
+---@return string? why  nil if there is no outage
+---@return number? seconds  the time that the service still has to recover from the outage
+function futility.find_outage(list, names)
+    local recovery = 0
+    local why, seconds
+    for _, name in ipairs(names or list.required) do
+        local ends = find_recovery_end(list, name)
+        list:get_start_record():set_recovery_end(name, ends)
+        if ends == math.huge then
+            why, seconds = name .. " fails on all nodes: a move would not help", nil
+        elseif ends and not why then
+            why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
+        end
+        if ends and not list.services[name] then
+            recovery = math.max(recovery, math.min(ends - now(), RECOVERY))
+        end
+    end
+    local has_data = list.has_share or list:has_data_writer()
+    if recovery > 0 and has_data then
+        list.host.report_recovery(recovery)
+    end
+    return why, seconds
+end
+
+local function explain_full_share(list, node)
+    if not node.running or list:find_broken_resource(node) then
+        return nil
+    end
+    for _, name in ipairs(list.shared_requirements) do
+        if list.probes[name].kind == "share" and node[name].last == "ok" and node[name].value == remote.NO_SPACE then
+            return "the share is full: " .. node[name].detail
+        end
+    end
+    return nil
+end
+
+-- Address conflicts -------------------------------------------------------------------------------------------
+
+---@class AddressConflict
+---@field probe string       the probe that fails while another machine has the floating address
+---@field explains string[]  the probes that connect to the floating address
+
+-- Returns a reason to ignore the probes of the floating address: another machine has the address, or had it when they
+-- ran. Returns nil if their results are valid.
+local function explain_address_conflict(active, conflict)
+    local detector = active[conflict.probe]
+    if is_failing(detector) then
+        return detector.detail
+    end
+    -- A single failed conflict probe does not change its status, so take the conflict's end from the latest result.
+    local gone_for = detector.run == 1 and detector.seen_for or detector.since_for
+    local outdated
+    for _, name in ipairs(conflict.explains) do
+        local observed = active[name]
+        if observed.failed then
+            local is_newer = observed.seen_for + math.min(observed.latency, CONNECT_TIME_MAX) <= gone_for
+            if is_newer and observed.last == "failed" then
+                return nil
+            end
+            outdated = outdated or name
+        end
+    end
+    if outdated and detector.ok then
+        return ("%s failed during an address conflict (%s): waiting for a new probe"):format(outdated, conflict.probe)
+    end
+    return nil
+end
+
+--- Returns the failed probes without those that failed because another machine has the floating address.
+---@param list ResourceList
+---@param active Node
+---@param failed string[]  probe names
+---@return string[] failed
+---@return string? why  set if there is such a conflict
+function futility.drop_conflict_failures(list, active, failed)
+    local conflict = list.address_conflict
+    local why = conflict and explain_address_conflict(active, conflict)
+    if not why then
+        return failed
+    end
+    local rest = {}
+    for _, name in ipairs(failed) do
+        if name ~= conflict.probe and not tables.contains(conflict.explains, name) then
+            table.insert(rest, name)
+        end
+    end
+    return rest, why
+end
+
+-- Repairs -----------------------------------------------------------------------------------------------------
+
+local function explain_requirement(list, node, names)
+    for _, name in ipairs(names) do
+        if is_failing(node[name]) and is_trusted(list, name) then
+            return ("the requirement %s fails on %s"):format(name, node.name)
+        end
+    end
+    return nil
+end
+
+--- Explains why no repair of the active node's resources would help: a requirement fails, or the service is recovering
+--- from an outage. A resource that is stopped can't recover by itself.
+---@param list ResourceList
+---@param node Node
+---@return string? why
+---@return number? seconds  until the recovery ends
+function futility.explain_repair(list, node)
+    local why = explain_requirement(list, node, list.required)
+    if why then
+        return why
+    end
+    local broken = list:find_broken_resource(node)
+    if broken and list:get_state(node, broken) == "stopped" then
+        return nil
+    end
+    return futility.find_outage(list)
+end
+
+--- Explains why no restart on the node would help.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_restart(list, node)
+    if node.silent ~= false or node.running == nil then
+        return node.name .. " can't be reached"
+    end
+    return explain_requirement(list, node, list.shared_requirements) or explain_full_share(list, node)
+end
+
+--- Explains why a restart of a required service would not cure the failure of its probe.
+---@param list ResourceList
+---@param node Node
+---@param i integer  the service's index in `list.judged`
+---@param name string  the probe's name
+---@return string?
+function futility.explain_service_restart(list, node, i, name)
+    local function fails_alike(observed, other)
+        local is_answer = observed.value >= REFUSAL or observed.latency < futility.HANG
+        local runs = other.running ~= nil and list:get_state(other, i) == "running"
+        return runs and observed.last == "failed" and is_answer
+    end
+    if is_true_everywhere(name, fails_alike) then
+        return ("%s fails on all servers alike, so a restart would not help"):format(name)
+    elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.
+        return (futility.find_outage(list, list.shared_requirements))
+    end
+    return nil
+end
+
+-- Moves -------------------------------------------------------------------------------------------------------
+
+local function format_failure_on_target(name, target)
+    return ("%s failed on %s too: a move would not help"):format(name, target.name)
+end
+
+--- Explains why no move from the active node would help now, whatever its reason.
+---@param list ResourceList
+---@param active Node
+---@param target Node
+---@return string? why
+---@return number? seconds  until the recovery from an outage ends
+function futility.explain_move(list, active, target)
+    local why, seconds = futility.find_outage(list)
+    why = why or explain_full_share(list, active)
+    if why then
+        return why, seconds
+    end
+    -- Check the latest results too: the service may fail before the slower share probe counts as failed.
+    for _, name in ipairs(list.shared_requirements) do
+        if active[name].last == "failed" and target[name].last == "failed" then
+            return format_failure_on_target(name, target)
+        end
+    end
+    return nil
+end
+
+-- A failed probe of something that all nodes use justifies a move only after it has passed again on the target.
+local function explain_shared_probe(active, target, name)
+    local observed = target[name]
+    if observed.failed then
+        return format_failure_on_target(name, target)
+    elseif observed.unknown then
+        return ("%s failed on %s, and that probe has no result on %s"):format(name, active.name, target.name)
+    elseif observed.seen_for > active[name].since_for or observed.last ~= "ok" then
+        return ("%s failed on %s: waiting for a new probe from %s"):format(name, active.name, target.name)
+    end
+    return nil
+end
+
+local function has_broken_service(list, node)
+    for i in ipairs(list.judged) do
+        if list:is_broken(node, i) then
+            return true
+        end
+    end
+    return false
+end
+
+--- Explains why a failover would not cure what has failed on the active node.
+---@param list ResourceList
+---@param active Node
+---@param target Node
+---@param probes { shared: string[], client_path: table<string, true> }  the probes of what all nodes use, and those
+---   that connect as clients do
+---@return string?
+function futility.explain_failover(list, active, target, probes)
+    local failed, conflict = futility.drop_conflict_failures(list, active, active.failed_probes)
+    local is_broken = has_broken_service(list, active)
+    local own = tables.find(list.own, function(name) return tables.contains(failed, name) end)
+    if own then
+        -- If the probe keeps failing on the target, that node becomes unhealthy.
+        local begins_on_target = target[own].ok and target[own].last == "failed"
+        if begins_on_target and not list:find_broken_resource(active) then
+            return format_failure_on_target(own, target)
+        end
+        return nil
+    end
+    local has_other_failure = is_broken or #failed > 1
+    for _, name in ipairs(probes.shared) do
+        local why = active[name].failed and explain_shared_probe(active, target, name)
+        local is_tolerated = why and has_other_failure and target.healthy and target[name].failed
+        if why and not is_tolerated then
+            return why
+        end
+    end
+    if is_broken or tables.find(failed, function(name) return not probes.client_path[name] end) then
+        return nil
+    elseif #failed > 0 then
+        return ("only the clients' path to %s fails, and a move would not help"):format(active.name)
+    end
+    return conflict
+end
+
+return futility

@@ -1,0 +1,230 @@
+--- Builds the report of a node: what one status check has found. The engine judges it (core/engine/group/condition.c).
+
+local remote         = require "remote"
+local resource       = require "resource"
+local resource_ports = require "resource_ports"
+local status_checker = require "status_checker"
+local status_request = require "status_request"
+local tables         = require "tables"
+
+local node_report = {}
+
+local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a group has only addresses
+
+--- The statuses of `list.judged`. resources_parse_status in core/engine/policy/resources.c reads the fields by name.
+---@class NodeStatus: { [integer]: ResourceStatus }
+---@field runs boolean?      true: a resource runs; false: all are stopped; nil: unknown
+---@field whole boolean      all resources run
+---@field fraction number?   the share of the single-node resources that are running, from 0 to 1
+---@field detail string
+---@field began number       when the check began
+---@field age number?        seconds since the oldest check whose result the node has cached
+---@field boot string?       the boot ID
+---@field shutdown boolean?  the node has stopped all resources for its shutdown
+---@field listener string?   a process on a resource's port that Baton can't account for
+---@field has_share boolean
+---@field unproven_probes string[]  the probes that only warn, because they have never passed
+---@field report table?      the node's own status line; see status_request.lua
+---@field shows_watcher boolean  `report` covers the self-fencing watcher
+
+-- Returns true if every resource was last seen as the node's role demands, and none of their probes has just failed.
+local function is_as_expected(list, node)
+    for i, r in ipairs(list.judged) do
+        local state = list:get_state(node, i)
+        if r.is_required or node.state == "Active" then
+            local failing = tables.find(r.probe_names, function(name) return node[name].last == "failed" end)
+            if failing or state ~= "running" then
+                return false
+            end
+        elseif state ~= "stopped" or not node.clear then
+            return false
+        end
+    end
+    return true
+end
+
+-- Returns the argument `reuse_since` of a status checker.
+local function choose_reuse_time(list, node, periodic)
+    if not periodic then
+        return nil
+    elseif is_as_expected(list, node) then
+        return list.cache[node].valid_since
+    end
+    return math.huge
+end
+
+local function set_node_line(report, line)
+    report.boot = line.detail
+    report.shutdown = line.state == "stopped"
+end
+
+-- Fetches the node's own status line for a group of only addresses, which has no combined request. The extra request
+-- would slow a move and load an idle node, so it is sent only if the line may have changed. Waits.
+local function fetch_node_line(list, node, report, periodic)
+    local cache = list.cache[node]
+    local has_lost_address = node.owns_group and report[1].state == "stopped"
+    local may_have_booted = has_lost_address or cache.shuts_down or not cache.node_line_at
+    local is_due = may_have_booted or now() >= cache.node_line_at
+    local is_routine = periodic and is_due
+    if not (is_routine or cache.shuts_down) then
+        return
+    end
+    local left = report.began + resource.status_timeout - now()
+    local timeout = math.max(math.min(resource.status_timeout / 2, left), 0.01)
+    local result = node:exec(status_request.build({ { node = true } }, node, timeout))
+    if result.unknown then
+        return
+    end
+    local line = result.ok and status_request.parse_line(status_request.split_output(result.out)[1] or "")
+    cache.shuts_down = line and line.state == "stopped"
+    cache.node_line_at = now() + NODE_LINE_EVERY
+    if line then
+        report.report = line
+        if may_have_booted or cache.shuts_down then -- A boot ID that comes and goes would be journalled each time.
+            set_node_line(report, line)
+        end
+    end
+end
+
+-- Marks the newly configured resources that are stopped, if all others run on the node.
+local function mark_added(list, node, report)
+    local added, stopped = list.added[node], {}
+    local serves, has_gap = false, report.listener ~= nil
+    for i, r in ipairs(list) do
+        local state = report[i].state
+        if state ~= "stopped" and state ~= "unknown" then
+            added[i] = nil
+        end
+        if state == "running" then
+            serves = serves or r.exclusive
+            report[i].added = report[i].awaits_move
+        elseif state == "stopped" and added[i] then
+            table.insert(stopped, i)
+        else
+            has_gap = true
+        end
+    end
+    if has_gap or not serves then
+        return
+    end
+    for _, i in ipairs(stopped) do
+        local detail, other = "added to the configuration, not started yet", list:find_conflicting_node(node, i)
+        if other then
+            detail = ("%s: it may still run on %s"):format(detail, other.name)
+        end
+        report[i] = { state = "stopped", added = true, detail = detail }
+    end
+end
+
+local function describe(list, report)
+    local texts = {}
+    for i, r in ipairs(list) do
+        local state = report[i].state
+        texts[i] = ("%s is %s"):format(r.name, state)
+        if state ~= "running" and state ~= "stopped" then
+            texts[i] = texts[i] .. ": " .. report[i].detail
+        end
+    end
+    if report.listener then
+        table.insert(texts, report.listener)
+    end
+    return table.concat(texts, "; ")
+end
+
+-- Sets the fields `whole`, `runs` and `fraction`.
+local function count_running(list, report)
+    local exclusive, present, unknown = 0, 0, 0
+    report.whole = true
+    for i, r in ipairs(list) do
+        local state = report[i].state
+        if state ~= "running" and not report[i].added then
+            report.whole = false
+        end
+        if r.exclusive then
+            exclusive = exclusive + 1
+            if state == "unknown" then
+                unknown = unknown + 1
+            elseif state ~= "stopped" then
+                present = present + 1
+            end
+        end
+    end
+    if present > 0 then
+        report.runs = true
+        if unknown == 0 then
+            report.fraction = present / exclusive
+        end
+    elseif unknown == 0 and not report.listener then
+        report.runs = false
+    end
+end
+
+local function find_cache_age(list, statuses)
+    local oldest
+    for i in ipairs(list) do
+        if statuses[i].age then
+            oldest = math.max(oldest or 0.002, now() - statuses.requested_at + statuses[i].age)
+        end
+    end
+    return oldest
+end
+
+local function list_unproven_probes(list)
+    local names = {}
+    for _, r in ipairs(list.judged) do
+        for _, name in ipairs(r.probe_names) do
+            if not list:is_probe_trusted(name) then
+                table.insert(names, name)
+            end
+        end
+    end
+    return names
+end
+
+local function run_checker(list, node, old, periodic)
+    local ends = now() + resource.status_timeout
+    local function report_sighting()
+        list.host.report_sighting(node, ends - now())
+    end
+    local holder = old or list
+    holder.checker = holder.checker or status_checker.new(list.judged, resource_ports.list_checked(list, old))
+    return holder.checker(node, choose_reuse_time(list, node, periodic), node.clear and report_sighting)
+end
+
+--- Checks all resources, required services and ports of a node. Changes nothing there. Waits.
+---@param list ResourceList
+---@param node Node
+---@param periodic? boolean  a routine status check that no decision waits for, so cached results may be used
+---@return NodeStatus? report
+---@return string? why  the error, if the node has not answered
+function node_report.fetch(list, node, periodic)
+    local began, record = now(), list:get_start_record()
+    local old = record.old[node]
+    periodic = periodic and not old
+    local statuses, why = run_checker(list, node, old, periodic)
+    if not statuses then
+        list.cache[node].node_line_at = nil -- The node may return with a new boot ID.
+        return nil, why
+    end
+    list.cache[node].fetched_at = statuses.requested_at
+    local report = { began = began, ports = statuses.ports, report = statuses.report, table.unpack(statuses) }
+    report.shows_watcher = statuses.report ~= nil
+    if statuses.report then
+        set_node_line(report, statuses.report)
+    elseif not list:has_data_writer() and not remote.is_windows(node) then
+        fetch_node_line(list, node, report, periodic)
+    end
+    if record.old[node] then
+        table.move(record.old[node]:fetch_status(statuses), 1, #list, 1, report)
+    end
+    report.listener = resource_ports.apply(list, node, report, old)
+    mark_added(list, node, report)
+    count_running(list, report)
+    report.detail = describe(list, report)
+    report.age = find_cache_age(list, statuses)
+    report.has_share = #list:shares_written_by(node) > 0
+    report.unproven_probes = list_unproven_probes(list)
+    return report
+end
+
+return node_report

@@ -1,0 +1,109 @@
+--- Adds to a node's report what listens on the ports of its stopped resources.
+
+local listeners = require "listeners"
+local tables    = require "tables"
+
+local resource_ports = {}
+
+-- Returns the TCP ports of the resources, each with the index (`slot`) of the resource that may listen on it.
+local function list_uses(list, old)
+    local uses = old and old:list_removed_ports() or {}
+    for i, r in ipairs(list) do
+        if r.port then
+            table.insert(uses, { slot = i, port = r.port, is_shared = r.shared_port })
+        end
+    end
+    return uses
+end
+
+--- Returns the resource that has the port, or a stand-in if that resource was removed from the configuration.
+---@param list ResourceList
+---@param port integer
+---@return Resource
+function resource_ports.find_resource(list, port)
+    return tables.find(list, function(r) return r.port == port end) or { port = port, sim_name = "port" }
+end
+
+--- Returns the ports on which only the group's resources may listen.
+---@param list ResourceList
+---@param old? OldResources
+---@return integer[]
+function resource_ports.list_checked(list, old)
+    local ports = {}
+    for _, use in ipairs(list_uses(list, old)) do
+        if not (use.is_shared or list.other_ports[use.port] or tables.contains(ports, use.port)) then
+            table.insert(ports, use.port)
+        end
+    end
+    return ports
+end
+
+local function describe_listener(status, port)
+    if status.state == "running" then
+        return ("%s listens on port %d"):format(status.detail, port)
+    end
+    return ("%s has closed port %d, but still runs"):format(status.detail, port)
+end
+
+-- Applies a listener on the port of a stopped resource to that resource's status. The service itself runs on the owner,
+-- and is a second instance elsewhere. Another program keeps the resource from starting. Returns a description of a
+-- listener that Baton must leave alone, although it may be the service. Waits.
+local function apply_listener(list, node, statuses, use)
+    local r, status = list[use.slot], statuses[use.slot]
+    local is_removed = r.port ~= use.port
+    if is_removed then
+        r = resource_ports.find_resource(list, use.port)
+    end
+    local found = listeners.identify(list, r, node)
+    local text = describe_listener(found.state and found or statuses.ports[use.port], use.port)
+    if found.other and not is_removed then
+        status.unready = true
+        status.detail = text .. ", and is another program"
+    end
+    if found.other or found.state == "stopped" then
+        return nil
+    elseif is_removed or not found.own then
+        return text
+    end
+    -- An instance that appears during a stop has not made that stop fail. In a stopped group, a person has started it.
+    local follows_stop = group.stopped or list.host.operation_on(node) == "stop"
+    if follows_stop and not list:is_outside(node, use.slot) then
+        return text
+    end
+    local may_serve = node.owns_group and found.state == "running"
+    statuses[use.slot] = {
+        state = may_serve and "running" or "failed", detail = text .. ", outside its unit",
+        outside = true, unready = true, stop_timeout = status.stop_timeout, start_type = status.start_type,
+    }
+    return nil
+end
+
+--- Applies the results of the port checks to the resources that have no processes. Waits.
+---@param list ResourceList
+---@param node Node
+---@param statuses CheckResult  modified in place
+---@param old? OldResources
+---@return string? listener  a process on a resource's port that Baton can't account for
+function resource_ports.apply(list, node, statuses, old)
+    local uses, is_explained = list_uses(list, old), {}
+    for _, use in ipairs(uses) do
+        local status = statuses[use.slot]
+        if status.state ~= "stopped" and not status.lost_processes then
+            is_explained[use.port] = true
+        end
+    end
+    local unexplained
+    for _, use in ipairs(uses) do
+        local port = statuses.ports[use.port] or {}
+        local has_listener = port.state == "running" or port.state == "stopping"
+        if has_listener and not is_explained[use.port] and not use.is_shared then
+            unexplained = apply_listener(list, node, statuses, use) or unexplained
+        elseif port.state == "unknown" and statuses[use.slot].state == "stopped" then -- It may run outside its unit.
+            statuses[use.slot] = { state = "unknown", unready = true, outside = list:is_outside(node, use.slot),
+                detail = ("can't list the listeners on port %d: %s"):format(use.port, port.detail) }
+        end
+    end
+    return unexplained
+end
+
+return resource_ports

@@ -1,0 +1,107 @@
+--- Runs the engine's steps that start, stop and kill one resource of the list, and the sync that ends a stop.
+
+local eviction        = require "eviction"
+local listeners       = require "listeners"
+local permit          = require "permit"
+local remote          = require "remote"
+local resource        = require "resource"
+local service_repairs = require "service_repairs"
+local start_probes    = require "start_probes"
+
+local resource_steps = {}
+
+local SYNC = script_file "linux/sync.sh"
+
+--- Starts one resource, and waits until it runs and its probes have passed.
+---@param list ResourceList
+---@param i integer  the resource's index
+---@param node Node
+---@param timeout? number  seconds, as for resource.start
+---@return boolean? done  nil: the node does not answer
+---@return string? why
+function resource_steps.start(list, i, node, timeout)
+    local record = list:get_start_record()
+    local is_ready = start_probes.make_poller(list, i, node, service_repairs.restart_for_address)
+    if record.old[node] then
+        record.old[node]:drop_outdated()
+    end
+    record:await_durable()
+    permit.prepare_start(list, node, resource.status_timeout)
+    list.added[node][i] = nil
+    if list[i].address then
+        list.start_expires[node] = now() + (timeout or resource.DEFAULT_TIMEOUT)
+    end
+    local done, why
+    if record.old[node] then
+        done, why = record.old[node]:start_recorded(i, timeout, is_ready)
+    else
+        done, why = resource.start(list[i], node, timeout, is_ready)
+    end
+    list:invalidate_status(node)
+    if done == false then
+        permit.invalidate(node) -- systemd may still have the condition of a drop-in that somebody has deleted.
+    end
+    return done, why
+end
+
+local function run_stop(list, stop, i, node, timeout)
+    local old = list:get_start_record().old[node]
+    local kills = stop == resource.kill
+    list.added[node] = {}
+    if eviction.is_due(list, i, node) then
+        stop = eviction.make_stop(list, i, stop)
+        kills = true
+    end
+    local done, why
+    if old then
+        done, why = old:stop_recorded(stop, i, timeout)
+    else
+        done, why = stop(list[i], node, timeout)
+    end
+    if done and list:is_outside(node, i) then
+        timeout = timeout or resource.DEFAULT_TIMEOUT
+        local result = listeners.stop(list, list[i], node, kills, timeout)
+        done, why = remote.to_outcome(resource.await_timeout(result, timeout))
+    end
+    list:invalidate_status(node)
+    return done, why
+end
+
+--- Stops one resource, and waits until it is proven stopped. Parameters and results are those of resource_steps.start.
+function resource_steps.stop(list, i, node, timeout)
+    local operation = list.host.operation_on(node)
+    local is_restart = operation == "start" or operation == "repair"
+    return run_stop(list, is_restart and resource.recycle or resource.stop, i, node, timeout)
+end
+
+--- Kills one resource, and waits until it is proven stopped. Parameters and results are those of resource_steps.start.
+function resource_steps.kill(list, i, node, timeout)
+    local function kill()
+        return run_stop(list, resource.kill, i, node, timeout)
+    end
+    if list.self_fence and list[i].exclusive then
+        return list.self_fence:track_kill(node, kill)
+    end
+    return kill()
+end
+
+--- Flushes the node's cached writes to the shares, then disarms its self-fencing watcher. Waits.
+---@param list ResourceList
+---@param node Node
+---@param timeout number  seconds
+---@return boolean? done  nil: the node does not answer
+---@return string? why
+function resource_steps.sync(list, node, timeout)
+    local shares = list:shares_written_by(node)
+    if #shares == 0 then
+        return true, "there is no share whose writes need flushing"
+    end
+    local result = node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
+        timeout = timeout }
+    if result.ok and list.self_fence then
+        list.self_fence:disarm_after_stop(node)
+    end
+    return remote.to_outcome(resource.await_timeout(result, timeout), table.concat(shares, ", "))
+end
+
+return resource_steps

@@ -1,0 +1,205 @@
+--- Implements the repairs of required services, which run on every node.
+
+local default_health = require "default_health"
+local futility       = require "futility"
+local resource       = require "resource"
+local start_probes   = require "start_probes"
+local tables         = require "tables"
+
+local service_repairs = {}
+
+local LAST_RESORT = 30 -- seconds; after a failure this long, a usable standby would already have taken over
+
+local function start_service(list, i, node)
+    local r = list.judged[i].original
+    local done, why = resource.start(r, node, nil, start_probes.make_poller(list, i, node))
+    list:invalidate_status(node)
+    if not done then
+        return false, ("start %s: %s"):format(r.name, why)
+    end
+    return true
+end
+
+local function restart_service(list, i, node)
+    local r = list.judged[i].original
+    local done, why = resource.stop(r, node)
+    if done == false then
+        done, why = resource.kill(r, node)
+    end
+    if not done then
+        return false, ("stop %s: %s"):format(r.name, why)
+    end
+    return start_service(list, i, node)
+end
+
+local function find_failing_probe(list, i, node)
+    return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
+end
+
+-- Returns whether a restart may cure the service. The second result is nil unless the service has failed.
+local function needs_restart(list, i, node)
+    if list:is_broken(node, i) then
+        return true, list:explain_condition(node, i)
+    end
+    local name = list:get_condition(node, i) == "failed" and find_failing_probe(list, i, node)
+    if not name then
+        return false
+    end
+    local obstacle = futility.explain_service_restart(list, node, i, name)
+    if obstacle then
+        return false, obstacle
+    end
+    return true, ("%s failed: %s"):format(name, node[name].detail)
+end
+
+-- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason.
+local function find_restart(list, node, skipped)
+    local obstacle
+    for i = #list + 1, #list.judged do
+        local is_needed, why = needs_restart(list, i, node)
+        if is_needed and not skipped[i] then
+            return i, why
+        end
+        obstacle = obstacle or why
+    end
+    return nil, obstacle
+end
+
+-- Runs a running service's failed port probe again, since the cause may be gone. A slow one shows a hung service.
+local function has_recovered(list, i, node)
+    local name = not list:is_broken(node, i) and find_failing_probe(list, i, node)
+    local is_quick = name and list.probes[name].port and node[name].latency < futility.HANG
+    return is_quick and list.host.run_probe(list.probes[name], node)
+end
+
+-- More services may fail during the restarts. Each is restarted once.
+local function restart_failed(list, node)
+    local handled = {}
+    local i = find_restart(list, node, handled)
+    while i do
+        handled[i] = true
+        if not has_recovered(list, i, node) then
+            local done, why = restart_service(list, i, node)
+            if not done then
+                return false, why
+            end
+        end
+        i = find_restart(list, node, handled)
+    end
+    return true
+end
+
+local function restart_all(list, node)
+    for i = #list + 1, #list.judged do
+        local done, why = restart_service(list, i, node)
+        if not done then
+            return false, why
+        end
+    end
+    return true
+end
+
+local function get_deadline(list)
+    return list.judged[#list + 1].restart_deadline
+end
+
+--- Returns a remediation that restarts the failed required services. The list must have such services.
+---@param list ResourceList
+---@param spec { attempts: integer, within: number, deadline?: number, when?: function, standby?: boolean }
+---@return table
+function service_repairs.make_restart(list, spec)
+    -- If only addresses move, the required services are the service that the policy's own checks are about.
+    local is_service = not spec.standby and not list:has_data_writer()
+    local explain_own_fault = default_health.make_fault_finder(list)
+    local function is_due(node)
+        if spec.standby and node.owns_group then
+            return false, "nothing to restart"
+        end
+        local is_needed, why = find_restart(list, node, {})
+        if is_service and not why then
+            why = explain_own_fault(node)
+            is_needed = why ~= nil
+        end
+        if not is_needed then
+            return false, why or "nothing to restart"
+        end
+        local obstacle = futility.explain_restart(list, node)
+        if obstacle then
+            return false, ("%s, but %s"):format(why, obstacle)
+        end
+        return true, why
+    end
+    local function run(node)
+        local has_other_cause = spec.when or explain_own_fault(node)
+        if is_service and has_other_cause and not find_restart(list, node, {}) then
+            return restart_all(list, node)
+        end
+        return restart_failed(list, node)
+    end
+    local own_condition = is_service and spec.when
+    return {
+        on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within, requirement = true,
+        when = own_condition or is_due,
+        run = action { name = "restart in place", deadline = spec.deadline or get_deadline(list), run = run },
+    }
+end
+
+local function list_broken(list, node)
+    local indexes = {}
+    for i = #list + 1, #list.judged do
+        if list:is_broken(node, i) and list:get_state(node, i) ~= "running" then
+            table.insert(indexes, i)
+        end
+    end
+    return indexes
+end
+
+--- Returns a remediation that starts stopped required services on the active node once a minute, as a last resort when
+--- no standby has taken over. It leaves running services alone, because a probe may be wrong.
+---@param list ResourceList
+---@return table
+function service_repairs.make_last_resort(list)
+    local function is_due(node)
+        local i = list_broken(list, node)[1]
+        if i and node.healthy == false and node.health_for >= LAST_RESORT then
+            return true, "no other server took over, and " .. list:explain_condition(node, i)
+        end
+        return false, "no required service has been failing long enough to be restarted"
+    end
+    local function run(node)
+        for _, i in ipairs(list_broken(list, node)) do
+            local done, why = start_service(list, i, node)
+            if not done then
+                return false, why
+            end
+        end
+        return true
+    end
+    return {
+        on = "active", attempts = 1, within = 60, requirement = true, when = is_due,
+        run = action { name = "start stopped services", deadline = get_deadline(list), run = run },
+    }
+end
+
+--- Restarts the required service that does not answer at an address that the node has just got. Some programs listen
+--- only on the addresses that existed at their start. Does nothing if the policy has no restart. Waits.
+---@param list ResourceList
+---@param node Node
+---@return boolean restarted
+function service_repairs.restart_for_address(list, node)
+    local clients = list.probes[list.clients]
+    local function has_clients_port(name)
+        return list.probes[name].kind == clients.kind and list.probes[name].port == clients.port
+    end
+    for i = #list + 1, #list.judged do
+        local r = list.judged[i]
+        local is_working = list:get_condition(node, i) == "working"
+        if list.restarts_services and is_working and tables.find(r.probe_names, has_clients_port) then
+            log(("restarting %s on %s: it does not answer at the floating address"):format(r.name, node.name))
+            return (restart_service(list, i, node))
+        end
+    end
+    return false
+end
+
+return service_repairs

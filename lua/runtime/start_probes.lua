@@ -1,0 +1,172 @@
+--- Runs the probes that a start waits for.
+
+local resource = require "resource"
+
+local start_probes = {}
+
+local CLIENTS_TIMEOUT = 2   -- seconds for other hosts to update their ARP caches after a move
+local CONFLICT_EVERY  = 5   -- seconds between two checks whether another machine has the floating address
+local WITNESS_EVERY   = 1.5 -- seconds between two tries from another node while a probe is rejected
+
+-- Returns the probes that a start waits for. Probes of a floating address wait for the last address.
+local function list_names(list, index, node)
+    local names, last_address = {}, 0
+    if list.judged[index].is_required then
+        for _, name in ipairs(list.judged[index].probe_names) do
+            if not node[name].resting then
+                table.insert(names, name)
+            end
+        end
+        return names
+    end
+    for i, r in ipairs(list) do
+        if r.address then
+            last_address = i
+        end
+    end
+    for i = 1, index do
+        for _, name in ipairs(list.probes_of[i]) do
+            local due = i
+            if list.probes[name].via == "floating" then
+                due = math.max(i, last_address)
+            end
+            if due == index then
+                table.insert(names, name)
+            end
+        end
+    end
+    if index == #list and list.clients then
+        table.insert(names, list.clients)
+    end
+    return names
+end
+
+-- On a slow link the timeout grows with the round-trip time, as for a scheduled probe.
+local function adapt_timeout(list, p, node)
+    local login = list.login and node[list.login]
+    if login and login.last == "ok" then
+        local timeout = math.min(2 * login.latency, resource.status_timeout)
+        if timeout > (p.timeout or 1) then
+            return setmetatable({ timeout = timeout }, { __index = p })
+        end
+    end
+    return p
+end
+
+-- Runs a probe now. The result is "error" if the probe's function fails. `may_be_rejected`: suspect a firewall even
+-- without a timeout. Waits.
+local function run_probe(list, name, node, may_be_rejected)
+    local p = adapt_timeout(list, list.probes[name], node)
+    local stubbed = list.host.probe_stub(node, name)
+    if stubbed ~= nil then
+        return stubbed, "as the scenario says"
+    elseif p.kind == "custom" or type(p.command) == "function" then
+        return list.host.isolate(name, list.host.run_probe, p, node)
+    end
+    local began = now()
+    local ok, detail, _, is_rejected = list.host.run_probe(p, node)
+    local seconds = now() - began
+    local is_blocked = may_be_rejected and is_rejected
+    local is_dropped = seconds >= 0.99 * (p.timeout or 1) and seconds < 0.99 * (p.response_timeout or 0)
+    local has_no_connection = is_blocked or is_dropped
+    if ok == false and p.kind ~= "ssh" and has_no_connection then
+        ok = list.host.confirm_probe(p, node)
+    end
+    return ok, detail
+end
+
+-- The state of one start.
+local Poller = {}
+Poller.__index = Poller
+
+function Poller:try_probe(name)
+    if self.conflict and self.list.probes[name].via == "floating" then
+        return false, "not tried"
+    end
+    self.witness_at = self.witness_at or now() + WITNESS_EVERY
+    local is_due = now() >= self.witness_at
+    local ok, detail = run_probe(self.list, name, self.node, is_due)
+    if is_due and not ok then
+        self.witness_at = now() + WITNESS_EVERY
+    end
+    return ok, detail
+end
+
+-- Returns a text if another machine has the floating address. Waits.
+function Poller:find_conflict()
+    local list = self.list
+    if list.conflict and not self.conflict and now() >= self.conflict_at then
+        self.conflict_at = now() + CONFLICT_EVERY
+        local is_unique, why = list.host.run_probe(list.probes[list.conflict], self.node)
+        if is_unique == false then
+            self.conflict = why
+        end
+    end
+    return self.conflict
+end
+
+-- Returns why the start need not wait for a probe that has not passed, or nil. Waits.
+function Poller:find_excuse(name, ok)
+    local p = self.list.probes[name]
+    if p.via == "floating" and self:find_conflict() then
+        return self.conflict
+    elseif not self.list:has_ever_passed(name) then
+        return "it has never passed"
+    elseif ok == nil and p.kind == "custom" and #self.resource.probe_names > 1 then
+        return "it has no result"
+    end
+    return nil
+end
+
+-- Returns true when clients have gone without an answer for too long, even after `on_unanswered`. Waits.
+function Poller:are_clients_overdue()
+    if not self.clients_due or now() < self.clients_due then
+        return false
+    end
+    local on_unanswered = self.on_unanswered
+    self.on_unanswered = nil
+    if on_unanswered and on_unanswered(self.list, self.node) then
+        self.clients_due = now() -- The ARP caches have had their time.
+        return false
+    end
+    return true
+end
+
+function Poller:poll()
+    while self.names[1] do
+        local name = self.names[1]
+        if name == self.list.clients and not self.clients_due then
+            self.clients_due = now() + CLIENTS_TIMEOUT
+        end
+        local ok, detail = self:try_probe(name)
+        local excuse = not ok and self:find_excuse(name, ok)
+        if ok == "error" then
+            self.warning = ("the probe %s has an error: %s"):format(name, detail)
+        elseif ok then
+            self.list:get_start_record():set_probe_passed(name)
+        elseif excuse then
+            self.warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
+        elseif self:are_clients_overdue() then
+            return false, "no answer at the floating address: " .. tostring(detail)
+        else
+            return nil, ("waiting for the probe %s: %s"):format(name, detail)
+        end
+        table.remove(self.names, 1)
+    end
+    return true, self.warning or self.resource.name .. " is running"
+end
+
+--- Returns the `is_ready` callback for resource.start, which reports whether the probes have passed.
+---@param list ResourceList
+---@param index integer  in `list.judged`
+---@param node Node
+---@param on_unanswered? fun(list: ResourceList, node: Node): boolean?  called once if clients get no answer at the
+---   floating address; true: probe again
+---@return fun(): boolean?, string?
+function start_probes.make_poller(list, index, node, on_unanswered)
+    local poller = setmetatable({ list = list, node = node, resource = list.judged[index], conflict_at = now(),
+        names = list_names(list, index, node), on_unanswered = on_unanswered }, Poller)
+    return function() return poller:poll() end
+end
+
+return start_probes

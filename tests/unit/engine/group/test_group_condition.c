@@ -1,0 +1,165 @@
+/* The condition table: each row and deadline, for a resource and for a required service. */
+#include "fixtures/simulated/group_fixture.h"
+#include "unit.h"
+
+#include <string.h>
+
+enum {
+    MAIL,
+    ADDRESS,
+    PROXY
+};
+
+#define SMTP     0
+#define RUNNING  GROUP_RESOURCE_RUNNING
+#define STOPPED  GROUP_RESOURCE_STOPPED
+#define STARTING GROUP_RESOURCE_STARTING
+#define STOPPING GROUP_RESOURCE_STOPPING
+
+static struct group_fixture s;
+
+static const struct example {
+    int row;
+    enum condition condition;
+    int64_t fails_after_ms; /* 0: the condition lasts */
+    struct group_resource_status report;
+    bool probe_fails, has_outage;
+} examples[] = {
+    /* clang-format off */
+    { 10,  CONDITION_UNKNOWN,  0,      .report = { GROUP_RESOURCE_UNKNOWN } },
+    { 20,  CONDITION_PENDING,  0,      .report = { STOPPED, .added = true } },
+    { 30,  CONDITION_WORKING,  0,      .report = { RUNNING, .outside = true } },
+    { 40,  CONDITION_WAITING,  20000,  .report = { STOPPING, .job = true }, .probe_fails = true },
+    { 40,  CONDITION_WAITING,  10000,  .report = { STARTING, .job = true }, .probe_fails = true },
+    { 50,  CONDITION_WAITING,  600000, .report = { STOPPED, .stopped_by_job = true, .package_lock = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { STOPPED, .crashed = true, .package_lock = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { RUNNING, .lost_processes = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { STARTING, .job = true, .restarts = 3 } },
+    { 70,  CONDITION_WAITING,  120000, .report = { RUNNING }, .probe_fails = true, .has_outage = true },
+    { 80,  CONDITION_STARTING, 10000,  .report = { RUNNING, .start_id = 2 }, .probe_fails = true },
+    { 90,  CONDITION_SUSPECT,  0,      .report = { STOPPED, .package_lock = true } },
+    { 100, CONDITION_FAILED,   0,      .report = { RUNNING }, .probe_fails = true },
+    { 100, CONDITION_FAILED,   0,      .report = { RUNNING, .outside = true }, .probe_fails = true },
+    { 110, CONDITION_WORKING,  0,      .report = { RUNNING } },
+    { 110, CONDITION_WORKING,  0,      .report = { RUNNING, .job = true } },
+    /* clang-format on */
+};
+#define N_EXAMPLES ((int)(sizeof examples / sizeof examples[0]))
+
+/* The group is paused, so that no repair changes the resources. Reports come only on request. */
+static void begin(int probed)
+{
+    fixture_begin(&s, 2);
+    s.rules.status_every_ms = 2000;
+    s.rules.n_required = 1;
+    s.rules.resource[MAIL].stop_timeout_ms = 20000;
+    s.rules.resource[PROXY] = s.rules.resource[MAIL];
+    strcpy(s.rules.resource[PROXY].name, "proxy");
+    s.rules.resource[probed].probes = 1 << SMTP;
+    s.node[0].resource[PROXY].state = s.node[1].resource[PROXY].state = RUNNING;
+    fixture_adopt(&s);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
+    s.status_every_ms = GROUP_DAY_MS;
+}
+
+static const struct condition_result *report(
+    int node, int resource, struct group_resource_status facts)
+{
+    s.node[node].resource[resource] =
+        (struct fixture_resource){facts.state, .restarts = facts.restarts, .facts = facts};
+    fixture_check_status(&s, node);
+    return &s.group->node[node].status.resource[resource].condition;
+}
+
+TEST(each_row_has_an_example)
+{
+    size_t count;
+    const struct condition_row *rows = condition_rows(&count);
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_reached = false;
+
+        for (int k = 0; k < N_EXAMPLES; k++) {
+            is_reached |= examples[k].row == (int)rows[i].id;
+        }
+        ck_assert_msg(is_reached, "no example reaches row %d", rows[i].id);
+    }
+}
+
+/* Runs each example for the owner's resource, and for the standby's required service. */
+TEST_EACH(a_row_gives_its_condition_until_its_deadline, 2 * N_EXAMPLES)
+{
+    const struct example *example = &examples[_i / 2];
+    int node = _i % 2, resource = node == 0 ? MAIL : PROXY;
+    const struct condition_result *result;
+
+    begin(resource);
+    report(node, resource, (struct group_resource_status){RUNNING, .start_id = 1});
+    fixture_advance(&s, 1000);
+    s.recovery_ms = example->has_outage ? s.now_ms + 120000 : 0;
+    result = report(node, resource, example->report);
+    fixture_report_probe(&s, node, SMTP, example->probe_fails ? GROUP_FAIL : GROUP_OK, 3);
+    fixture_advance(&s, example->fails_after_ms > 0 ? example->fails_after_ms - 100 : 60000);
+    ck_assert_int_eq(result->row->id, example->row);
+    ck_assert_int_eq(result->value, example->condition);
+    if (example->fails_after_ms > 0) {
+        ck_assert_int_le(group_next_wakeup_ms(s.group), s.now_ms + 100);
+        fixture_advance(&s, 200);
+        ck_assert_int_eq(result->value, CONDITION_FAILED);
+    }
+    /* The fixture's policy calls every node healthy. */
+    ck_assert_int_eq(s.group->node[node].health.ok == GROUP_NO, result->value == CONDITION_FAILED);
+    fixture_end(&s);
+}
+
+TEST(a_stopped_resource_fails_after_fall_reports_of_different_intervals)
+{
+    struct group_resource_status stopped = {STOPPED, .stopped_by_job = true};
+
+    begin(MAIL);
+    for (int interval = 0; interval < 2; interval++) {
+        report(0, MAIL, stopped);
+        ck_assert_int_eq(report(0, MAIL, stopped)->value, CONDITION_SUSPECT);
+        fixture_advance(&s, 2000);
+    }
+    ck_assert_int_eq(report(0, MAIL, stopped)->value, CONDITION_FAILED);
+    fixture_end(&s);
+}
+
+TEST(a_resource_without_a_report_fails_when_its_server_is_silent)
+{
+    begin(MAIL);
+    s.status_every_ms = 2000;
+    fixture_power_off(&s, 0);
+    fixture_run_until(&s, group_is_silent(s.group, 0));
+    ck_assert_int_eq(condition_find(s.group, 0, CONDITION_FAILED), MAIL);
+    fixture_end(&s);
+}
+
+TEST(a_failed_probe_counts_only_after_the_report_that_it_requests)
+{
+    begin(MAIL);
+    s.status_check_ms = 500;
+    fixture_report_probe(&s, 0, SMTP, GROUP_FAIL, 1);
+    ck_assert(s.check[0].busy);
+    fixture_report_probe(&s, 0, SMTP, GROUP_FAIL, 2);
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
+    ck_assert_int_eq(s.group->node[0].health.ok, GROUP_UNSURE);
+    fixture_advance(&s, 600);
+    ck_assert_int_eq(s.group->node[0].health.ok, GROUP_NO);
+    fixture_end(&s);
+}
+
+TEST(a_policy_can_not_turn_a_restart_into_a_failure)
+{
+    begin(MAIL);
+    report(0, MAIL, (struct group_resource_status){STOPPING, .job = true});
+    fixture_report_probe(&s, 0, SMTP, GROUP_FAIL, 3);
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
+    report(0, MAIL, (struct group_resource_status){.state = RUNNING});
+    fixture_advance(&s, 1000);
+    fixture_report_probe(&s, 0, SMTP, GROUP_OK, 2);
+    ck_assert_int_eq(condition_find(s.group, 0, CONDITION_WORKING), MAIL);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "Degraded"), 0);
+    fixture_end(&s);
+}
