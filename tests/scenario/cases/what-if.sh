@@ -18,7 +18,7 @@ grep -q '^server02 serves, after an outage of ' output && [ "$(wc -l <output)" -
 
 echo 'return policy { probes = { own = probe.exec { command = "true", on = "active" } } }' >own.lua
 says '^server02 serves' simulate own.lua fail_probe server01 own
-says 'Degraded → Active.*own has no result yet' simulate own.lua fail_probe server01 own --all
+says 'server01 is unrepaired: the probe own still fails' simulate own.lua fail_probe server01 own --all
 rm own.lua
 
 mkdir hooks && HOOKS=$work/hooks configure_database
