@@ -112,7 +112,8 @@ function service_repairs.make_restart(list, spec)
     local is_service = not spec.standby and not list:has_data_writer()
     local explain_own_fault = default_health.make_fault_finder(list)
     local function is_due(node)
-        if spec.standby and node.owns_group then
+        local is_for_owner = not spec.standby
+        if node.owns_group ~= is_for_owner then
             return false, "nothing to restart"
         end
         local is_needed, why = find_restart(list, node, {})

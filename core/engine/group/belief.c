@@ -383,6 +383,13 @@ static void update_only_listened(struct group *g, int node)
     status->only_listened = !has_resource && (has_listener || status->only_listened);
 }
 
+static bool has_crashed(const struct group *g, int node)
+{
+    int i = condition_find(g, node, CONDITION_FAILED);
+
+    return i >= 0 && g->node[node].status.resource[i].condition.reported == CONDITION_ROW_CRASHED;
+}
+
 static void apply_status_reply(
     struct group *g, int node, const struct group_status *status, const char *detail)
 {
@@ -416,7 +423,7 @@ static void apply_status_reply(
     update_only_listened(g, node);
     if (n->status.whole || was_up) {
         n->status.failing_ms = n->status.whole ? 0 : g->now_ms;
-    } else if (is_first && node == g->owner && condition_find(g, node, CONDITION_FAILED) >= 0) {
+    } else if (is_first && node == g->owner && has_crashed(g, node)) {
         n->status.failing_ms =
             g->now_ms; /* A crash from before the start-up gets its repair too. */
     }

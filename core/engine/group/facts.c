@@ -185,7 +185,12 @@ static bool is_in_grace_period(const struct group *g, int node)
             return false;
         }
     }
-    return n->status.failing_ms != 0 && g->now_ms - n->status.failing_ms < GROUP_LEAVE_MS;
+    /* A policy that still calls the node healthy has had its turn. */
+    bool is_ignored = n->health.verdict == GROUP_YES && n->health.ok == GROUP_NO &&
+                      n->health.since_ms < g->now_ms && n->status.run > g->rules.status_fall;
+
+    return n->status.failing_ms != 0 && g->now_ms - n->status.failing_ms < GROUP_LEAVE_MS &&
+           !is_ignored;
 }
 
 /* Returns true if the decision table waits for a resource of the owner. A start is not awaited
@@ -304,8 +309,8 @@ static void gather_server(
     const struct group_node *n = &g->node[node];
     bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = is_seen(g, intent, node);
-    bool has_failed =
-        n->health.verdict == GROUP_NO || condition_find(g, node, CONDITION_FAILED) >= 0;
+    bool fails_in_place = n->status.whole && condition_find(g, node, CONDITION_FAILED) >= 0;
+    bool has_failed = n->health.verdict == GROUP_NO || fails_in_place;
     bool is_target = intent->kind != GROUP_MOVE_NONE && intent->target == node;
     bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node);
 

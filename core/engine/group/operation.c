@@ -458,10 +458,10 @@ static void handle_start_result(
 {
     const struct group_step_state *step = &g->operation.step;
     bool slow = outcome == GROUP_FAIL && step_has_timed_out(g);
+    bool runs =
+        g->node[step->node].status.resource[step->action].status.state == GROUP_RESOURCE_RUNNING;
 
-    if (outcome == GROUP_OK ||
-        (slow && get_resource_state(g, step->action) == GROUP_RESOURCE_RUNNING &&
-         facts_service_health(g, step->node) == GROUP_YES)) {
+    if (outcome == GROUP_OK || (slow && runs && facts_service_health(g, step->node) == GROUP_YES)) {
         belief_set_resource_state(
             g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;

@@ -234,29 +234,29 @@ TEST(the_service_dies_and_the_standby_takes_over)
     assert_trace_equals(
         "  10.05 down: On server01, service is stopped\n"
         "  13.01 probe: smtp ok → fail: connection refused\n"
-        "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused "
+        "  14.05 transition: server01 Active → Degraded: smtp failed 3/3: connection refused "
         "(mail.lua:18)\n"
-        "  15.01 transition: server02 Standby → FailingOver: server01 unhealthy for 2 s: smtp "
+        "  16.05 transition: server02 Standby → FailingOver: server01 unhealthy for 2 s: smtp "
         "failed 3/3: connection refused (Standby → FailingOver, mail.lua:28)\n"
-        "  15.01 failover: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
+        "  16.05 failover: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
         "failed 3/3: connection refused (Standby → FailingOver, mail.lua:28)\n"
-        "  15.01 step: stop address on server01\n"
-        "  15.11 step: stop address on server01: ok: address is stopped\n"
-        "  15.11 step: stop service on server01\n"
-        "  15.21 step: stop service on server01: ok: service is stopped\n"
-        "  15.21 step: status on server01\n"
-        "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
-        "  15.26 grant: epoch 2 to server02\n"
-        "  15.26 transition: server01 Degraded → Degraded: confirmed stopped\n"
-        "  15.26 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
-        "  15.26 step: start service on server02\n"
-        "  15.36 step: start service on server02: ok: service is running\n"
-        "  15.36 step: start address on server02\n"
-        "  15.46 step: start address on server02: ok: address is running\n"
-        "  15.46 transition: server02 FailingOver → Active: failover done in 454 ms\n"
-        "  15.46 completed: failover to server02 done in 454 ms, epoch 2\n"
-        "  15.46 up: clients are served by server02\n"
-        "  17.00 probe: smtp unknown → ok: answered\n");
+        "  16.05 step: stop address on server01\n"
+        "  16.15 step: stop address on server01: ok: address is stopped\n"
+        "  16.15 step: stop service on server01\n"
+        "  16.25 step: stop service on server01: ok: service is stopped\n"
+        "  16.25 step: status on server01\n"
+        "  16.30 step: status on server01: ok: service is stopped; address is stopped\n"
+        "  16.30 grant: epoch 2 to server02\n"
+        "  16.30 transition: server01 Degraded → Degraded: confirmed stopped\n"
+        "  16.30 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
+        "  16.30 step: start service on server02\n"
+        "  16.40 step: start service on server02: ok: service is running\n"
+        "  16.40 step: start address on server02\n"
+        "  16.50 step: start address on server02: ok: address is running\n"
+        "  16.50 transition: server02 FailingOver → Active: failover done in 454 ms\n"
+        "  16.50 completed: failover to server02 done in 454 ms, epoch 2\n"
+        "  16.50 up: clients are served by server02\n"
+        "  18.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }
 
@@ -305,7 +305,7 @@ TEST(a_guard_that_waits_briefly_is_no_refusal)
 
     start_with_server01_active();
     kill_service(0);
-    while (sim->now_ms < 16000) {
+    while (sim->now_ms < 17000) {
         sim_run_until(sim, sim->now_ms + 100);
         ck_assert_msg(!controller_explain_refusal(controller, why, sizeof why), "%s", why);
     }
@@ -439,7 +439,7 @@ TEST(a_controller_that_ends_in_mid_write_loses_no_record)
     start_with_server01_active();
     kill_service(0);
     sim->record_ms = 500;
-    sim_run_until(sim, 15200); /* the failover's records are being written */
+    sim_run_until(sim, 16200); /* the failover's records are being written */
     seq = controller_group(controller)->seq;
     ck_assert_int_lt(controller_group(controller)->recorded_seq, seq);
     controller_free(controller);
@@ -456,12 +456,12 @@ TEST(only_a_start_waits_for_the_disk)
     sim->record_ms = 500;
     kill_service(0);
     sim_run_until(sim, 25000);
-    assert_traced("  15.01 grant: epoch 2 to server02\n"
-                  "  15.01 transition: server01 Degraded → Degraded: confirmed stopped\n"
-                  "  15.01 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
-                  "  16.01 step: start service on server02\n"
-                  "  16.01 step: start service on server02: ok: service is running\n"
-                  "  16.51 step: start address on server02\n");
+    assert_traced("  16.01 grant: epoch 2 to server02\n"
+                  "  16.01 transition: server01 Degraded → Degraded: confirmed stopped\n"
+                  "  16.01 transition: server01 Degraded → Standby: all probes ok (mail.lua:18)\n"
+                  "  17.01 step: start service on server02\n"
+                  "  17.01 step: start service on server02: ok: service is running\n"
+                  "  17.51 step: start address on server02\n");
     tear_down();
 }
 

@@ -1773,13 +1773,12 @@ TEST(stopped_owner_is_restarted_in_place)
     fixture_set_running(&s, 0, false); /* somebody removed the address */
     fixture_advance(&s, 8000);
     fixture_expect(
-        &s,
-        "server01 Active → Degraded: the node owns the group but does not serve: it is stopped\n"
-        "[remediation] restore on server01 begins: server01 does not serve: it is stopped\n"
-        "  start mail on server01\n"
-        "  start address on server01\n"
-        "[remediation] server01: restore done in 200 ms\n"
-        "server01 Degraded → Active: all well\n");
+        &s, "server01 Active → Degraded: mail is stopped\n"
+            "[remediation] restore on server01 begins: server01 does not serve: it is stopped\n"
+            "  start mail on server01\n"
+            "  start address on server01\n"
+            "[remediation] server01: restore done in 200 ms\n"
+            "server01 Degraded → Active: all well\n");
     fixture_end(&s);
 }
 
@@ -2017,45 +2016,6 @@ TEST(probe_results_from_before_a_suspend_are_discarded)
     ck_assert_int_eq(server01->health.probe[0].run, 1);
     ck_assert_int_eq(server01->health.probe[1].status, GROUP_OK); /* an external result is kept */
     ck_assert_int_eq(server01->fsm.state, FSM_ACTIVE);
-    fixture_end(&s);
-}
-
-TEST(restore_waits_for_the_policy_while_a_probe_is_failing)
-{
-    fixture_set_up_active(&s, 2);
-    fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
-    fixture_set_running(&s, 0, false);
-    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 1);
-    fixture_advance(&s, 9000);
-    fixture_expect(&s, ""); /* no action until further probe results arrive */
-    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 2);
-    fixture_expect(&s, "");
-    mark_owner_unhealthy("smtp failed 3/3");
-    fixture_advance(&s, 2000);
-    fixture_expect(&s, "server01 Active → Degraded: smtp failed 3/3\n");
-    fixture_end(&s);
-    fixture_set_up_active(&s, 2);
-    fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
-    fixture_set_running(&s, 0, false);
-    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 1);
-    fixture_advance(&s, 9000);
-    fixture_report_probe(&s, 0, 0, GROUP_OK, 1); /* the failure was transient */
-    fixture_advance(&s, 3000);
-    ck_traced("[remediation] restore on server01 begins: server01 does not serve");
-    fixture_end(&s);
-}
-
-TEST(restore_waits_for_the_policy_only_for_a_limited_time)
-{
-    fixture_set_up_active(&s, 2);
-    fixture_report_probe(&s, 0, 0, GROUP_OK, 2);
-    fixture_set_running(&s, 0, false);
-    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 1); /* the probe then does not run for an hour */
-    fixture_advance(&s, 28000);
-    fixture_expect(&s, "");
-    fixture_advance(&s, 10000);
-    ck_traced("[remediation] restore on server01 begins: server01 does not serve");
-    ck_assert(fixture_is_running(&s, 0));
     fixture_end(&s);
 }
 

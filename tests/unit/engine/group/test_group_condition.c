@@ -60,6 +60,7 @@ static void begin(int probed)
     fixture_adopt(&s);
     fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
     s.status_every_ms = GROUP_DAY_MS;
+    fixture_advance(&s, 100); /* The checks in progress end. */
 }
 
 static const struct condition_result *report(

@@ -353,7 +353,7 @@ TEST_EACH(three_automatic_restarts_within_two_minutes_are_a_failure, 2)
     fixture_advance(&s, 1000);
     ck_assert(fixture_is_running(&s, _i == 0 ? 1 : 0));
     ck_assert_int_eq(
-        fixture_count_in_trace(&s, "server01 does not serve: crash loop") > 0, _i == 0);
+        fixture_count_in_trace(&s, "server01 does not serve: web is in a crash loop") > 0, _i == 0);
 }
 
 TEST(crash_loop_uses_up_the_restarts_and_is_not_treated_as_a_probe_failure)
@@ -376,7 +376,7 @@ TEST(a_crash_loop_ends_the_wait_for_a_start)
     fixture_advance(&s, 1000);
     s.node[1].resource[DB].restarts = 3;
     fixture_advance(&s, 3000);
-    ck_traced("[failed] move to server02 failed: crash loop");
+    ck_traced("[failed] move to server02 failed: db is in a crash loop");
     ck_assert(fixture_is_running(&s, 0));
 }
 

@@ -77,11 +77,12 @@ static const struct {
      "too'}]}]",
      {"CRITICAL - mail runs on a. On a, the probe announced fails: 3A:28 has 10.0.0.9, too. No "}},
     {DOWN WITH_POSTFIX(
-         "FailingOver", "'state':'starting','detail':'activating'",
+         "FailingOver",
+         "'state':'starting','detail':'activating','reason':'postfix is starting: activating'",
          "") ",'move':{'kind':'failover','target':'a'},'waiting':{'what':'start "
              "postfix','node':'a','for_ms':45000,'due_in_ms':15000}",
      {"Baton is moving it to a. It has waited 45 s for \"start postfix\" on a.",
-      "starting for 45 s  was stopped", "postfix on a: activating",
+      "starting for 45 s  was stopped", "on a, postfix is starting: activating",
       "waiting  start postfix on a, for 45 s; timeout in 15 s"}},
     {DOWN "'nodes':[{'name':'a','status':'unknown','clear':true,'resources':[{'name':'postfix',"
           "'state':'running'}]}]",
