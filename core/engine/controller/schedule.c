@@ -542,6 +542,10 @@ static int64_t align_slot(struct schedule_slot *slot)
     int64_t start_ms = server != NULL ? server->start_ms : now_ms + c->delay_ms;
     double phase = server != NULL ? server->phase : c->phase;
 
+    /* A probe between two status checks halves the time until a crash is noticed. */
+    if (is_own && c->group->rules.probe[slot->probe].on == GROUP_ON_OWNER) {
+        phase += phase < 0.5 ? 0.5 : -0.5;
+    }
     slot->due_ms = start_ms - (int64_t)(phase * (double)slot_interval_ms(slot));
     return start_ms > now_ms ? start_ms - now_ms : 0;
 }
