@@ -1,6 +1,6 @@
 #!/bin/bash
 # month.sh BUILD postgresql|postfix|hot-mail|docker [EVENTS]: plays random ordinary events (67) at default settings, with
-# a power fence. hot-mail is the mail tutorial's hot standby.
+# a power fence. hot-mail is the mail tutorial's hot standby, which has no fence.
 # Baton must add no outage: it never stops the service, and clients write again as soon as an event has ended.
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/common"
@@ -29,7 +29,7 @@ postfix)
     ;;
 hot-mail)
     lab_up mail
-    lab_configure fence=hook
+    lab_configure
     require "batond starts" lab_start_batond
     require "server01 serves" settles_on server01 90
     ;;
