@@ -1,4 +1,4 @@
---- Builds the report of a node: what one status check has found. The engine judges it (core/engine/group/condition.c).
+--- Builds the report of a node: what one status check has found. The engine judges it (core/engine/group/health/condition.c).
 
 local remote         = require "remote"
 local resource       = require "resource"

@@ -4,13 +4,14 @@
  *   group.c       creates a group, and dispatches its events
  *   rules.c       validates and replaces the rules from the policy
  *   belief.c      tracks the states of resources, and which nodes are clear
- *   condition*.c  the table that judges whether a resource works
  *   node.c        tracks a node's probes, health and state transitions
- *   silence.c     decides whether a node's server is silent
- *   failures.c    counts a node's failed starts, failed stops and repairs
- *   standing.c    keeps a failure until its check passes, and knows which nodes are unrepaired
- *   recheck.c     judges a start or repair by new checks
- *   owner.c      grants and releases the ownership of the group
+ *   health/       judges whether the service works:
+ *     condition*.c  the table that judges one resource
+ *     silence.c     decides whether a node's server is silent
+ *     standing.c    keeps a failure until its check passes, and knows which nodes are unrepaired
+ *     recheck.c     judges a start or repair by new checks
+ *     failures.c    counts a node's failed starts, failed stops and repairs
+ *   owner.c       grants and releases the ownership of the group
  *   fencing_token.c  detects a second controller by the epochs that the nodes store
  *   intent/       handles requests of the policy, operators, alarms and maintenance
  *   facts.c       builds the input of the decision table

@@ -2,8 +2,8 @@
 #ifndef BATON_ENGINE_GROUP_STATE_H
 #define BATON_ENGINE_GROUP_STATE_H
 
-#include "engine/group/condition.h"
 #include "engine/group/decision/decision.h"
+#include "engine/group/health/condition.h"
 #include "engine/group/rules.h"
 
 enum group_outcome {

@@ -9,7 +9,7 @@
  *   otherwise                               HUNG_MS
  *
  * Each answer to any group begins these waits again. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 #define HUNG_MS 30000 /* a server that accepts connections is only slow for this long */
 

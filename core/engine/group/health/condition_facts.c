@@ -1,6 +1,6 @@
 /* Gathers the input of the condition table from reports, probes and Baton's own steps. No other
  * file writes a resource's history. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 static bool is_required(const struct group *g, int resource)
 {

@@ -1,5 +1,5 @@
 /* Puts the condition table and its results into words. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 const char *condition_name(enum condition condition)
 {

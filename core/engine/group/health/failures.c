@@ -1,5 +1,5 @@
 /* Counts the failed starts, failed stops and repairs of a node, from which the back-offs follow. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 #include <string.h>
 

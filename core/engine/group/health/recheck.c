@@ -1,6 +1,6 @@
 /* Judges a start or repair after its last step, by a new status and a new run of the failed probes.
  * The operation lasts until then, so neither a second attempt nor a move rests on older results. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 #define WARM_UP_MS 5000 /* a service that has just started may fail its probes for this long */
 #define REPEAT_MS  500  /* delay between the runs of a probe during the warm-up */

@@ -1,5 +1,5 @@
 /* The condition table, its deadlines, and the questions that other files ask about its results. */
-#include "internal.h"
+#include "engine/group/internal.h"
 
 #define NO_REPORT    CONDITION_IF_NO_REPORT
 #define ADDED        CONDITION_IF_ADDED

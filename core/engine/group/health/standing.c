@@ -6,8 +6,8 @@
  *
  * A start or repair also fails if its server dies or reboots. So the node is unrepaired only once
  * it has answered a later status check from the same boot. */
+#include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "internal.h"
 
 #define ERROR_REPLY 400 /* a probe's value from here up is an error code that the service sent */
 
