@@ -370,7 +370,7 @@ void lifecycle_run_due_jobs(struct sim *sim);
 /* Updates a node's self-fencing state. Returns when watcher_handle_timer is due. */
 int64_t watcher_update(struct sim *sim, int node);
 void watcher_handle_timer(struct sim *sim, int node);
-/* Handles a self-fencing request (lua/runtime/watcher.lua). Returns false for any other request. */
+/* Handles a self-fencing request (lua/safeguards/watcher.lua). Returns false for any other. */
 bool watcher_handle_request(struct sim *sim, struct event *event);
 /* True if all resources of the node are stopped, and its writes can be flushed to the share. */
 bool watcher_may_disarm(const struct sim *sim, int node);

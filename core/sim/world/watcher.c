@@ -184,7 +184,7 @@ void watcher_handle_timer(struct sim *sim, int node)
 
 /* ---- Requests ---- */
 
-/* a parsed self-fencing command; see lua/runtime/watcher.lua */
+/* a parsed self-fencing command; see lua/safeguards/watcher.lua */
 struct watcher_request {
     const char *verb;
     int node;

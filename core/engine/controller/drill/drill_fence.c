@@ -1,6 +1,6 @@
 /* A fence drill: a drill (drill.c) whose first move fences the active node instead of stopping it.
  * The drill passes only if that node has rebooted. */
-#include "internal.h"
+#include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Drills that are scheduled for a given time. The journal keeps the schedule across restarts. */
 #include "base/date.h"
-#include "internal.h"
+#include "engine/controller/internal.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
  * both outages (outage_probe.c). These are ordinary operator moves: the group may refuse them,
  * hooks may veto them, and nothing is forced. A drill that can't continue leaves the service on the
  * node where it runs. */
-#include "internal.h"
+#include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
