@@ -17,7 +17,8 @@
  *   facts.c       builds the input of the decision table
  *   decision/     the decision table
  *   decide.c      looks up the matching row, and executes it
- *   operation.c   builds the steps of an operation, and handles their results
+ *   plan.c        chooses the steps of an operation
+ *   operation.c   begins and ends an operation, and handles the results of its steps
  *   step.c        records, runs and retries one step
  *   move.c        creates the records and notices of a move
  *   blocked.c     blocks and unblocks the group
@@ -354,6 +355,14 @@ void decide_run(struct group *g, struct group_effects *fx);
 /* rules.c */
 void rules_allocate_steps(struct group *g);
 
+/* plan.c */
+/* Fills the new operation with the steps of its row. */
+void plan_build(struct group *g, const struct situation_facts *facts);
+void plan_add_step(struct group_operation *op, enum group_step_kind kind, int node, int action);
+void plan_add_repair_steps(struct group *g);
+/* Returns true if another node counts as stopped only by a status that is too old for a start. */
+bool plan_needs_status(const struct group *g, int node);
+
 /* operation.c */
 void operation_begin(
     struct group *g, const struct decision_row *row, const struct situation_facts *facts);
@@ -368,8 +377,6 @@ void operation_abort(struct group *g, struct group_effects *fx, const char *why)
  * stopped, as soon as it may. */
 void operation_note_fence(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void operation_apply_fence(struct group *g, struct group_effects *fx, int node);
-/* Returns true if another node counts as stopped only by a status that is too old for a start. */
-bool operation_needs_status(const struct group *g, int node);
 bool operation_has_kind(const struct group *g, enum decision_operation operation);
 bool operation_is_on_node(const struct group *g, int node);
 /* Ends a start or repair if its recheck is complete. Returns false if it has to wait. */

@@ -291,8 +291,7 @@ static bool should_retry(const struct group *g, enum group_outcome outcome)
 
     /* A node reports its cached result until a slow check, such as an OCF monitor, has ended. */
     if (step->kind == GROUP_STEP_STATUS) {
-        return operation_needs_status(g, step->node) &&
-               step->attempt < DEFAULT_TIMEOUT_MS / RETRY_MS;
+        return plan_needs_status(g, step->node) && step->attempt < DEFAULT_TIMEOUT_MS / RETRY_MS;
     }
     return outcome != GROUP_OK &&
            step->attempt < group_step_max_attempts(g, step->kind, step->action) &&
