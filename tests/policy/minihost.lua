@@ -9,7 +9,8 @@ minihost.root = root
 
 --- Returns the path of a module's file, relative to the root of the tree.
 function minihost.find(name)
-    local path = ("policy;resources;fences;loader;runtime;checks;util;os;smartermail;migrate"):gsub("%l+", "@/%0/?.lua")
+    local directories = "policy;resources;fences;loader;runtime;safeguards;checks;util;os;smartermail;migrate"
+    local path = directories:gsub("%l+", "@/%0/?.lua")
     return assert(package.searchpath(name, (path:gsub("@", { ["@"] = root .. "/lua" })))):sub(#root + 2)
 end
 
