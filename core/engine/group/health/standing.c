@@ -116,7 +116,7 @@ void standing_suspect(struct group *g, int node, const char *why)
 void standing_begin_attempt(struct group *g, int node)
 {
     g->node[node].standing.attempt_ms = g->now_ms;
-    g->node[node].standing.boot = g->node[node].status.boot;
+    g->node[node].standing.boot = g->node[node].status.known_boot;
 }
 
 void standing_restore(struct group *g, const struct group_memory *memory, int node)
@@ -146,7 +146,7 @@ void standing_handle_response(
 {
     struct group_node *n = &g->node[node];
     struct group_standing *s = &n->standing;
-    bool has_rebooted = s->boot != 0 && s->boot != n->status.boot;
+    bool has_rebooted = s->boot != 0 && s->boot != n->status.known_boot;
 
     if (n->status.shutting_down && node == g->owner && s->epoch == g->epoch) {
         end_failure(g, fx, node, "the service has failed because the server is shutting down");
@@ -155,7 +155,7 @@ void standing_handle_response(
         s->suspected = false;
         s->attempt_ms = 0;
     }
-    s->boot = n->status.boot;
+    s->boot = n->status.known_boot;
     if (!s->suspected || requested_ms < s->failed_ms) {
         return;
     }

@@ -396,6 +396,32 @@ TEST(refused_scheduled_drill_reports_the_reason)
     assert_notice("[drill-failed] drill not started: no standby is healthy");
 }
 
+TEST(only_an_operators_drill_tries_an_unrepaired_node)
+{
+    struct sim_fault fault = {
+        .kind = SIM_ACTION_FAILS, .place = SIM_NODE + 1, .what = "address.add"};
+
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(sim_inject_fault(sim, &fault, &error), BATON_OK);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(600000);
+    assert_notice("[drill-failed]");
+    ck_assert(group_is_unrepaired(controller_group(controller), 1));
+    fault.kind = SIM_ACTION_WORKS;
+    ck_assert_int_eq(sim_inject_fault(sim, &fault, &error), BATON_OK);
+
+    schedule_drill(60000);
+    advance_time(90000);
+    assert_notice("[drill-failed] drill not started: server02 is unrepaired; repair it");
+    ck_assert_int_eq(get_owner(), 0);
+
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(60000);
+    assert_notice("[drilled]");
+    ck_assert(!group_is_unrepaired(controller_group(controller), 1));
+}
+
 TEST(cancelled_drill_is_not_run)
 {
     start_controller();
