@@ -1,7 +1,9 @@
 /* The condition table: each row and deadline, for a resource and for a required service. */
+#include "base/text.h"
 #include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -163,4 +165,44 @@ TEST(a_policy_can_not_turn_a_restart_into_a_failure)
     ck_assert_int_eq(condition_find(s.group, 0, CONDITION_WORKING), MAIL);
     ck_assert_int_eq(fixture_count_in_trace(&s, "Degraded"), 0);
     fixture_end(&s);
+}
+
+static void append_facts(struct text_buffer *out, char sign, unsigned facts)
+{
+    static const char *const names[] = {"no-report", "added",   "running",     "outside",
+                                        "job",       "looping", "upgrade",     "dead",
+                                        "outage",    "started", "probe-failed"};
+
+    for (size_t i = 0; facts >> i != 0; i++) {
+        ck_assert_uint_lt(i, sizeof names / sizeof names[0]);
+        if (facts >> i & 1) {
+            text_append(out, " %c%s", sign, names[i]);
+        }
+    }
+}
+
+/* The file has the rows in order, with their required (+) and barring (-) facts. A change to the
+ * table must be repeated there deliberately. */
+TEST(table_matches_the_golden_file)
+{
+    char text[2048] = "", golden[2048] = "";
+    struct text_buffer out = {text, sizeof text, 0};
+    size_t count;
+    const struct condition_row *rows = condition_rows(&count);
+    FILE *file = fopen(SOURCE_DIR "/tests/unit/engine/group/conditions.golden", "r");
+
+    ck_assert_ptr_nonnull(file);
+    ck_assert_uint_gt(fread(golden, 1, sizeof golden - 1, file), 0);
+    fclose(file);
+    for (size_t i = 0; i < count; i++) {
+        text_append(
+            &out, "%d %s: %s", (int)rows[i].id, rows[i].name, condition_name(rows[i].condition));
+        append_facts(&out, '+', rows[i].needs);
+        append_facts(&out, '-', rows[i].excludes);
+        if (rows[i].until != NULL) {
+            text_append(&out, ", until %s", rows[i].until);
+        }
+        text_append(&out, "\n");
+    }
+    ck_assert_str_eq(text, golden);
 }
